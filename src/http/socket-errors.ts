@@ -77,7 +77,7 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
     const body = errorText({ code: 'bad_request', field, reason })
     const sizeBytes = Buffer.byteLength(body)
     // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise it is reported here.
-    if (unfinished === undefined) shared.middleware.answered({ ...MALFORMED, clientAddress: connection.socket.remoteAddress, status, answerBytes: sizeBytes })
+    if (unfinished === undefined) shared.middleware.answered({ ...MALFORMED, client: shared.gate.limits.anonymousClient, clientAddress: connection.socket.remoteAddress, status, answerBytes: sizeBytes })
     else unfinished.abandon(status)
     socket.end(lastAnswer(status, body))
   })

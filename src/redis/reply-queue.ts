@@ -167,12 +167,12 @@ export class ReplyQueue implements ReplyOrder {
     if (count > 0) this.#commands.splice(0, count)
   }
 
-  /** Of an error only the code is logged, because its text may quote arguments. The lines of outsiders and of refusals are summed up. */
-  #logAccess (log: Logger, { name: command, isRefused }: PendingCommand, reply: Reply, ms: number): void {
-    const { principal, caller } = this.#session
+  /** Of an error only the code is logged, because its text may quote arguments. Lines that no rate limits are summed up. */
+  #logAccess (log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
+    const { principal, caller, slot } = this.#session
     const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'
     const fields = { command, who: principal.name, clientAddress: caller.address, outcome, durationMs: Math.round(ms * 1000) / 1000 }
-    if (principal === ANONYMOUS || isRefused) this.#server.gate.log.write('info', 'redis command', fields, `${principal.name} ${outcome}`)
+    if (principal === ANONYMOUS || isRefused || (slot.client.hasRates && !isCounted)) this.#server.gate.log.write('info', 'redis command', fields, `${principal.name} ${outcome}`)
     else log.info('redis command', fields)
   }
 

@@ -48,6 +48,18 @@ suite('lines that clients cause', ({ test }) => {
     })
   })
 
+  test('the access log has only a few of the requests that a client\'s rate does not limit', () => {
+    const lines: string[] = []
+    const log = recording(lines)
+    const options = { log, middleware: [new AccessLog(log, new QuietLog(log), 'info')], redis: { hasAccessLog: true }, quota: { requestsPerSecond: 2 } }
+    return withGuarded(options, async ({ grant, connect, send, audited }) => {
+      const web = grant('web', { read: ['a'] })
+      for (let at = 0; at < 30; at++) await send('GET /livez', web)
+      await connect().pipeline([`AUTH ${web}`, ...times(30, () => 'PING')])
+      expect.equal([lines.length, audited.length], [10, 10])
+    })
+  })
+
   test('a refused Redis command counts against its client\'s rate', () => withGuarded({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
     const replies = await connect().pipeline([`AUTH ${grant('reader', { read: ['a'] })}`, ...times(20, () => 'FLUSHALL'), 'GET a'])
     expect.match(replies.at(-1) as string, /^-BUSY/)

@@ -6,7 +6,7 @@ import type { AnsweredRequest, Middleware } from './hooks.js'
 /** The statuses of requests that no limit of their client bounds. */
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
 
-/** Logs a line for each request, without its key and value. Those of outsiders and of refusals are summed up. */
+/** Logs a line for each request, without its key and value. Those that no rate limits are summed up. */
 export class AccessLog implements Middleware {
   readonly #log: Logger
   readonly #quiet: QuietLog
@@ -18,11 +18,11 @@ export class AccessLog implements Middleware {
     this.#level = level
   }
 
-  onAnswer ({ method, path, principal, clientAddress, status, bodyBytes, answerBytes, durationMs }: AnsweredRequest): void {
+  onAnswer ({ method, path, principal, client, clientAddress, status, bodyBytes, answerBytes, durationMs }: AnsweredRequest): void {
     const fields = {
       method, path: quote(withoutSecrets(path)), who: principal.name, clientAddress, status, bodyBytes, answerBytes, durationMs: Math.round(durationMs * 1000) / 1000
     }
-    if (principal === ANONYMOUS || REFUSALS.has(status)) this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
+    if (client.name === ANONYMOUS.name || REFUSALS.has(status)) this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
     else this.#log[this.#level]('http request', fields)
   }
 }

@@ -41,6 +41,8 @@ export interface ArrivingRequest extends RequestInfo {
 
 /** A request whose answer is decided. */
 export interface AnsweredRequest extends RequestInfo {
+  /** Whose limits it has counted against: the anonymous client for an outsider, and for a route that needs no token. */
+  readonly client: Client
   /** 499 if the client disconnected before the answer. */
   readonly status: number
   /** `done`, the code of the error, or `abandoned` if the request got no answer from a route. */
