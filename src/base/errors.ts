@@ -140,7 +140,7 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'change_refused': return `the cluster was not changed: ${detail.reason}`
     case 'change_unknown': return `the cluster may or may not change: ${detail.reason}; asking again does no harm`
     case 'revocation_unconfirmed':
-      return `the revocation is stored, but nodes that are cut off may not know it yet: ${detail.reason}; ask again until every partition has confirmed it`
+      return `nodes that are cut off may not know of the revocation yet: ${detail.reason}; ask again until every partition has confirmed it`
     case 'storage_failed': return `this node's storage failed: ${detail.reason}; ask another node`
     case 'origin_refused':
       return detail.origin === undefined

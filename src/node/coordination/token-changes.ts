@@ -18,7 +18,11 @@ export function changeTokens (parts: SeenChangeParts, change: TokenChange, optio
     needsConfirmation: change.kind === 'revoke',
     commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
     isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)
-  }, options, (failure) => { answer(failure ?? (isUnknown ? { code: 'token_unknown' } : undefined)) })
+  }, options, (failure) => {
+    if (!isUnknown) answer(failure)
+    else if (failure?.code !== 'revocation_unconfirmed') answer(failure ?? { code: 'token_unknown' })
+    else answer({ ...failure, reason: `there is no token of that name, so check its spelling; if it was revoked earlier, ${failure.reason}` })
+  })
 }
 
 function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
