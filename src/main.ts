@@ -1,9 +1,10 @@
 #!/usr/bin/env node
+/** The `gokeydb` command. */
+import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { openBundle, tuneEngine } from './bundle.js'
 
-/** The `gokeydb` command. Runs the esbuild bundle, which loads faster, or the separate modules if the bundle is missing or out of date. */
-const bundle = openBundle()
-tuneEngine()
-const { run } = bundle?.program ?? await import('./program.js')
+// The bundle saves a start 0.7 s of processor time for loading modules one by one. `build.js` deletes it when a source changes.
+const bundle = new URL('../bundle/program.js', import.meta.url)
+const usesBundle = existsSync(bundle) && !process.sourceMapsEnabled
+const { run } = usesBundle ? await import(bundle.href) as typeof import('./program.js') : await import('./program.js')
 await run(fileURLToPath(import.meta.url))

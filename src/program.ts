@@ -10,7 +10,7 @@ import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, markInSteps, pauseOptimizer, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
+import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -173,7 +173,6 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   const budgets = memoryBudgetsOf(memory.bytes)
   const isAmple = memory.bytes >= MEMORY_BYTES_AMPLE
   if (isAmple) adaptHeapGrowth()
-  markInSteps()
   limitYoungGeneration(budgets?.heapBytesMax ?? Infinity, isAmple)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
   log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
@@ -209,7 +208,6 @@ async function start (options: Options): Promise<void> {
   surviveClosedOutput([process.stdout])
   try {
     const { startNode } = await import('./start-node.js') // loaded only here, because libp2p and level take long to load and no other command needs them
-    const resumeOptimizer = pauseOptimizer() // after the import: with other flags, V8 refuses the code cache of Node.js' own modules
     const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => { stopSignals.departed() })
     const stopSignals = new StopSignals({
       leave: (decided) => { node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided) },
@@ -220,7 +218,7 @@ async function start (options: Options): Promise<void> {
     onSignal = (signal) => { stopSignals.signal(signal) }
     onSupervisorGone(() => { stopSignals.stop('"gokeydb local", which started this node, has ended') })
     if (process.argv.length === 2) tell(firstWords({ ...node, dataDirectory: settings.dataDirectory, joins: settings.join.length > 0 }), log)
-    printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after }, resumeOptimizer)
+    printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after })
   } catch (error) {
     fail(error instanceof Error ? error.message : String(error))
   }

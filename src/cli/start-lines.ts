@@ -20,13 +20,12 @@ export interface StartLinesIo {
   after (ms: number, body: () => void): void
 }
 
-/** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. Then calls `ready`. */
-export function printStartLines (node: ListeningNode, io: StartLinesIo, ready: () => void): void {
+/** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. */
+export function printStartLines (node: ListeningNode, io: StartLinesIo): void {
   const fields = `${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}`
   const check = (waitedMs: number): void => {
     if (node.isReady()) {
       io.say(`ready ${fields}`)
-      ready()
       return
     }
     const waitMs = Math.min(CHECK_MS_MAX, CHECK_MS_MIN + Math.floor(waitedMs / 20))

@@ -37,7 +37,7 @@ function read (name: FileName): PageFile {
   return { plain, zipped: gzipSync(plain), tag: `W/"${createHash('sha256').update(plain).digest('base64url').slice(0, 22)}"`, headers }
 }
 
-/** Answers with a file that `build/page.ts` has made. Browsers ask each time whether their copy is current, so an upgrade shows with the next reload. */
+/** Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade shows with the next reload. */
 export function servePage (exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }

@@ -1,7 +1,7 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import type { MemoryGauge } from '../ports/index.js'
-import { exposeCollector } from './collector.js'
 
 const MIB = 1024 * 1024
 /** A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up the remaining headroom. */
@@ -94,7 +94,8 @@ export class MemoryGuard implements MemoryGauge {
 /** Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it. */
 export function guardMemory (limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
-  const collect = exposeCollector()
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard({
     usedBytes: () => {
       const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()

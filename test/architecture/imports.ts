@@ -51,7 +51,7 @@ function checkFile (path: string, source: string, files: ReadonlyMap<string, str
 
 function checkSpecifier (path: string, { text, line }: Specifier, rules: RoomRules | undefined, files: ReadonlyMap<string, string>, report: Report): void {
   if (text === undefined) {
-    if (rules !== undefined) report(line, 'computed', 'what is imported must be a plain string')
+    if (rules !== undefined && path !== 'src/main.ts') report(line, 'computed', 'what is imported must be a plain string')
     return
   }
   if (!text.startsWith('.')) {

@@ -55,8 +55,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
-  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'], packages: ['node:', 'yaml'], pure: false },
-  build: { rooms: [], packages: ['node:', 'esbuild'], files: ['src/bundle.ts'], pure: false }
+  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'], packages: ['node:', 'yaml'], pure: false }
 }
 
 /** Names that a pure room must not use, except as names of properties. */
@@ -97,7 +96,7 @@ export function floorOf (path: string): number | undefined {
 export function roomOf (path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
   if (top === 'src') return third === undefined ? 'program' : second
-  return ['protocols', 'sim', 'test', 'build'].includes(top) ? top : undefined
+  return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 
 /** Whether other rooms may import this file. */

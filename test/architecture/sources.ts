@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-const TOPS = ['src', 'protocols', 'sim', 'test', 'build']
+const TOPS = ['src', 'protocols', 'sim', 'test']
 
 /** All TypeScript files of the project, keyed by their path relative to the working directory. */
 export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts', '.tsx'])

@@ -44,7 +44,7 @@ function checkAddons (stranger: Stranger): void {
 }
 
 async function checkCommand (stranger: Stranger): Promise<void> {
-  expect.ok(existsSync(join(packageOf(stranger), 'dist/bundle/program.cjs')), 'the archive has no bundle; was a build running while it was packed?')
+  expect.ok(existsSync(join(packageOf(stranger), 'dist/bundle/program.js')), 'the archive has no bundle; was a build running while it was packed?')
   expect.is(await stranger.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
 }
 
