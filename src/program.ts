@@ -52,13 +52,6 @@ export async function run (main: string): Promise<void> {
         return STOPPED
       })
       return
-    case 'downgrade':
-      process.exitCode = await runCommand(async () => {
-        const { downgradeDirectory } = await import('./storage/index.js') // loads level
-        process.stdout.write(`${await downgradeDirectory(command.directory)} bytes were moved from the log into the database. Start the earlier version now.\n`)
-        return STOPPED
-      })
-      return
     case 'sim':
       process.exitCode = await runSimulator(join(dirname(main), '../sim/main.js'), command.args)
       return

@@ -23,8 +23,6 @@ const NO_LIMIT = 2 ** 30
 
 export interface SegmentDiskOptions extends MediumHooks {
   readonly setup: SegmentSetup
-  /** Whether the first process is of a version without segments, and writes to the database itself. */
-  readonly beginsOld: boolean
   readonly defer: DeferStep
   readonly events: EventQueue
   readonly random: Prng
@@ -42,10 +40,9 @@ export class SegmentDisk extends VirtualDisk {
   readonly #counts: Record<string, number> = {}
   /** The errors that faults have asked for. */
   readonly #planted = new Set<DiskError | undefined>()
-  /** Undefined until a log has taken the database over. */
+  /** Undefined until a log has opened the database. */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
-  #isNextOld: boolean
   /** The steps of the files that wait for the end of a stall; undefined if there is no stall. */
   #stalled: Array<() => void> | undefined
   /** While true, reads call back at once. */
@@ -63,7 +60,6 @@ export class SegmentDisk extends VirtualDisk {
       }
     })
     this.#options = options
-    this.#isNextOld = options.beginsOld
     this.#files = new VirtualFiles((step, isRead) => { this.#deferFiles(step, isRead) }, options.random)
   }
 
@@ -76,13 +72,8 @@ export class SegmentDisk extends VirtualDisk {
   readonly #count = (thing: string): void => { this.#counts[thing] = (this.#counts[thing] ?? 0) + 1 }
 
   override open (): OpenDisk {
-    if (this.#isNextOld) {
-      this.#isNextOld = false
-      return this
-    }
     const { events, setup, broken } = this.#options
     const log = this.#openLog()
-    if (this.#model === undefined && this.size > 0) this.#count('takeovers')
     const process = this.#process = new CheckedLog(log, {
       model: this.#model ??= super.image().fork(), broken, count: this.#count,
       scan: (range) => this.#scan(log, range),
@@ -128,7 +119,7 @@ export class SegmentDisk extends VirtualDisk {
     return this.#model?.entries(range) ?? super.contents(range)
   }
 
-  /** The database as `gokeydb downgrade` would leave it. So the start after `restore` is a takeover. */
+  /** A database that has all values itself, so that the start after `restore` needs no files. */
   override image (): DiskImage {
     return this.#model?.fork() ?? super.image()
   }

@@ -9,12 +9,11 @@ const BANDWIDTH_FACTOR = 20
 export function onSegments (seed: string, scenario: Scenario): Scenario {
   if (scenario.segments !== undefined) return scenario
   const random = new Prng(`${seed}/segments`)
-  const names = Array.from({ length: scenario.nodes }, (_, i) => `node${i + 1}`)
   return {
     ...scenario,
     segments: {
       segmentBytes: (4 * KIB) << random.below(5), checkpointBytes: KIB << random.below(7), youngCount: random.below(4), tickUs: 125_000 << random.below(4),
-      paddedOneIn: 1 << random.below(4), takeover: random.chance(1, 3) ? names.filter(() => random.chance(1, 2)) : []
+      paddedOneIn: 1 << random.below(4)
     },
     network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
     steps: scenario.steps.map(widened)

@@ -71,8 +71,6 @@ export interface SegmentSetup extends Pick<SegmentLogOptions, 'segmentBytes' | '
   readonly tickUs: number
   /** One in this many of the clients' values is padded to between 200 B and 8 KiB; none with 0. */
   readonly paddedOneIn: number
-  /** The nodes whose first process is of a version without segments. Their next one takes the database over. */
-  readonly takeover: readonly string[]
 }
 
 export interface Clock {

@@ -132,8 +132,7 @@ export const segmentSetup: Kind<SegmentSetup> = form<SegmentSetup>({
   checkpointBytes: defaulted('checkpoint-bytes', count(1, 2 ** 30), 8192),
   youngCount: defaulted('young', count(0, COUNT_MAX), 1),
   tickUs: defaulted('tick', period, 1_000_000),
-  paddedOneIn: defaulted('padded', oneIn, 2),
-  takeover: defaulted('takeover', listOf(nodeName, 0, NODES_MAX), [])
+  paddedOneIn: defaulted('padded', oneIn, 2)
 })
 
 /** What is expected of a run if its scenario file does not say otherwise. */

@@ -127,7 +127,7 @@ export class World {
     const options = { ...hooks, defer: this.#diskSpeed(name) }
     if (setup === undefined) return new VirtualDisk(options)
     return new SegmentDisk({
-      ...options, setup, beginsOld: setup.takeover.includes(name), events: this.events, random: new Prng(`${seed}/${name}/segments`), broken: (text) => { this.onBrokenDisk(name, text) }
+      ...options, setup, events: this.events, random: new Prng(`${seed}/${name}/segments`), broken: (text) => { this.onBrokenDisk(name, text) }
     })
   }
 

@@ -68,7 +68,6 @@ export type Command =
   /** `patient` is a running node, perhaps with its data directory, or the options with which a node is started. */
   | { readonly kind: 'doctor', readonly patient: { readonly address: string, readonly directory: string | undefined } | { readonly options: Options }, readonly json: boolean }
   | { readonly kind: 'top', readonly url: string }
-  | { readonly kind: 'downgrade', readonly directory: string }
   | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
@@ -109,7 +108,6 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   backup: backupReader('backup'),
   restore: backupReader('restore'),
   verify: backupReader('verify'),
-  downgrade: readDowngrade,
   token: readToken,
   invite: readInvite,
   join: readJoin,
@@ -364,11 +362,6 @@ function readUrl (address: string | undefined, problems: ConfigProblem[]): strin
   const url = nodeUrl(address)
   if (url === undefined) problems.push(problem(address ?? '', 'not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'))
   return url
-}
-
-function readDowngrade (_given: GivenFlags, [directory = '', ...more]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
-  if (directory === '' || more.length > 0) problems.push(problem('downgrade', `takes the data directory of one node: gokeydb ${commandInfo('downgrade').usage}`))
-  return problems.length > 0 ? usageError(problems) : { kind: 'downgrade', directory }
 }
 
 /** For commands that change nothing. Those that do, such as `leave`, must not find their node in a variable that was set for `get`. */

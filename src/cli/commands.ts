@@ -163,13 +163,6 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     completes: 'file',
     details: 'An incremental backup is checked together with its bases, which must be named too, or be beside it.'
   },
-  downgrade: {
-    usage: 'downgrade DIR',
-    summary: 'prepares the data directory of a stopped node for an earlier version',
-    completes: 'file',
-    details: `Earlier versions keep everything in the database, and refuse a directory with a folder "log". This moves the folder's contents
-into the database, and needs up to three times its size in free space. It can be interrupted and repeated. See docs/upgrade.md.`
-  },
   token: {
     usage: 'token create|list|revoke [NAME] [HOST:PORT]',
     summary: 'manages the tokens with which clients on other machines are admitted',

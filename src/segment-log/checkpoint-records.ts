@@ -30,22 +30,13 @@ export function putCheckpoint ({ salt, segment, offset }: Checkpoint): DiskOpera
   return { kind: 'put', key: CHECKPOINT_KEY, value: encodeWithChecksum(CHECKPOINT_KEY, (writer) => { writer.varint(FORMAT).varint(salt).varint(segment).varint(offset) }) }
 }
 
-/** Undefined if the database is new, or of a version without segments. @throws {DiskError} */
+/** Undefined if the database is new. @throws {DiskError} */
 export function readCheckpoint (database: Pick<Disk, 'get'>): Checkpoint | undefined {
   const record = database.get(CHECKPOINT_KEY)
   return record && decodeOrCorrupt(() => decodeWithChecksum(CHECKPOINT_KEY, record, (reader) => {
     if (reader.varint() !== FORMAT) throw new DiskError('read_failed', 'another version of the program wrote this database, and this version cannot read its log. Start the version that ran here last')
     return { salt: reader.varint(), segment: reader.varint(), offset: reader.varint() }
   }))
-}
-
-/** The segment of a checkpoint which says that the database has everything, and that the files may be deleted. */
-export const NO_SEGMENT = 0
-
-/** To hand a database without references back to an earlier version: write `disown`, delete the files and the referrers, and write `finish`. */
-export const handBackSteps: Readonly<Record<'disown' | 'finish', DiskOperation>> = {
-  disown: putCheckpoint({ salt: 0, segment: NO_SEGMENT, offset: 0 }),
-  finish: { kind: 'delete', key: CHECKPOINT_KEY }
 }
 
 function referrersKey (segment: number, checkpoint: Position = { segment: 0, offset: 0 }): Buffer {

@@ -1,5 +1,5 @@
 /** A node's disk: a log in files of its own, in front of a database (`DESIGN.md`). */
-export { handBackSteps, REFERRERS_RANGE } from './checkpoint-records.js'
+export { REFERRERS_RANGE } from './checkpoint-records.js'
 export { segmentLogOptions } from './options.js'
 export type { SegmentLogOptions } from './options.js'
 export { beginsSegment, HEADER_BYTES } from './record.js'

@@ -25,7 +25,7 @@ export const sizeOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, 
 
 /**
  * A reference is checksum(4) ‖ `MARK` ‖ pieces. Other records have a format byte or a protobuf tag after their checksum, and this is neither. So
- * the records of earlier versions need no conversion. A value that has the mark by chance is stored as a reference, however small it is.
+ * other values need no mark. A value that has the mark by chance is stored as a reference, however small it is.
  */
 const MARK = 0x7f
 const MARK_AT = 4

@@ -36,7 +36,7 @@ export class SegmentLog implements Disk {
   #tickCount = 0
 
   /**
-   * Reads what the database lacks. Changes nothing before the first write or clear, which also takes over a database that has no log yet.
+   * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new database.
    * @throws {DiskError} `corrupt` with the name of the damaged or missing file
    */
   constructor (parts: SegmentLogParts, options: SegmentLogOptions) {

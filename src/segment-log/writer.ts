@@ -1,7 +1,7 @@
 import { assert } from '../base/index.js'
 import { DiskError, START_AS_NEW_NODE, touches } from '../ports/index.js'
 import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../ports/index.js'
-import { NO_SEGMENT, putCheckpoint, putReferrers, readCheckpoint } from './checkpoint-records.js'
+import { putCheckpoint, putReferrers, readCheckpoint } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
 import { Overlay } from './overlay.js'
 import { encodeRecord } from './record.js'
@@ -71,7 +71,7 @@ export class LogWriter {
     const stored = readCheckpoint(database)
     const orphan = stored === undefined ? files.list().find((segment) => files.sizeOf(segment) > 0) : undefined
     if (orphan !== undefined) throw new DiskError('lost', `the database that belongs to ${files.nameOf(orphan)} is lost: this one knows nothing of that file. ${START_AS_NEW_NODE}`)
-    const isNew = stored === undefined || stored.segment === NO_SEGMENT
+    const isNew = stored === undefined
     const checkpoint = isNew ? { salt: freshSalt, segment: (files.list().at(-1) ?? 0) + 1, offset: 0 } : stored
     this.#salt = checkpoint.salt
     this.segments = new Segments(files, checkpoint, options, (error) => {

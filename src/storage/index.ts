@@ -1,5 +1,4 @@
 export { damaged } from './disk-errors.js'
-export { downgradeDirectory } from './downgrade.js'
 export { writeFileDurably } from './durable-file.js'
 export { examineDirectory } from './examination.js'
 export { openNodeDisk } from './node-disk.js'

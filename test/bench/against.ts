@@ -4,9 +4,9 @@
  * differ, so many pairs of clusters are started, and each pair counts as one measurement.
  */
 import type { ChildProcess } from 'node:child_process'
+import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { MAIN, temporaryDirectory } from '../process/processes.js'
-import { oldMain } from '../upgrade/old-build.js'
 import { httpContender } from './contender.js'
 import type { Contender } from './contender.js'
 import { hasWrk, VALUE_BYTES } from './load.js'
@@ -26,7 +26,9 @@ export async function measureAgainst (options: Options, say: (line: string) => v
   const pairCount = options.number('--clusters', 12, { min: 2 })
   const seconds = options.number('--seconds', 10)
   const hasToken = options.flag('--token')
-  const mains = [MAIN, oldMain(options.words()[0])]
+  const [checkout] = options.words()
+  if (checkout === undefined) throw new UsageError('name the folder of another checkout that is built')
+  const mains = [MAIN, resolve(checkout, 'dist/src/main.js')]
   if (!hasWrk()) throw new UsageError('this measurement needs wrk')
   const ratios = new Map<string, number[]>()
   const note = (what: string, ratio: number): void => { ratios.set(what, [...ratios.get(what) ?? [], ratio]) }

@@ -43,7 +43,7 @@ npm run bench -- watching    sets while the page is open and Prometheus scrapes 
   --browser here|elsewhere                    Chromium shares this machine's cores, or only its requests are made
 npm run bench -- overload [http] [redis]    ten times the load that three nodes can carry, open-loop, and the time after
   --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512  --workload set|get  --via master|other  --main FILE
-npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10] [--token]    plain sets and gets beside another built checkout; default: the last build without transactions
+npm run bench -- against CHECKOUT [--clusters 12] [--seconds 10] [--token]    plain sets and gets beside another built checkout
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
                                               README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
 npm run bench -- memory --keys N              resident memory after N keys of 100 bytes

@@ -4,8 +4,7 @@ import { join } from 'node:path'
 import { dataKey } from '../../src/disk-format/index.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { expect, suite } from '../harness.js'
-import { loneFlags } from '../upgrade/old-data.js'
-import { ask, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { ask, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory, loneFlags } from './processes.js'
 
 suite('large values in a real node', ({ test }) => {
   test('are on its disk once, and writes that replace them know their sizes, revisions, expiries and bytes', async () => {

@@ -182,3 +182,6 @@ function isFree (port: number): Promise<boolean> {
     server.listen(port, '0.0.0.0', () => { server.close(() => { resolve(true) }) })
   })
 }
+
+/** The flags with which a lone node runs on `directory`, at ports that the system chooses. */
+export const loneFlags = (directory: string): string[] => ['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']

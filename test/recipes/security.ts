@@ -3,20 +3,15 @@ import { join } from 'node:path'
 import { expect } from '../harness.js'
 import { Page } from '../process/followed-page.js'
 import type { Step } from '../process/followed-page.js'
-import { eventually, temporaryDirectory } from '../process/processes.js'
-import { QUIET_NPM } from './archive.js'
+import { eventually } from '../process/processes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import { programs } from './site.js'
 import type { Machine, Site } from './site.js'
-import { configuredThree, isWhole, restart, start, stepsOf, whileWriting } from './three.js'
+import { isWhole } from './three.js'
 import { startedLaptop } from './tour.js'
 
 const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [Step, Step, Step, Step, Step]
-const [open, makeFirstToken, close] = stepsOf('upgrade', 'From a version without tokens') as [Step, Step, Step]
 
-/** A commit from just before tokens and TLS. */
-const WITHOUT_TOKENS = '7c0ff109'
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 
 /** The status of a GET. */
@@ -85,30 +80,6 @@ async function followReadme (site: Site): Promise<string> {
   return ''
 }
 
-async function upgradeToTokens (site: Site): Promise<string> {
-  const three = await configuredThree(site, { ...QUIET_NPM, HOME: temporaryDirectory(), GOKEYDB_NETWORK_DRAIN: '0' })
-  const [alpha] = three
-  const old = temporaryDirectory()
-  await alpha.paste(`git -C "${process.cwd()}" archive ${WITHOUT_TOKENS} | tar -xC ${old} && ln -s "${process.cwd()}/node_modules" ${old} && (cd ${old} && npm run build)`)
-  const oldPath = programs({ gokeydb: `exec "${process.execPath}" ${old}/dist/src/main.js "$@"` })
-  for (const machine of three) await machine.paste(`PATH=${oldPath}:$PATH ${start.commands}`)
-  await alpha.follow(isWhole)
-  const withoutToken = await whileWriting(site, alpha, async () => {
-    for (const machine of three) {
-      if (machine !== alpha) expect.match((await alpha.attempt(makeFirstToken.commands)).output, /upgrade/, 'there are no tokens yet')
-      await machine.follow(open, restart)
-    }
-    await eventually('a token is made', () => alpha.follow(makeFirstToken).then(() => true), 60_000, 500)
-  })
-  const withToken = await whileWriting(site, alpha, async () => {
-    for (const machine of three) await machine.follow(close, restart)
-  })
-  const outsider = await site.machine('outsider', 66)
-  for (const host of HOSTS) expect.is(await statusOf(outsider, `http://${host}:8080/get?key=key-0`), '401')
-  return `without a token ${withoutToken}; with one ${withToken}`
-}
-
 export const SECURITY_RECIPES: readonly Recipe[] = [
-  { name: 'the security section of the README', lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'), follow: followReadme },
-  { name: 'from a version without tokens', lacking: () => firstFailure(`git cat-file -e ${WITHOUT_TOKENS}`), follow: upgradeToTokens }
+  { name: 'the security section of the README', lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'), follow: followReadme }
 ]

@@ -142,7 +142,7 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
     network: fc.record(linkOptions),
     disk: range.map(([flushUsMin, flushUsMax]) => ({ flushUsMin, flushUsMax })),
     segments: maybe(fc.record({
-      segmentBytes: fc.integer({ min: 1024, max: 100_000 }), checkpointBytes: fc.integer({ min: 1, max: 100_000 }), youngCount: fc.nat(9), tickUs: periodUs, paddedOneIn: fc.nat(9), takeover: fc.subarray(names)
+      segmentBytes: fc.integer({ min: 1024, max: 100_000 }), checkpointBytes: fc.integer({ min: 1, max: 100_000 }), youngCount: fc.nat(9), tickUs: periodUs, paddedOneIn: fc.nat(9)
     })),
     turnUs: periodUs,
     clocks: perNode(fc.record({ offsetUs: us(1_000_000_000), driftPpm: fc.integer({ min: -900_000, max: 9_000_000 }) })),

@@ -11,7 +11,7 @@ import { LARGE_VALUE_BYTES, logKey } from '../../src/disk-format/index.js'
 import { expect, suite } from '../harness.js'
 
 const SCENARIO = `
-segments: {bytes: 32768, tick: 100ms, padded: 1/1, takeover: [node3]}
+segments: {bytes: 32768, tick: 100ms, padded: 1/1}
 tuning: {heartbeat: 50ms, election-timeout-min: 150ms, election-timeout-max: 300ms, log-retain: 1B, log-min: 1B, lazy-flush: 1ms}
 clients: {rate: 100/s, keys: 12}
 duration: 2s
@@ -37,17 +37,17 @@ function jobsFor (args: string): ReturnType<typeof jobsOf> {
 }
 
 suite('simulated clusters on the real log', ({ test }) => {
-  test('take a database over, send a snapshot, recycle files and lose power, twice in the same way', async () => {
+  test('send a snapshot, recycle files and lose power, twice in the same way', async () => {
     const [first, second] = [await runScenario(read(SCENARIO), { seed: '1' }), await runScenario(read(SCENARIO), { seed: '1' })]
     expect.equal(first.violations, [])
-    expect.equal(['takeovers', 'snapshots', 'files recycled', 'heads of values read'].filter((thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0), [])
+    expect.equal(['snapshots', 'files recycled', 'heads of values read'].filter((thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0), [])
     expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
   }, { limitMs: 60_000 })
 
   test('notice memory that is changed after it was given to the disk', () => {
     const [events, key, value, broken] = [new EventQueue(), Buffer.from('key'), Buffer.alloc(LARGE_VALUE_BYTES, 1), [] as string[]]
     const disk = new SegmentDisk({
-      setup: read(SCENARIO).segments!, beginsOld: false, events, random: new Prng('1'), defer: (step) => { events.after(1, step) }, broken: (text) => { broken.push(text) }
+      setup: read(SCENARIO).segments!, events, random: new Prng('1'), defer: (step) => { events.after(1, step) }, broken: (text) => { broken.push(text) }
     })
     const open = disk.open()
     open.write([{ kind: 'put', key: logKey(toPartitionId(1), toLogIndex(1)), value }], () => { open.write([{ kind: 'put', key, value: value.fill(0) }], () => {}) })

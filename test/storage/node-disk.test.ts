@@ -1,13 +1,12 @@
 import { randomBytes } from 'node:crypto'
-import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import { downgradeDirectory, openLevelDisk, openNodeDisk } from '../../src/storage/index.js'
+import { openNodeDisk } from '../../src/storage/index.js'
 import type { NodeDisk } from '../../src/storage/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { openPathsIn, withoutUmask } from '../permissions.js'
-import { FailingFiles } from '../process/failing-files.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
 import { mount, takeSpace, unmount } from '../process/small-disks.js'
 import { ALL, conformsToDisk, outcome, put, remove, text, thrown, write } from './conformance.js'
@@ -152,26 +151,6 @@ suite('the log in real files', ({ test }) => {
       await disk.close()
       unmount(directory)
     }
-  })
-
-  test('a downgrade leaves everything in the database, and may be killed at any step', async () => {
-    for (let step = 1, isComplete = false; !isComplete; step++) {
-      const directory = await written(true)
-      const files = new FailingFiles(step)
-      isComplete = await downgradeDirectory(directory).then(() => true, () => false)
-      await files.end('killed')
-      expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'c'], `step ${step}`)
-      if (!isComplete) await downgradeDirectory(directory)
-      expect.equal([await lettersOf(await openLevelDisk(directory)), existsSync(join(directory, 'log'))], [['a', 'b', 'c'], false], `step ${step}`)
-    }
-  })
-
-  test('a downgrade refuses a directory without a database, and gives up no damaged value', async () => {
-    expect.match(await refusal(downgradeDirectory(temporaryDirectory())), /has no database/)
-    const directory = await written(false)
-    damage(directory, 'b')
-    expect.match(await refusal(downgradeDirectory(directory)), /0000000001\.segment is damaged/)
-    expect.ok(existsSync(firstSegment(directory)))
   })
 })
 

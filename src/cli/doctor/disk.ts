@@ -55,7 +55,7 @@ function dataExposed (directory: string, exposed: readonly string[]): Diagnosis 
 /** These are only warnings, because it takes the database to tell whether a file is needed. */
 function * logDiagnoses (folder: string, { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts): Iterable<Diagnosis> {
   const replace = 'replace this node (docs/when-a-machine-is-lost.md).'
-  if (fileCount === 0) yield warning('log_missing', `${folder} is missing or empty. It holds data, not messages.`, `Before an upgrade from a version without it, or after a downgrade, that is right. Otherwise put it back, or ${replace}`)
+  if (fileCount === 0) yield warning('log_missing', `${folder} is missing or empty. It holds data, not messages.`, `Put it back, or ${replace}`)
   if (damaged !== undefined) yield warning('log_damaged', `${damaged} is damaged at its beginning${others.length > 0 ? `, like ${others.length} more` : ''}.`, `Check the disk. If the node reports damage too, ${replace}`)
   if (isElsewhere) yield warning('log_elsewhere', `${folder} is on a file system of its own, whose free space the node does not watch.`, 'Stop the node, and move the whole data directory to one file system.')
 }
