@@ -98,6 +98,17 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok(await contents(target) === original)
   })
 
+  // Data directories may change without a migration, so these files are the way from one version to the next. Never write them anew.
+  test('restore also if commit 1724f00f has written them, full and incremental', async () => {
+    const [full, incremental] = ['test/backup/fixtures/format-1-full.backup', 'test/backup/fixtures/format-1-incremental.backup']
+    const both = ['0 kept never 1', '0 \xff\0 never \0\xfe', '7 empty never ', `7 expiring ${LATER_MS} e`]
+    await ends(0, 'restored', ['restore', '--replace', full], target)
+    expect.is(await contents(target), [...both, '0 changed never old', '0 deleted never x'].sort().join('\n'))
+    await ends(0, 'restored', ['restore', '--replace', full, incremental], target)
+    expect.is(await contents(target), [...both, '0 changed never new', '0 added never 2'].sort().join('\n'))
+    await restoresTo(original, 'full')
+  })
+
   test('change nothing without --replace, nor with it if the file is damaged', async () => {
     await batch(target.client, 9, [set('own')])
     const own = await contents(target)
