@@ -7,7 +7,7 @@ import { describeCause, hasCode } from './disk-errors.js'
 import { measureRoom } from './free-space.js'
 import { examineLog } from './log-examination.js'
 import type { LogExamination } from './log-examination.js'
-import { databaseDirectory, inspectDirectory, logDirectory } from './marker.js'
+import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
 import { defaultLevelDiskOptions } from './options.js'
 
 /** The probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
@@ -18,7 +18,7 @@ const PROBE_BYTES = 4096
 const FILE_SYSTEMS: ReadonlyMap<number, 'memory' | 'network'> = new Map([[0x01021994, 'memory'], [0x858458f6, 'memory'], [0x6969, 'network'], [0xff534d42, 'network'], [0xfe534d42, 'network']])
 
 /** What can be found out about a data directory without opening its database. */
-export type Examination = { readonly unusable: string } | {
+export type Examination = { readonly unusable: string, readonly advice?: string } | {
   readonly exists: boolean
   /** The process that has written its id there, if that process is alive. */
   readonly holder: number | undefined
@@ -49,7 +49,8 @@ export async function examineDirectory (directory: string, keyFile: string): Pro
     const existing = await nearestExisting(directory)
     const exists = existing === directory
     await access(existing, constants.R_OK | constants.W_OK | constants.X_OK)
-    const { marked, current, remains } = await inspectDirectory(directory)
+    const { marked, current, remains, isForeign } = await inspectDirectory(directory)
+    if (isForeign) return FOREIGN_FORMAT
     if (current) await access(databaseDirectory(directory), constants.W_OK)
     const log = await examineLog(directory)
     if (log.fileCount > 0) await access(logDirectory(directory), constants.W_OK)

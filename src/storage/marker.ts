@@ -1,4 +1,4 @@
-import { access, readdir } from 'node:fs/promises'
+import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasCode } from './disk-errors.js'
 import { writeFileDurably } from './durable-file.js'
@@ -8,6 +8,11 @@ const MARKER_TEXT = `{
 }
 `
 
+/** The version of all that a data directory holds. Until the first release it rises without a migration. */
+const FORMAT = 1
+const FORMAT_TEXT = `{ "format": ${FORMAT} }\n`
+
+const formatFile = (directory: string): string => join(directory, 'format.json')
 const markerFile = (directory: string): string => join(directory, 'database-exists.json')
 
 /** The directory of LevelDB's files. */
@@ -25,6 +30,17 @@ export async function writeMarker (directory: string): Promise<void> {
   await writeFileDurably(markerFile(directory), MARKER_TEXT)
 }
 
+/** Says which format a new directory will have. To be called before anything else is stored in it. */
+export async function writeFormat (directory: string): Promise<void> {
+  await writeFileDurably(formatFile(directory), FORMAT_TEXT)
+}
+
+/** Why a directory with `isForeign` cannot be used, and what to do. */
+export const FOREIGN_FORMAT = {
+  unusable: 'another version of GoKeyDB wrote it, in a format that this one does not read (format.json is missing or differs)',
+  advice: 'Start the cluster with that version, run "gokeydb backup FILE", and then "gokeydb restore FILE" on a new cluster of this version.'
+}
+
 /** What the files in a directory say about its history. Has to be read before LevelDB opens the database. */
 export interface DirectoryState {
   /** Whether the marker exists. */
@@ -33,16 +49,24 @@ export interface DirectoryState {
   readonly current: boolean
   /** Whether LevelDB's log or table files exist. LevelDB creates them only after it has created CURRENT. */
   readonly remains: boolean
+  /** Whether `writeFormat` was called. */
+  readonly hasFormat: boolean
+  /** Whether it has a database that this version must not open. */
+  readonly isForeign: boolean
 }
 
 export async function inspectDirectory (directory: string): Promise<DirectoryState> {
-  const [marked, files] = await Promise.all([
+  const [marked, files, format] = await Promise.all([
     access(markerFile(directory)).then(() => true, absent(false)),
-    readdir(databaseDirectory(directory)).catch(absent<string[]>([]))
+    readdir(databaseDirectory(directory)).catch(absent<string[]>([])),
+    readFile(formatFile(directory), 'utf8').catch(absent(undefined))
   ])
+  const [current, hasFormat] = [files.includes('CURRENT'), format === FORMAT_TEXT]
   return {
     marked,
-    current: files.includes('CURRENT'),
+    current,
+    hasFormat,
+    isForeign: current && !hasFormat,
     remains: files.some((file) => /\.(ldb|sst|log)$/.test(file))
   }
 }

@@ -14,7 +14,7 @@ import { FirstLevels } from './first-levels.js'
 import { FreeSpace, measureRoom } from './free-space.js'
 import { LevelDisk } from './level-disk.js'
 import type { Database } from './level-entries.js'
-import { databaseDirectory, inspectDirectory, writeMarker } from './marker.js'
+import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
 import { measureOpeningBytes, ReplayedLogs } from './replayed-logs.js'
 import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
 import type { LevelDiskOptions } from './options.js'
@@ -56,8 +56,10 @@ async function makeWritableDirectory (directory: string): Promise<void> {
 }
 
 async function openClaimed (directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {
-  const { marked, current, remains } = await inspectDirectory(directory)
+  const { marked, current, remains, hasFormat, isForeign } = await inspectDirectory(directory)
   if (!current && (marked || remains)) throw lost(directory, `${databaseDirectory(directory)}/CURRENT is missing`)
+  if (isForeign) throw new DiskError('read_failed', `the data directory ${directory} cannot be used: ${FOREIGN_FORMAT.unusable}. ${FOREIGN_FORMAT.advice}`)
+  if (!hasFormat) await writeFormat(directory)
   const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
   // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no more writes.
   const { availableBytes } = await measureRoom(directory)

@@ -282,6 +282,17 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     expect.match(failure.message, /is empty/)
   })
 
+  test('a directory of another version is refused with the way out, and left as it is', async () => {
+    await write(await opened(), put('a', '1'))
+    await open.splice(0)[0]?.close()
+    const [format, before] = [join(directory, 'format.json'), readdirSync(database())]
+    for (const change of [() => { rmSync(format) }, () => { writeFileSync(format, '{ "format": 2 }\n') }]) {
+      change()
+      expect.match((await refusal(directory)).message, /another version of GoKeyDB wrote it.*gokeydb backup.*gokeydb restore/)
+    }
+    expect.equal(readdirSync(database()), before)
+  })
+
   test('a database that was never written to may be missing', async () => {
     await (await opened()).close()
     rmSync(database(), { recursive: true })

@@ -25,7 +25,7 @@ export function * diskDiagnoses (directory: string, facts: DirectoryFacts | unde
     return
   }
   if ('unusable' in facts) {
-    yield critical('directory_unusable', `This user cannot keep data in ${directory}: ${facts.unusable}.`, 'Run this as the node\'s user, give the directory to that user, or choose another one with --data.')
+    yield critical('directory_unusable', `This user cannot keep data in ${directory}: ${facts.unusable}.`, facts.advice ?? 'Run this as the node\'s user, give the directory to that user, or choose another one with --data.')
     return
   }
   const { exists, isLost, isKeyExposed, exposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts

@@ -9,7 +9,7 @@ export interface LogFacts {
 }
 
 /** What `examineDirectory` of the storage room finds. It documents the fields. */
-export type DirectoryFacts = { readonly unusable: string } | {
+export type DirectoryFacts = { readonly unusable: string, readonly advice?: string } | {
   readonly exists: boolean
   readonly holder: number | undefined
   readonly isLost: boolean
