@@ -54,7 +54,6 @@ function writeHello (writer: Writer, hello: Hello): void {
   if (hello.level !== undefined) writer.uint(13, hello.level)
   if (hello.askedMs !== undefined) writer.uint(14, hello.askedMs)
   if (hello.invite !== undefined) writeInviteProof(writer, 15, hello.invite)
-  if (hello.answersInquiries !== undefined) writer.bool(16, hello.answersInquiries)
 }
 
 const HELLO_REQUIRED = fieldSet(1, 2, 4, 5, 7, 8, 9, 10)
@@ -73,7 +72,7 @@ function readHello (reader: Reader): Hello {
   let heardBatch = 0
   let length = 0
   let marks: readonly number[] = []
-  const optional: { level?: number, askedMs?: number, invite?: InviteProof, answersInquiries?: boolean } = {}
+  const optional: { level?: number, askedMs?: number, invite?: InviteProof } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -101,7 +100,6 @@ function readHello (reader: Reader): Hello {
       case 13: optional.level = reader.uint(); break
       case 14: optional.askedMs = reader.uint(); break
       case 15: optional.invite = readInviteProof(reader.message()); break
-      case 16: optional.answersInquiries = reader.bool(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

@@ -9,7 +9,6 @@ import { readRaise } from './levels.js'
 import { mapCommandProblem } from './map-command-problem.js'
 import { readSealPosition, writeSealPosition } from './map.js'
 import { readGroup, readMembers, writeGroup, writeMembers } from './members.js'
-import { isReasonOfOperator } from './plan.js'
 import { readRecover, writeRecover } from './recovery.js'
 import { readAddToken, readRevokeToken, writeToken } from './tokens.js'
 import type { ConfiguredPlacement, MapCommand, SealPosition } from './messages.js'
@@ -50,7 +49,6 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
     case 'scale':
       writer.uint(1, command.partitionCount).uint(2, command.stepCount).uint(3, command.sizeBytes)
       if (command.placement !== undefined) writePlacement(writer, 4, command.placement)
-      if (command.keepsPartitionCount === true) writer.bool(5, true)
       break
     case 'cancel':
       writer.uint(1, command.epoch ?? 0)
@@ -172,11 +170,9 @@ function readScale (reader: Reader): MapCommand {
   const numbers = [0, 0, 0, 0]
   let seen = 0
   let placement: ConfiguredPlacement | undefined
-  let keepsCount = false
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field <= 3) numbers[field] = reader.uint()
     else if (field === 4) placement = readPlacement(reader.message())
-    else if (field === 5) keepsCount = reader.bool()
     else {
       reader.skip()
       continue
@@ -184,7 +180,7 @@ function readScale (reader: Reader): MapCommand {
     seen = markSeen(seen, field)
   }
   requireFields('scaling', seen, SCALE_REQUIRED)
-  return { kind: 'scale', partitionCount: numbers[1] ?? 0, stepCount: numbers[2] ?? 0, sizeBytes: numbers[3] ?? 0, placement, ...(keepsCount ? { keepsPartitionCount: true } : {}) }
+  return { kind: 'scale', partitionCount: numbers[1] ?? 0, stepCount: numbers[2] ?? 0, sizeBytes: numbers[3] ?? 0, placement }
 }
 
 function readCancel (reader: Reader): MapCommand {
@@ -203,7 +199,7 @@ function readCancel (reader: Reader): MapCommand {
     seen = markSeen(seen, field)
   }
   requireFields('cancelling', seen, fieldSet(1, 2))
-  return { kind: 'cancel', epoch: epoch === 0 ? undefined : epochFrom(epoch), reason, ...(isByOperator || isReasonOfOperator(reason) ? { byOperator: true } : {}) }
+  return { kind: 'cancel', epoch: epoch === 0 ? undefined : epochFrom(epoch), reason, ...(isByOperator ? { byOperator: true } : {}) }
 }
 
 function readFinish (reader: Reader): MapCommand {

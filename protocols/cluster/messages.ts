@@ -114,10 +114,10 @@ export interface ClusterMap {
   /**
    * The latest requests to change a setting, made by editing a configuration file or by an operator's command. Oldest first; absent if there are
    * none. The list changes without a new epoch, so only the system partition's own state has all of it. The effect of a `MapCommand` must not depend
-   * on the list, because older versions drop it.
+   * on the list.
    */
   readonly requests?: readonly SettingRequest[]
-  /** The level of commands that all members know and that logs may contain (`COMMAND_LEVEL`). It never falls. Absent at level 1. */
+  /** The level of commands that all members know and that logs may contain (`COMMAND_LEVEL_KNOWN`). It never falls. Absent at level 1. */
   readonly level?: number
   /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
   readonly tokens?: readonly MapToken[]
@@ -173,11 +173,6 @@ export type MapCommand =
     /** A power of two. */
     readonly partitionCount: number
     readonly placement: ConfiguredPlacement | undefined
-    /**
-     * Set by nodes of older versions in a request that only changes the placement. The coordinator then replaces `partitionCount` with the cluster's
-     * current number, which the requesting node may not know yet. The flag is never in the log.
-     */
-    readonly keepsPartitionCount?: true
     /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
     readonly stepCount: number
     readonly sizeBytes: number
@@ -370,8 +365,6 @@ export type ClusterMessage =
     readonly askedMs?: number
     /** Present if the sender has joined with an invite, or wants to. */
     readonly invite?: InviteProof
-    /** Whether the sender knows `InquiryMessage`. Absent in older versions. */
-    readonly answersInquiries?: boolean
   }
   /** The sender has accepted the receiver's identity. */
   | { readonly kind: 'welcome', readonly clock?: ClockReading }

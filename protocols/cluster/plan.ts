@@ -15,17 +15,6 @@ const kindByNumber = namesByNumber<PlanStepKind>(numberByKind)
 const numberByStage = { waiting: 1, running: 2, done: 3 } as const satisfies Record<PlanStage['state'], number>
 const stageByNumber = namesByNumber<PlanStage['state']>(numberByStage)
 
-/**
- * The `reason` of a plan that an operator has cancelled. Older versions, which lack the field `cancelledByOperator`, recognise such a plan by this
- * text. So the text must not change while a cluster can still include such versions.
- */
-export const CANCELLED_BY_OPERATOR = 'an operator cancelled it'
-
-/** Older versions, which lack the field `cancelledByOperator`, write one of these texts as the `reason` when an operator cancels a plan. */
-const REASONS_OF_OPERATOR: readonly string[] = [CANCELLED_BY_OPERATOR, 'somebody asked for it']
-
-export const isReasonOfOperator = (reason: string): boolean => REASONS_OF_OPERATOR.includes(reason)
-
 export function writeShape (writer: Writer, field: number, { partitionCount, replicaCount, groups }: ClusterShape): void {
   assert(groups.length <= MAP_GROUP_COUNT_MAX, 'more groups than a receiver accepts')
   const begun = writer.begin(field)
@@ -89,7 +78,7 @@ export function readScalePlan (reader: Reader): ScalePlan {
         requireFields('plan', seen, SCALE_PLAN_REQUIRED)
         const named = stateByNumber[state]
         if (named === undefined || named === 'none' || named === 'proposed' || from === undefined || to === undefined) throw new DecodeError(`a cluster map with an incomplete plan, or one in state ${state}`)
-        return { epoch: epochFrom(epoch), state: named, from, to, stepCount, sizeBytes, reason, ...(isByOperator || isReasonOfOperator(reason) ? { cancelledByOperator: true } : {}) }
+        return { epoch: epochFrom(epoch), state: named, from, to, stepCount, sizeBytes, reason, ...(isByOperator ? { cancelledByOperator: true } : {}) }
       }
       case 1: epoch = reader.uint(); break
       case 2: state = reader.uint(); break

@@ -68,7 +68,6 @@ export interface FileSettings {
 
 /**
  * Asks the coordinator to consider the edits in `file`, if given, and then to reply with all recorded `SettingRequest`s.
- * Older versions skip this message, and never answer.
  */
 export interface SettingsRequest {
   readonly kind: 'settings-request'

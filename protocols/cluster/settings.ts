@@ -10,8 +10,7 @@ import { readSettingEdit, readSettingRequest, writeSettingEdits, writeSettingReq
 export interface MapEntry {
   readonly command: MapCommand
   /**
-   * The requested changes to the cluster's settings. If present, this list replaces `ClusterMap.requests`, whatever the command does. Older versions
-   * skip this field, and apply only the command.
+   * The requested changes to the cluster's settings. If present, this list replaces `ClusterMap.requests`, whatever the command does.
    */
   readonly requests: readonly SettingRequest[] | undefined
 }

@@ -14,7 +14,7 @@ export interface NodeCondition {
   /** How much free space the node's disk has. The values mean the same as `DiskRoom` in the replication protocol. */
   readonly room: 'ample' | 'short' | 'none'
   readonly freeBytes: number
-  /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. Older versions send none. */
+  /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. */
   readonly unreached: readonly MemberId[]
 }
 

@@ -55,10 +55,7 @@ export const INTEGER_MIN = -(2n ** 63n)
 export const INTEGER_MAX = 2n ** 63n - 1n
 
 /**
- * Which commands the members of a cluster know. Level 1 has set, get and delete of UTF-8 keys in database 0. Level 2 has transactions, expiry,
- * databases, keys of any bytes, scans, clears and watches. Level 3 has the tokens of clients in the cluster map. Level 4 has invites and revoked
- * nodes.
+ * The level of commands that this version knows. A version that adds a command takes the next level, and uses the command only once its cluster has
+ * that level (`src/cluster-map/DESIGN.md`, "Levels").
  */
-export const COMMAND_LEVEL = { plain: 1, transactions: 2, tokens: 3, invites: 4 } as const
-/** The level that this version knows. */
-export const COMMAND_LEVEL_KNOWN = COMMAND_LEVEL.invites
+export const COMMAND_LEVEL_KNOWN = 1

@@ -10,7 +10,7 @@ import { readTrace, writeTrace } from './trace.js'
 import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
 
-/** Failure code 7 is reserved: no version of this software sends it, but earlier versions would read it as "outcome unknown". */
+/** Failure code 7 is reserved. */
 const numberByFailure = {
   not_master: 1, misrouted: 2, mastership_lost: 3, overloaded: 4, disk_full: 5, storage_failed: 6,
   read_timeout: 8, stopping: 9

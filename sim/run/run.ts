@@ -261,7 +261,6 @@ class Run {
       node.slowness = 1
       node.clock.drift(0, world.events.nowUs)
       node.clockChanged()
-      if (!this.#actions.lost.has(node.name)) world.upgrade(node.name)
       if (node.driver === undefined && !this.#actions.lost.has(node.name)) world.startIfStopped(node.name)
     }
   }

@@ -36,7 +36,7 @@ export type Fault =
   | { readonly do: 'clock-drift', readonly node: NodeSelector, readonly ppm: number }
   /** Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another step changes it. */
   | { readonly do: 'wall-clock', readonly node: NodeSelector, readonly aheadUs: number, readonly behindUs: number }
-  /** For the workload `upgrade`: stops a node that plays the version before transactions, and starts it as the present version. */
+  /** For the workload `upgrade`: stops a node, and starts it as a version that knows the next level of commands. */
   | { readonly do: 'upgrade', readonly node: NodeSelector }
   /** Cuts all links between different groups, in both directions. */
   | { readonly do: 'cut', readonly groups: readonly (readonly NodeSelector[])[] }

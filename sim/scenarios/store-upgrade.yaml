@@ -1,7 +1,7 @@
 about: |-
-  Given three nodes of the version before transactions, with clients that also try what is new,
+  Given three nodes with clients, and a version that knows the next level of commands,
   when two are upgraded while the third is down, and the third comes back old and is upgraded last,
-  then nothing new is logged until all three know it, no key is lost, and in the end everything works.
+  then the level does not rise until all three know it, and no write is lost.
 store: {workloads: [upgrade, expiry], rate: 60/s}
 steps:
   - {at: 200ms, upgrade: node1}

@@ -1,20 +1,12 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { logRange, parseMetaKey, verifiedPayload } from '../../src/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
-import { decodeCommandEntry } from '../../protocols/kv/index.js'
 import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 
 export interface LoggedEntry extends LogEntry {
   /** When the entry was first passed to a disk, in virtual µs. */
   readonly loggedUs: number
-}
-
-/** Whether an entry has something that the version before transactions cannot read. */
-export function needsLevelTwo ({ kind, payload }: LogEntry): boolean {
-  if (kind !== 'commands') return false
-  const { origins, timeMs, removals } = decodeCommandEntry(payload)
-  return timeMs !== undefined || removals !== undefined || origins.some(({ commands }) => commands.some(({ write: { op } }) => op !== 'set' && op !== 'delete'))
 }
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]

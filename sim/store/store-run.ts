@@ -1,16 +1,17 @@
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { Observer } from '../observe/index.js'
 import type { Scenario, StoreLoad, Workload } from '../scenario/index.js'
+import { NEXT_LEVEL } from '../world/world.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { checkAnswers } from './checks/answers.js'
 import { DiskSamples } from './checks/disks.js'
 import type { Report } from './checks/evidence.js'
-import { counterProblem, fencingProblem, upgradeProblem } from './checks/promises.js'
+import { counterProblem, fencingProblem } from './checks/promises.js'
 import type { FinalValues } from './checks/promises.js'
 import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { StoreClients } from './clients.js'
-import { Logs, needsLevelTwo } from './logs.js'
+import { Logs } from './logs.js'
 import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
 import { Totals } from './totals.js'
@@ -25,7 +26,6 @@ import type { Lock } from './workloads/locks.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
 import { runClears, runTransactions } from './workloads/transactions.js'
-import { runUpgrade } from './workloads/upgrade.js'
 import { runWatches } from './workloads/watches.js'
 import type { StoreWatcher } from './workloads/watches.js'
 
@@ -53,15 +53,12 @@ export class StoreRun {
   readonly #logs: Logs
   readonly #model: Model
   readonly #disks = new DiskSamples()
-  /** The nodes whose last process played the version before transactions. */
-  readonly #oldNodes = new Set<VirtualNode>()
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
   #snapshots: readonly ReadSnapshot[] = []
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
-  #kept: ReadonlyMap<string, string> = new Map()
 
   constructor (context: StoreContext) {
     const { world, seed, scenario, load, observer } = context
@@ -69,9 +66,10 @@ export class StoreRun {
     this.#stage = { world, seed, load, paddedOneIn: scenario.segments?.paddedOneIn ?? 0, clients: new StoreClients(world, this.#broken), totals: this.totals, isClosing: false, busyCount: 0 }
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
     this.#model = new Model(this.#logs, scenario.partitions, this.totals)
-    // A node that starts late is of the present version, because an older one could not join after the upgrade.
-    const isEarly = ({ name }: VirtualNode): boolean => !scenario.late.includes(name) && !scenario.joiners.includes(name)
-    if (this.#has('upgrade')) for (const node of [...world.nodes.values()].filter(isEarly)) node.commandLevel = 1
+    if (!this.#has('upgrade')) return
+    // A node that comes late is of the next version, because an older one could not join after the upgrade.
+    world.commandLevel = NEXT_LEVEL
+    for (const node of world.nodes.values()) if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name)) node.commandLevel = NEXT_LEVEL
   }
 
   #has (...workloads: Workload[]): boolean {
@@ -102,32 +100,33 @@ export class StoreRun {
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('locks')) this.#locks = runLocks(stage)
-    if (this.#has('upgrade')) this.#kept = runUpgrade(stage)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
+      if (this.#has('upgrade')) this.#checkLevel()
       if (!stage.isClosing) stage.world.events.after(SAMPLE_EVERY_US, sample)
     }
     sample()
   }
 
+  #checkLevel (): void {
+    const { world } = this.#context
+    const drivers = world.running().flatMap(({ driver }) => driver ?? [])
+    if (!drivers.some((driver) => driver.status().level.cluster === NEXT_LEVEL)) return
+    this.totals.add('upgrade: samples at the next level')
+    const isMember = ({ peer }: VirtualNode): boolean => drivers.every((driver) => driver.map()?.members.some((each) => each.peer === peer) !== false)
+    const old = [...world.nodes.values()].find((node) => node.commandLevel !== NEXT_LEVEL && isMember(node))
+    if (old !== undefined) this.#report('upgrade', this.#nowUs, `the cluster has a level that its member ${old.name} does not know`)
+  }
+
   /** A process starts. */
   started (name: string): void {
     const node = this.#context.world.node(name)
-    if (node.commandLevel === 1) this.#oldNodes.add(node)
-    else this.#oldNodes.delete(node)
     this.#disks.take(node, this.#nowUs)
   }
 
   /** A batch is passed to a disk. */
   submitted (atUs: number, operations: readonly DiskOperation[]): void {
-    const entries = this.#logs.submitted(atUs, operations)
-    if (this.#oldNodes.size === 0) return
-    this.totals.add('upgrade: entries among mixed versions', this.#oldNodes.size < this.#context.world.nodes.size ? entries.length : 0)
-    const entry = entries.find(needsLevelTwo)
-    if (entry === undefined) return
-    const maps = this.#context.world.running().flatMap(({ driver }) => driver?.map() ?? [])
-    const member = [...this.#oldNodes].find(({ peer }) => maps.every(({ members }) => members.some((each) => each.peer === peer)))
-    if (member !== undefined) this.#report('upgrade', atUs, `entry ${entry.index} of a log needs level 2, which the member ${member.name} does not know`)
+    this.#logs.submitted(atUs, operations)
   }
 
   nodeEnded (node: VirtualNode): void {
@@ -151,7 +150,7 @@ export class StoreRun {
     const time = new TimeRules(scenario, this.#nowUs)
     const finale = new Finale(stage, this.#scans, (watcher) => { this.#watchers.push(watcher) }, this.#broken)
     const isHealed = scenario.expect.heals && stage.busyCount === 0
-    const problem = isHealed ? await finale.run(this.#counters, this.#kept, time, SETTLE_MS) : undefined
+    const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
     if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
     // The observer learns of commits from batches and reports, which may follow the answers.
     await world.run(1000)
@@ -190,9 +189,6 @@ export class StoreRun {
       this.#reportAny('counter', counterProblem(counter, values))
       this.totals.add('counters: increments', counter.raisedCount)
     }
-    if (!this.#has('upgrade') || isCleared(0)) return
-    this.#reportAny('upgrade', upgradeProblem(this.#kept, values))
-    this.totals.add('upgrade: keys kept', this.#kept.size)
   }
 
   /** A key that is due by the true time, but still stored. */

@@ -66,7 +66,7 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
-  /** The level of commands that the next process knows; undefined for that of this version. With 1 it plays the version before transactions. */
+  /** The level of commands that the next process knows; undefined for that of this version. */
   commandLevel: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']

@@ -1,6 +1,7 @@
 import { assert, Prng, silentLogger } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import type { AnswerCallback, KvAnswer, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
 import type { MediumHooks } from '../disk/medium.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
@@ -46,11 +47,16 @@ export interface WorldOptions {
   readonly log?: (node: string) => Logger
 }
 
+/** What the next version will know. It has no new commands here, so it shows only how the level is agreed on. */
+export const NEXT_LEVEL = COMMAND_LEVEL_KNOWN + 1
+
 /** Runs whole nodes with their production code. Only the clocks, the disks and the network are virtual. The seed determines the whole run. */
 export class World {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
   readonly nodes = new Map<string, VirtualNode>()
+  /** The `VirtualNode.commandLevel` of nodes that are added from now on. */
+  commandLevel: number | undefined
   /** The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`. */
   readonly copies: VirtualNode[] = []
   /**
@@ -117,6 +123,7 @@ export class World {
     const unreachable = unreachableAddressesAt(this.nodes.size, (this.#options.addresses ?? 1) - 1)
     for (const each of unreachable) this.network.makeUnreachable(each)
     const node = new VirtualNode(this.#surroundings, { name, address, unreachable, disk, clock: new NodeClock(clock), chance: new Prng(`${this.#options.seed}/${name}/crashes`), origin, join })
+    node.commandLevel = this.commandLevel
     this.nodes.set(name, node)
     this.#names.set(address, name)
     return node
@@ -207,11 +214,11 @@ export class World {
     this.node(name).stop(() => { this.crash(name, 'nothing') })
   }
 
-  /** Installs the present version on a node that plays an older one (`VirtualNode.commandLevel`). A running node is stopped and started again. */
+  /** Installs a version that knows the next level of commands. A running node is stopped and started again. */
   upgrade (name: string): void {
     const node = this.node(name)
-    if (node.commandLevel === undefined) return
-    node.commandLevel = undefined
+    if (node.commandLevel === NEXT_LEVEL) return
+    node.commandLevel = NEXT_LEVEL
     const restart = (): void => {
       this.crash(name, 'nothing')
       if (!node.hasDeparted) this.startIfStopped(name)

@@ -21,7 +21,6 @@ export type KvErrorDetail =
   /** The operation with this index is impossible. */
   | { readonly code: 'operation_invalid', readonly operation: number, readonly reason: string }
   /** Some members run a version that does not know the request. */
-  | { readonly code: 'upgrade_pending', readonly feature: string, readonly reason: string }
   | { readonly code: 'reader_too_slow' }
   | { readonly code: 'client_limited', readonly who: string, readonly limit: string, readonly retryAfterSeconds: number }
   | { readonly code: 'overloaded', readonly reason: string, readonly retryAfterSeconds: number }
@@ -66,7 +65,6 @@ export const outcomeByCode = {
   idempotency_key_reused: 'unchanged',
   condition_failed: 'unchanged',
   operation_invalid: 'unchanged',
-  upgrade_pending: 'unchanged',
   reader_too_slow: 'unchanged',
   client_limited: 'unchanged',
   overloaded: 'unchanged',
@@ -126,7 +124,6 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'idempotency_key_reused': return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
     case 'condition_failed': return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
     case 'operation_invalid': return `operation ${detail.operation} is impossible: ${detail.reason}`
-    case 'upgrade_pending': return `${detail.feature} cannot be used until every member runs a version that knows it: ${detail.reason}`
     case 'reader_too_slow': return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
     case 'client_limited': return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`
     case 'overloaded': return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`

@@ -14,11 +14,11 @@ export interface AdvisedMember {
   /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
   readonly multiaddrs?: readonly string[]
-  /** The running members that this member cannot connect to. Null if it has not answered, and missing if the queried node runs an older version. */
+  /** The running members that this member cannot connect to. Null if it has not answered. */
   readonly cannotReach?: readonly string[] | null
 }
 
-/** The fields of `GET /status` that the advice uses; nodes of older versions may omit some. */
+/** The fields of `GET /status` that the advice uses. */
 export interface AdvisedStatus {
   readonly name?: string
   readonly reasons?: readonly string[]
@@ -32,8 +32,6 @@ export interface AdvisedStatus {
   readonly partitions?: { readonly count: number, readonly masterless?: number }
 }
 
-/** How long a new member gets to connect to the others before a missing connection is reported, in ms. */
-const CONNECT_GRACE_MS = 10_000
 /** The smallest number of members with which a cluster survives the loss of one. */
 export const MEMBERS_TO_LOSE_ONE = 3
 
@@ -64,9 +62,6 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     ...typeof level?.advice === 'string' ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`] : [],
     ...typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : [],
     ...unreachedAdvice(members),
-    // A node of an older version omits `cannotReach` and reports only its own connections.
-    ...admitted.filter(({ cannotReach, health, reached, sinceMs = 0 }) => cannotReach === undefined && health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
-      .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
     ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
       ? []
       : [isAwaitingCopies ? `wait until ${name} is ready before you stop or replace another node` : toleranceText(failureTolerance, missing.length > 0, admitted.length)]

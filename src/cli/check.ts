@@ -51,7 +51,6 @@ export function healthIn ({ status, body }: NodeAnswer, node: NodeClient): Json<
   if (status === 200 && isHealth(body)) return body
   const refusal = refusalOf(body)
   if (refusal === undefined) throw node.unexpectedAnswer(status)
-  if (status === 404) throw new Error(`${node.url} runs an older version, which has no /v1/health; use "gokeydb members"`)
   if (status !== 503) throw new Error(`${node.url}: ${refusal.message}`)
   const what = `${node.url}: ${refusal.message}`
   return { status: 'critical', summary: what, findings: [{ code: 'not_ready', severity: 'critical', what, next: 'Ask again in a moment, or ask another node.' }] }

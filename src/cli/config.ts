@@ -27,7 +27,6 @@ export interface Settings {
 export async function configText (url: string, { json, ...presented }: WithToken & { readonly json: boolean }): Promise<string> {
   const node = new NodeClient(url, 'config', json ? ['--json'] : [], presented)
   const { status, body } = await node.ask('/v1/cluster/config?timeout=3000')
-  if (status === 404 && refusalOf(body) !== undefined) throw new Error(`the node at ${url} runs an older version, which has no such report; ask an upgraded node`)
   if (status !== 200 || !isSettings(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
   return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
 }
@@ -42,7 +41,7 @@ export function renderConfig ({ node, confirmed, changing, settings, requests }:
   const followed = settings.map(({ value, origin }) => [value, origin?.from ?? UNKNOWN, String(origin?.epoch ?? UNKNOWN)])
   const others = requests.filter(({ state }) => state !== 'followed').toReversed().map(({ value, from, epoch, state }) => [value, from, String(epoch), state])
   const notes = [
-    ...confirmed ? [] : [`the coordinator did not answer, so these are the values known to ${node}; the coordinator may be lost or run an older version: "gokeydb members ${address}" shows which\n`],
+    ...confirmed ? [] : [`the coordinator did not answer, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"\n`],
     ...changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : [],
     ...requests.flatMap(({ state, value, from }) => state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []),
     ...settings.flatMap(({ setting, value, file }) => file === null || file === value || requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)

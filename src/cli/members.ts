@@ -22,7 +22,6 @@ interface Member {
   readonly self: boolean
   readonly rttMs?: number | null
   readonly localHealth?: number | null
-  /** This field and the following ones are missing if the asked node runs an older version. */
   readonly answer?: string
   readonly version?: string | null
   readonly ready?: boolean | null
@@ -60,12 +59,11 @@ export async function membersText (url: string, { json, ...presented }: WithToke
  * `adviceOf` covers the asked node's own disk.
  */
 function notesOf (members: readonly Member[]): string[] {
-  if (members.some(({ answer }) => answer === undefined)) return ['the asked node runs an older version, which does not ask the members for their versions and disks']
   const others = members.filter(({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health))
   const silent = others.filter(({ answer }) => answer === 'silent').map(({ name }) => name)
   const unaskedCount = others.filter(({ answer }) => answer === 'not_asked').length
   return [
-    ...silent.length === 0 ? [] : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost, or run an older version`],
+    ...silent.length === 0 ? [] : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`],
     ...unaskedCount === 0 ? [] : [`the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`],
     ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
   ]

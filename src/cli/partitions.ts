@@ -6,8 +6,7 @@ import { alignedText, jsonText, UNKNOWN } from './text.js'
 interface Partition {
   readonly partition: number
   readonly master: string | null
-  /** Nodes of older versions do not send this field. */
-  readonly masterState?: string
+  readonly masterState: string
   readonly slaves: readonly string[]
   readonly preferred: string | null
   readonly term: number | null
@@ -45,10 +44,9 @@ export function renderPartitions (partitions: readonly Partition[], address: str
     return count === 0 ? [] : [`${count} of ${partitions.length} partitions: ${text}\n`]
   }
   const notes = [
-    ...note('unconfirmed', 'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost, or run an older version'),
+    ...note('unconfirmed', 'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost'),
     ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
-    ...note('unknown', `the master is unknown, because some replicas did not answer; ${seeMembers}`),
-    ...partitions.some(({ masterState }) => masterState === undefined) ? ['the asked node runs an older version, which does not ask the other members who the master of each partition is\n'] : []
+    ...note('unknown', `the master is unknown, because some replicas did not answer; ${seeMembers}`)
   ]
   return `${alignedText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
 }

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import type { ClientCertificate } from './certificate.js'
-import { ClientError, parseObject } from './errors.js'
+import { parseObject } from './errors.js'
 import { Nodes } from './nodes.js'
 import type { Answer, CallOptions, Request } from './nodes.js'
 import { bufferOf, entryIn, numberIn, objectsIn, queryOf, stepJson } from './shapes.js'
-import type { Bytes, Entry, Operation, Transaction, TransactionAnswer } from './shapes.js'
+import type { Bytes, Entry, Transaction, TransactionAnswer } from './shapes.js'
 import { watch } from './watch.js'
 import type { WatchEvent, WatchRequest } from './watch.js'
 
@@ -55,7 +55,6 @@ const PAGE_KEY_COUNT_DEFAULT = 1000
 /** The longest that a node allows. A clear is not tried again, and a prefix may have many pages. */
 const CLEAR_DEADLINE_MS = 60_000
 const JSON_TYPE = { 'content-type': 'application/json' }
-const FORM_TYPE = { 'content-type': 'application/x-www-form-urlencoded' }
 const CONFLICT = 'condition_failed'
 
 /** A client of one cluster, over HTTP (`DESIGN.md`). Every method throws a `ClientError` if it fails. */
@@ -70,14 +69,8 @@ export class Client {
 
   /** Undefined if there is no such key. */
   async get (database: number, key: Bytes, options?: CallOptions): Promise<Entry & { readonly value: Buffer } | undefined> {
-    const read = { method: 'GET', effect: 'read', answerCodes: ['key_missing'] } as const
-    let answer: Answer
-    try {
-      answer = await this.#nodes.ask({ ...read, path: `/v1/kv?${queryOf([['key', key], ['db', database]])}` }, options)
-    } catch (error) {
-      if (!isOfOlderCluster(error) || database !== 0) throw error
-      answer = await this.#nodes.ask({ ...read, path: `/get?${queryOf([['key', key]])}` }, options)
-    }
+    const path = `/v1/kv?${queryOf([['key', key], ['db', database]])}`
+    const answer = await this.#nodes.ask({ method: 'GET', path, effect: 'read', answerCodes: ['key_missing'] }, options)
     const { status, headers, body } = answer
     const expiresAtMs = headers['x-expires-at'] === undefined ? undefined : Number(headers['x-expires-at'])
     return status === 404 ? undefined : { key: bufferOf(key), value: body, revision: revisionOf(answer), expiresAtMs }
@@ -93,15 +86,7 @@ export class Client {
   /** Applies all operations at once, if all checks hold. An impossible operation, such as adding to a text, is an error. */
   async transact ({ database, checks = [], operations }: Transaction, options: WriteOptions = {}): Promise<TransactionAnswer> {
     const body = JSON.stringify({ db: database, checks: checks.map(stepJson), operations: operations.map(stepJson) })
-    try {
-      return transactionAnswerOf(await this.batch(body, operations.every(({ op }) => op === 'get') ? 'read' : options.isRepeatable === true ? 'repeatable' : 'atomic', options))
-    } catch (error) {
-      const plain = database === 0 && checks.length === 0 && operations.length === 1 ? plainWriteOf(operations[0] as Operation) : undefined
-      if (!isOfOlderCluster(error) || plain === undefined) throw error
-      const result = parseObject((await this.#nodes.ask(plain, options)).body.toString()) ?? {}
-      const revision = numberIn(result, 'revision')
-      return { kind: 'committed', revision, results: [result], answer: { revision, results: [result] } }
-    }
+    return transactionAnswerOf(await this.batch(body, operations.every(({ op }) => op === 'get') ? 'read' : options.isRepeatable === true ? 'repeatable' : 'atomic', options))
   }
 
   /**
@@ -154,18 +139,6 @@ export class Client {
   close (): void {
     this.#nodes.close()
   }
-}
-
-/** Whether the request was refused only because some nodes are of a version without `/v1/kv` and `/v1/batch`. */
-const isOfOlderCluster = (error: unknown): boolean =>
-  error instanceof ClientError && error.outcome === 'unchanged' && (error.code === 'upgrade_pending' || error.code === 'not_implemented')
-
-/** The request for an operation in the routes that every version has, if there is one. */
-function plainWriteOf (operation: Operation): Request | undefined {
-  const post = { method: 'POST', headers: FORM_TYPE, effect: 'once' } as const
-  if (operation.op === 'delete') return { ...post, path: '/delete', body: queryOf([['key', operation.key]]) }
-  if (operation.op !== 'set' || operation.ttl !== undefined) return undefined
-  return { ...post, path: '/set', body: queryOf([['key', operation.key], ['value', operation.value]]) }
 }
 
 /** A proxy that compresses may have made the tag weak (`W/"7"`). */

@@ -3,8 +3,7 @@ import { toEpoch } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
 import { INVITE_COUNT_MAX, REVOKED_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { AdmissionCommand, ClusterMap, MapAdmission, MapInvite } from '../../protocols/cluster/index.js'
-import { COMMAND_LEVEL } from '../../protocols/kv/index.js'
-import { isClosed, isRevoked, levelOf, memberByPeer } from './lookup.js'
+import { isClosed, isRevoked, memberByPeer } from './lookup.js'
 import { applyLose } from './lost-members.js'
 import { changed, refuse, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
@@ -18,7 +17,6 @@ export const NEW_INVITE_ADVICE = 'run "gokeydb invite" on a member, and "gokeydb
 export const REVOKED_TEXT = `this node was revoked; to use its machine again, move its data directory away, ${NEW_INVITE_ADVICE}`
 
 export function applyAdmissionCommand (map: ClusterMap, command: AdmissionCommand): MapStep {
-  if (levelOf(map) < COMMAND_LEVEL.invites) return refuse(map, 'outdated', 'not all members know invites')
   const { admission = OPEN } = map
   switch (command.kind) {
     case 'add-invite': return addInvite(map, admission, command)

@@ -76,7 +76,7 @@ export function membersBeside (map: ClusterMap, member: MemberId): readonly Memb
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
 }
 
-/** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL`); 1 without a map. */
+/** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL_KNOWN`); 1 without a map. */
 export const levelOf = (map: ClusterMap | undefined): number => map?.level ?? 1
 
 /** Whether the cluster admits only invited nodes. */

@@ -105,8 +105,6 @@ function completesFoundingGroups (map: ClusterMap, requests: Requests, { partiti
 
 /**
  * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is already recorded.
- * A command that has a placement is recorded as a file edit: nodes of an older version send their file's settings as such a command, without saying
- * which settings were edited.
  * @param asked the command as the node sent it
  * @param complete the command as it is applied
  */
@@ -118,7 +116,7 @@ export function recordScale (map: ClusterMap, node: NodeName | undefined, asked:
   const source = placement === undefined ? 'command' : 'file'
   let requests = known
   for (const setting of SETTING_NAMES) {
-    if (setting === 'partitions' ? asked.keepsPartitionCount === true : placement === undefined) continue
+    if (setting !== 'partitions' && placement === undefined) continue
     const newest = newestRequest(requests, setting)
     if (newest?.state === 'accepted' && newest.source === source && newest.value === values[setting]) continue
     requests = withRequest(requests, { setting, value: values[setting], source, node, state: 'accepted', epoch: after.epoch, leaving: [], missing: [] })

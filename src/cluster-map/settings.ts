@@ -73,8 +73,8 @@ export const editTo = (requests: readonly SettingRequest[], setting: SettingName
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
- * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, the cancellation of a plan (the steps
- * towards new settings), and changes made by a coordinator of an older version. In the returned list, the newest accepted request for each setting
+ * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, and the cancellation of a plan (the steps
+ * towards new settings). In the returned list, the newest accepted request for each setting
  * has the value that the cluster has or is changing to.
  */
 export function requestsOf (map: ClusterMap): readonly SettingRequest[] {

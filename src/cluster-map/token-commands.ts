@@ -2,14 +2,11 @@
 import { toEpoch } from '../base/index.js'
 import { TOKEN_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
-import { COMMAND_LEVEL } from '../../protocols/kv/index.js'
-import { levelOf } from './lookup.js'
 import { changed, refuse, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
 export function applyAddToken (map: ClusterMap, { token, epoch }: MapCommand & { readonly kind: 'add-token' }): MapStep {
   const { tokens = [], revokedEpoch = 0 } = map
-  if (levelOf(map) < COMMAND_LEVEL.tokens) return refuse(map, 'outdated', 'not all members know tokens')
   if (tokens.some(({ hash }) => hash === token.hash)) return unchanged(map)
   if (tokens.some(({ name }) => name === token.name)) return refuse(map, 'name_taken', `there is a token named ${token.name} already; choose another name, or revoke it first`)
   // Requests are repeated, so this may be a late copy of the one that added the revoked token.

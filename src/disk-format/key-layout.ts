@@ -55,8 +55,7 @@ export const KEY_PREFIX = {
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
   /**
-   * `‖ partition(4) ‖ peer id`: a session, which ensures that each write from the peer is applied at most once. Earlier versions used the prefix 0x40
-   * and two bytes for the partition. The prefix had to change too, because old and new keys cannot be told apart by their length.
+   * `‖ partition(4) ‖ peer id`: a session, which ensures that each write from the peer is applied at most once.
    */
   session: 0x41,
   /** `‖ sequence(8)`: which buckets and revisions a chunk of the history for watches covers. */

@@ -28,7 +28,6 @@ export const statusByCode = {
   host_unknown: 421,
   internal: 500,
   not_implemented: 501,
-  upgrade_pending: 501,
   no_quorum: 503,
   not_ready: 503,
   stopping: 503,

@@ -3,7 +3,7 @@
  * and moves carry it without knowing what it is. Numbers are big-endian, with their bytes in parentheses.
  *
  *     key                                      generation 0 of database 0, as all versions have stored it
- *     FF 00 ‖ key without its first byte       the same, if the key begins with FF. UTF-8, which is all that older versions took, never does
+ *     FF 00 ‖ key without its first byte       the same, if the key begins with FF. UTF-8 never does
  *     FF 01 ‖ database(2) ‖ generation(6) ‖ key
  *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction

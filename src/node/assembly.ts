@@ -155,7 +155,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const { options, boot, ports: { transport }, turn } = this.#given
     const { cluster, replicas, outbox } = this
     const { requestsMax, unroutedBytesMax } = options.tuning
-    return new Gateway({ cluster, levels: cluster.levels, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax }, turn.nowMs)
+    return new Gateway({ cluster, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax }, turn.nowMs)
   }
 
   /**

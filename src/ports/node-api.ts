@@ -96,7 +96,7 @@ export interface TimeReport {
   readonly warning: string | undefined
 }
 
-/** Which commands the cluster accepts (`COMMAND_LEVEL`). */
+/** Which commands the cluster accepts (`COMMAND_LEVEL_KNOWN`). */
 export interface LevelReport {
   /** The cluster's level according to this node's map; 1 without a map. */
   readonly cluster: number
@@ -167,7 +167,7 @@ export interface PartitionReport {
 /** A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless `answer` is `given`. */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not answer in time: it is busy or unreachable, or runs a version that does not support surveys. A member is `not_asked` if
+   * A `silent` member did not answer in time: it is busy or unreachable. A member is `not_asked` if
    * it is known to have died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many connections
    * as it may.
    */
@@ -176,7 +176,7 @@ export interface SurveyedMember extends MemberReport {
   readonly ready: boolean | undefined
   readonly room: DiskRoom | undefined
   readonly freeBytes: number | undefined
-  /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. Older versions name none. */
+  /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. */
   readonly cannotReach: readonly string[] | undefined
 }
 

@@ -57,7 +57,7 @@ export interface NodeOptions {
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string
   readonly version: string
-  /** The level of commands that this node says it knows (`COMMAND_LEVEL`). Default: `COMMAND_LEVEL_KNOWN`. Tests lower it to play an older version. */
+  /** The level of commands that this node says it knows. Default: `COMMAND_LEVEL_KNOWN`. Tests raise it to play the next version. */
   readonly commandLevel?: number | undefined
   readonly tuning: NodeTuning
   /** The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the node's status. */

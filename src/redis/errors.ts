@@ -52,7 +52,7 @@ export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request do
 export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
   notAtomic(`give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0 (SELECT 1, or network.redis_database)`)
 
-const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed', 'upgrade_pending'])
+const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed'])
 
 /** Redis' own words, which clients know. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'

@@ -8,8 +8,6 @@ export interface ChannelRules extends ChannelLimit {
   readonly protocol: string
   /** Its priority on a busy connection. */
   readonly priority: Priority
-  /** The channel to use instead for peers that run an older version and do not speak `protocol`. */
-  readonly fallback?: ChannelName
 }
 
 /** The six long-lived protocols between two peers. */
@@ -17,9 +15,9 @@ export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
   cluster: { protocol: CLUSTER_PROTOCOL, priority: 'control', ...channelLimits.cluster },
   membership: { protocol: MEMBERSHIP_PROTOCOL, priority: 'probes', ...channelLimits.membership },
   replication: { protocol: REPLICATION_PROTOCOL, priority: 'bulk', ...channelLimits.replication },
-  urgent: { protocol: URGENT_REPLICATION_PROTOCOL, priority: 'control', fallback: 'replication', ...channelLimits.urgent },
+  urgent: { protocol: URGENT_REPLICATION_PROTOCOL, priority: 'control', ...channelLimits.urgent },
   kv: { protocol: KV_PROTOCOL, priority: 'bulk', ...channelLimits.kv },
-  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', fallback: 'kv', ...channelLimits.values }
+  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', ...channelLimits.values }
 }
 
 export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']

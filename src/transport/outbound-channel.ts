@@ -2,7 +2,6 @@ import { assert } from '../base/index.js'
 import type { Bytes, Logger } from '../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
-import type { ChannelName } from '../ports/index.js'
 import { Backoff } from './backoff.js'
 import { isFull, PIECE_BYTES } from './backpressure.js'
 import type { ChannelRules } from './channel-table.js'
@@ -24,8 +23,6 @@ export interface ChannelHost {
   readonly writeScheduler: WriteScheduler
   /** Opens a stream on any open connection. @throws {Error} if that fails */
   openStream (protocol: string): Promise<Stream>
-  /** Queues a frame on another channel to the same peer. */
-  send (channel: ChannelName, frame: Bytes): void
 }
 
 /**
@@ -40,7 +37,6 @@ export class OutboundChannel implements Writer {
   #stream: YamuxStream | undefined
   #openedAtMs = 0
   #opening = false
-  #isUnsupported = false
   #reopenTimer: NodeJS.Timeout | undefined
   /** Runs while the stream accepts no data; when it fires, the stream is reset. */
   #drainTimer: NodeJS.Timeout | undefined
@@ -65,11 +61,6 @@ export class OutboundChannel implements Writer {
   /** The limit of `queuedBytes` while the peer is connected. */
   get queuedBytesMax (): number {
     return this.#rules.queueBytesMax
-  }
-
-  /** Whether the peer has rejected this channel's protocol as unsupported. This is only ever true for a channel that has a `fallback`. */
-  get isUnsupported (): boolean {
-    return this.#isUnsupported
   }
 
   /** Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides which frames are dropped. */
@@ -113,7 +104,6 @@ export class OutboundChannel implements Writer {
 
   /** To be called when a connection has opened. Sends the waiting frames right away, ignoring any backoff from earlier failures. */
   reconnected (): void {
-    this.#isUnsupported = false
     this.#backoff.reset()
     clearTimeout(this.#reopenTimer)
     this.#reopenTimer = undefined
@@ -135,9 +125,6 @@ export class OutboundChannel implements Writer {
     } catch (error) {
       this.#host.log.debug('a stream could not be opened', { protocol: this.#rules.protocol, reason: messageOf(error) })
       this.#backoff.failed(performance.now())
-      const { fallback } = this.#rules
-      this.#isUnsupported = fallback !== undefined && toError(error).name === 'UnsupportedProtocolError'
-      if (fallback !== undefined && this.#isUnsupported) for (const frame of this.#queue.takeFrames()) this.#host.send(fallback, frame)
     } finally {
       this.#opening = false
     }

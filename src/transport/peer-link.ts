@@ -121,9 +121,7 @@ export class PeerLink implements ChannelHost {
       outbound = new OutboundChannel(this, { ...rules, queueBytesMax: Math.min(rules.queueBytesMax, this.limits.sendQueueBytesMax) })
       this.#channels.set(channel, outbound)
     }
-    const { fallback } = channelTable[channel]
-    if (fallback !== undefined && outbound.isUnsupported) this.send(fallback, frame)
-    else if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length)) outbound.send(frame)
+    if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length)) outbound.send(frame)
     else this.counters.framesDropped++
     if (!this.connected) this.#scheduleDial()
   }

@@ -72,16 +72,6 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(advice([{ ...a, cannotReach: [] }, unconnected], {}), [], 'it may have crashed a moment ago')
   })
 
-  test('names members that are alive but cannot be reached from the node that was asked, if that runs an older version', () => {
-    const [a, b, c] = members('alive', 'alive', 'dead') as [AdvisedMember, AdvisedMember, AdvisedMember]
-    expect.equal(advice([{ ...a, reached: true }, { ...b, reached: false, sinceMs: 20_000 }, { ...c, reached: false, sinceMs: 20_000 }], {}), [
-      'c cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=c',
-      'b is alive, but a cannot reach it: requests between them go through other nodes; repair the network between the two'
-    ])
-    expect.equal(advice([a, { ...b, reached: null, sinceMs: 20_000 }], {}), [])
-    expect.equal(advice([a, { ...b, reached: false, sinceMs: 100 }], {}), [], 'they have only just connected')
-  })
-
   test('ignores nodes that are not members, and members that are leaving', () => {
     const all = [...members('alive', 'alive', 'alive'), { name: 'c', health: 'dead', peer: 'P', memberId: null }, { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }]
     expect.is(advice(all, { failureTolerance: 1 }).length, 1)

@@ -14,7 +14,6 @@ const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
   ['a critical state, with characters that would confuse', health('critical', 'a|b\n\u001b[2J'), 2, /^CRITICAL: a\/b \\x1b\[2J\n$/],
   ['a node that is starting', refusal(503), 2, /^CRITICAL: /],
   ['a refused token', refusal(401), 3, /^UNKNOWN: /],
-  ['an older version', refusal(404), 3, /^UNKNOWN: .*older version/],
   ['another kind of server', [200, '<html>'], 3, /^UNKNOWN: .*not answer like a GoKeyDB node/],
   ['a closed connection', undefined, 3, /^UNKNOWN: no node answers/]
 ]

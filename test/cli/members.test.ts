@@ -55,7 +55,7 @@ suite('gokeydb members', ({ test }) => {
       MEMBER, { ...other, name: 'b', ...UNTOLD }, { ...other, name: 'c', room: 'none', freeBytes: 0, ready: false }, { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
     ]
     const advice = [
-      'b did not answer in time: it may be busy or lost, or run an older version',
+      'b did not answer in time: it may be busy or lost',
       'the node skipped 1 of the members to save connections and time: run this command again to ask more of them',
       'the disk of c is nearly full: free some space, or delete keys'
     ]
@@ -74,13 +74,6 @@ suite('gokeydb members', ({ test }) => {
         expect.equal((await membersText(url)).match(/restart a|running/g), ['restart a'])
       })
     }
-  })
-
-  test('says so if the asked node runs an older version', async () => {
-    const old = { ...MEMBER, answer: undefined, version: undefined, ready: undefined, room: undefined, freeBytes: undefined }
-    await answered(200, JSON.stringify({ members: [old] }), async (url) => {
-      expect.match(await membersText(url), /1m5s +unknown +unknown +unknown .*\n\nthe asked node runs an older version/)
-    })
   })
 
   test('fails if there is no answer, or if the answer is not from a GoKeyDB node', async () => {

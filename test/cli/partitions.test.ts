@@ -18,16 +18,14 @@ suite('gokeydb partitions', ({ test }) => {
       '2          none     b,c     a          unknown  unknown   unknown',
       '3          unknown  b,c     a          unknown  unknown   unknown',
       '',
-      '1 of 4 partitions: the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost, or run an older version',
+      '1 of 4 partitions: the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost',
       '1 of 4 partitions: none of the replicas is the master now; an election takes a few seconds',
       '1 of 4 partitions: the master is unknown, because some replicas did not answer; "gokeydb members host:1" shows why',
       ''
     ])
   })
 
-  test('says so if the asked node runs an older version, or has no cluster', () => {
-    const { masterState: _, ...old } = UNTOLD
-    expect.match(renderPartitions([old], 'host:1'), /^0 +unknown .*\n\nthe asked node runs an older version/m)
+  test('says so if the asked node has no cluster', () => {
     expect.match(renderPartitions([], 'host:1'), /belongs to no cluster yet/)
   })
 

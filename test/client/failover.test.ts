@@ -39,7 +39,7 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('stays unknown after one attempt was, whatever later ones say', async () => {
-    for (const [later, code] of [[refuse(503, 'no_quorum'), 'no_quorum'], [refuse(507, 'disk_full'), 'disk_full'], [refuse(501, 'upgrade_pending'), 'upgrade_pending']] as const) {
+    for (const [later, code] of [[refuse(503, 'no_quorum'), 'no_quorum'], [refuse(507, 'disk_full'), 'disk_full'], [refuse(501, 'not_implemented'), 'not_implemented']] as const) {
       await withFakeNodes(2, [hangUp, later], async (urls, received) => {
         expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
         expect.ok(received.every(({ path }) => path === '/v1/batch'))
@@ -56,39 +56,5 @@ suite('a write of the client', ({ test }) => {
 
   test('is not taken for done because some other server says 200', async () => {
     await withFakeNodes(1, [reply(200, '<html>')], async (urls) => { expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown') })
-  })
-})
-
-suite('the client in a cluster that is being upgraded', ({ test }) => {
-  for (const code of ['upgrade_pending', 'not_implemented']) {
-    test(`sets, deletes and gets through the old routes after ${code}`, async () => {
-      const refusal = refuse(501, code)
-      await withFakeNodes(1, [refusal, reply(200, { revision: 1 }), refusal, reply(200, { deleted: true, revision: 2 }), refusal, reply(200, 'v', { etag: '"3"' })], async (urls, received) => {
-        const client = new Client({ urls })
-        expect.equal([await outcomeOf(client, { op: 'set', key: 'a b', value: Buffer.of(0, 255) }), await outcomeOf(client, { op: 'delete', key: 'k' })], ['committed', 'committed'])
-        expect.is((await client.get(0, 'k'))?.revision, 3)
-        expect.equal(received.filter((_, index) => index % 2 === 1).map(({ path, body, idempotencyKey }) => [path, body, idempotencyKey]), [
-          ['/set', 'key=a%20b&value=%00%ff', undefined], ['/delete', 'key=k', undefined], ['/get', '', undefined]
-        ])
-      })
-    })
-  }
-
-  test('never drops a check or an operation to get a write through, nor reads another database', async () => {
-    await withFakeNodes(1, [refuse(501, 'upgrade_pending')], async (urls, received) => {
-      const client = new Client({ urls })
-      await Promise.allSettled([
-        client.transact({ database: 0, checks: [{ key: 'k', absent: true }], operations: [SET] }), client.transact({ database: 0, operations: [SET, SET] }), client.get(1, 'k')
-      ])
-      expect.equal(received.map(({ path }) => path).sort(), ['/v1/batch', '/v1/batch', '/v1/kv'])
-    })
-  })
-
-  test('never drops a ttl or a database to get a write through', async () => {
-    await withFakeNodes(1, [refuse(501, 'upgrade_pending')], async (urls, received) => {
-      const client = new Client({ urls })
-      const outcomes = [await outcomeOf(client, { op: 'set', key: 'k', value: 'v', ttl: 1 }), await outcomeOf(client, SET, 1), await outcomeOf(client, { op: 'add', key: 'k', by: 1n })]
-      expect.equal([new Set(outcomes), received.length], [new Set(['upgrade_pending unchanged']), 3])
-    })
   })
 })

@@ -16,7 +16,6 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   idempotency_key_reused: { code: 'idempotency_key_reused' },
   condition_failed: { code: 'condition_failed', check: 1, key: '"a"', revision: 8 },
   operation_invalid: { code: 'operation_invalid', operation: 1, reason: 'it is a text' },
-  upgrade_pending: { code: 'upgrade_pending', feature: 'expiry', reason: 'node2 runs an older version' },
   reader_too_slow: { code: 'reader_too_slow' },
   key_too_large: { code: 'key_too_large', sizeBytes: 2000, sizeBytesMax: 1024 },
   value_too_large: { code: 'value_too_large', sizeBytes: 2000000, sizeBytesMax: 1048576 },

@@ -188,7 +188,7 @@ suite('JSON bodies', ({ test }) => {
 suite('error statuses', ({ test }) => {
   test('every code has the documented status', () => {
     const expected: Record<KvErrorCode, number> = {
-      condition_failed: 412, operation_invalid: 409, keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429, upgrade_pending: 501,
+      condition_failed: 412, operation_invalid: 409, keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429,
       bad_request: 400,
       unauthorized: 401, forbidden: 403, token_unknown: 404, snapshot_gone: 410,
       origin_refused: 403,

@@ -154,7 +154,7 @@ suite('watches over HTTP', ({ test }) => {
 
   test('a watch that is refused is an ordinary error', () => withFixture({}, async ({ url, node }) => {
     const asked = fetch(`${url}/v1/watch`)
-    await node.scripted.watch({ kind: 'ended', detail: { code: 'upgrade_pending', feature: 'watch', reason: '' }, position: undefined })
+    await node.scripted.watch({ kind: 'ended', detail: { code: 'not_implemented', feature: 'watch' }, position: undefined })
     expect.is((await asked).status, 501)
   }))
 

@@ -51,9 +51,8 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     expect.equal([map, { ...map, clusterId: toClusterId('2'.repeat(32)) }].map((each) => checkAtA(false).mayAdopt(B, each)), [true, false])
   })
 
-  test('the map takes no invite below level 4, or beyond its limit', () => {
+  test('the map takes no invite beyond its limit', () => {
     const invites = Array.from({ length: INVITE_COUNT_MAX }, () => ({ key: NEW, expiresAtMs: 10, state: 'used' as const }))
-    expect.is(outcomeOf({ ...map, level: 3 }, ADD), 'outdated')
     expect.is(outcomeOf({ ...map, admission: { closedEpoch: map.epoch, invites, revoked: [] } }, ADD), 'cluster_full')
   })
 

@@ -26,8 +26,8 @@ class Asked {
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
   arrivedBytes = 0
-  /** False if the other node runs an older version. */
-  answersInquiries = false
+  /** Whether the other node's handshake has come, so that it answers inquiries. */
+  isAccepted = false
   readonly #outbox: Outbox
 
   /** @param queue the requests that wait for the replica on this node; undefined if this node has no replica */
@@ -44,8 +44,8 @@ class Asked {
       }
     })
     this.gateway = new Gateway({
-      outbox: this.#outbox, transport, levels: { answersInquiries: () => this.answersInquiries },
-      cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER },
+      outbox: this.#outbox, transport,
+      cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER, isAccepted: () => this.isAccepted },
       replicas: { queueAt: () => queue },
       locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
     }, { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity }, 0)
@@ -150,7 +150,7 @@ suite('a gateway', ({ test }) => {
     [0, 1000, 'after a second if nothing arrives'], [500, undefined, 'not while its value may be arriving'], [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
     // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
-    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again to an older version: ${when}`, () => {
+    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again to a node that cannot be asked about it: ${when}`, () => {
       const asked = new Asked(1)
       if (what === 'read') asked.get()
       else asked.getAndDelete()
@@ -166,7 +166,7 @@ suite('a gateway', ({ test }) => {
 
   test('takes a read for lost only when its receiver has said so on both streams, and then sends it once', () => {
     const asked = new Asked(1)
-    asked.answersInquiries = true
+    asked.isAccepted = true
     const { id } = asked.get().request
     const counts = ([[OTHER, 'kv'], [OTHER, 'kv'], [MASTER, 'values'], [OTHER, 'values'], [OTHER, 'values']] as const).map(([from, channel], index) => {
       asked.gateway.inquiryReply(from, channel, [id, id], 1000 * index)
@@ -178,7 +178,7 @@ suite('a gateway', ({ test }) => {
 
   test('forgets the replies about an earlier attempt of a read', () => {
     const asked = new Asked(1)
-    asked.answersInquiries = true
+    asked.isAccepted = true
     asked.get()
     const counts = (['values', 'kv', 'kv', 'values'] as const).map((channel, index) => {
       asked.gateway.inquiryReply(OTHER, channel, [asked.requests.at(-1)!.id], 1000 * index)
@@ -190,7 +190,7 @@ suite('a gateway', ({ test }) => {
 
   test('takes a set for lost only when its receiver has said so on the stream of its answer', () => {
     const asked = new Asked(1)
-    asked.answersInquiries = true
+    asked.isAccepted = true
     const { id } = asked.set().request
     const counts = (['values', 'kv'] as const).map((channel, index) => {
       asked.gateway.inquiryReply(OTHER, channel, [id], 1000 * index)

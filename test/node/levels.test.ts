@@ -1,11 +1,11 @@
+/** How the first release will get to the second: nodes that play the next version agree on its level of commands. */
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/cluster-map/index.js'
 import { levelKey } from '../../src/disk-format/index.js'
 import type { LevelReport, NodeOrigin } from '../../src/ports/index.js'
-import { COMMAND_LEVEL_KNOWN as KNOWN } from '../../protocols/kv/index.js'
 import { addressAt } from '../../sim/world/identities.js'
-import { World } from '../../sim/world/world.js'
+import { NEXT_LEVEL as KNOWN, World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { isReady, mapOn } from './scaling-world.js'
@@ -15,7 +15,7 @@ const hasPromised = (world: World, name: string): boolean => world.node(name).di
 const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === KNOWN)
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
-function join (world: World, name: string, commandLevel: number | undefined, through = 'a'): void {
+function join (world: World, name: string, commandLevel: number, through = 'a'): void {
   world.add(name, { kind: 'joiner' }, [world.node(through).address]).commandLevel = commandLevel
   world.start(name)
 }
@@ -33,7 +33,7 @@ async function oldCluster (seed: string, names = 'abc', options: Partial<WorldOp
   return world
 }
 
-async function restart (world: World, name: string, commandLevel: number | undefined): Promise<void> {
+async function restart (world: World, name: string, commandLevel: number): Promise<void> {
   if (world.node(name).isUp) world.crash(name)
   world.node(name).commandLevel = commandLevel
   world.start(name)
@@ -45,7 +45,7 @@ function startFile (seed: string, names: string, started: string): World {
   const world = new World({ seed })
   const peers = names.split('').map((name, index) => ({ name: toNodeName(name.toLowerCase()), multiaddr: addressAt(index) }))
   const origin: NodeOrigin = { kind: 'named', peers, partitions: 2, groups: undefined, replicas: 3, configuration: '{}' }
-  for (const name of names) world.add(name.toLowerCase(), origin).commandLevel = name === name.toLowerCase() ? undefined : 1
+  for (const name of names) world.add(name.toLowerCase(), origin).commandLevel = name === name.toLowerCase() ? KNOWN : 1
   for (const name of started) world.start(name)
   return world
 }
@@ -53,7 +53,7 @@ function startFile (seed: string, names: string, started: string): World {
 suite('the level of a new cluster', ({ test }) => {
   test('is the highest known in the first map of a lone node, and of a file whose nodes have not all started', async () => {
     const lone = new World({ seed: 'lone' })
-    lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
+    lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).commandLevel = KNOWN
     lone.start('a')
     for (const world of [lone, startFile('file', 'abcd', 'abc')]) {
       expect.ok(await world.until(() => world.node('a').driver?.status().clusterId !== undefined, 10_000))
@@ -68,7 +68,7 @@ suite('the level of a new cluster', ({ test }) => {
       const old = names === 'abC' ? 'c' : 'a'
       for (const name of 'abc') await isReady(world, name)
       expect.equal(levelAt(world, 'b')?.heldBackBy, [{ name: old, reason: 'older' }])
-      await restart(world, old, undefined)
+      await restart(world, old, KNOWN)
       expect.ok(await world.until(() => hasRisen(world), 10_000))
     }
   })
@@ -80,36 +80,36 @@ suite('the level of a new cluster', ({ test }) => {
     expect.ok(await world.until(() => reasonsAt(world, 'd').includes('upgrade d'), 10_000), reasonsAt(world, 'd'))
     await world.run(5000)
     expect.equal([world.node('d').driver?.status().clusterId, mapOn(world, 'a').members[3]?.peer], [undefined, undefined])
-    await restart(world, 'd', undefined)
+    await restart(world, 'd', KNOWN)
   })
 })
 
 suite('the level in an upgrade', ({ test }) => {
   test('rises only with the last member, and until then a node can go back', async () => {
     const world = await oldCluster('rolling')
-    await restart(world, 'a', undefined)
-    await restart(world, 'b', undefined)
+    await restart(world, 'a', KNOWN)
+    await restart(world, 'b', KNOWN)
     await world.run(5000)
     expect.equal(levelAt(world, 'a'), { cluster: 1, known: KNOWN, heldBackBy: [{ name: 'c', reason: 'older' }], advice: 'c runs an older version: upgrade it (docs/upgrade.md)' })
     await restart(world, 'b', 1)
-    await restart(world, 'c', undefined)
+    await restart(world, 'c', KNOWN)
     await world.run(5000)
     expect.equal(levelAt(world, 'c')?.heldBackBy, [{ name: 'b', reason: 'older' }])
     expect.equal(['a', 'b', 'c'].map((name) => hasPromised(world, name)), [false, false, false])
-    await restart(world, 'b', undefined)
+    await restart(world, 'b', KNOWN)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
 
     world.crash('b')
     world.node('b').commandLevel = 1
     world.start('b')
-    expect.match(world.node('b').fatal ?? '', /uses commands of level 4, and this version knows only level 1/)
+    expect.match(world.node('b').fatal ?? '', /uses commands of level 2, and this version knows only level 1/)
   })
 
   test('waits for an absent member, until it is removed', async () => {
     const world = await oldCluster('absent', 'abcd')
-    await restart(world, 'd', undefined) // it could go back while it is away
+    await restart(world, 'd', KNOWN) // it could go back while it is away
     world.lose('d')
-    for (const name of 'abc') await restart(world, name, undefined)
+    for (const name of 'abc') await restart(world, name, KNOWN)
     await world.run(20_000)
     expect.equal([levelAt(world, 'a')?.cluster, levelAt(world, 'a')?.heldBackBy], [1, [{ name: 'd', reason: 'absent' }]])
     world.node('a').driver?.changeMember(toNodeName('d'), 'leave', { timeoutMs: 10_000 }, () => {})
@@ -119,7 +119,7 @@ suite('the level in an upgrade', ({ test }) => {
 
   test('does not rise past a member that goes back after the others have promised', async () => {
     const world = await oldCluster('race')
-    for (const name of 'abc') await restart(world, name, undefined)
+    for (const name of 'abc') await restart(world, name, KNOWN)
     expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
     const late = ['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? ''
     world.crash(late, 'everything')
@@ -127,13 +127,13 @@ suite('the level in an upgrade', ({ test }) => {
     await world.run(10_000)
     expect.equal(['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster), [1, 1, 1])
     expect.is((await world.set(late, 'k', 'v')).kind, 'set')
-    await restart(world, late, undefined)
+    await restart(world, late, KNOWN)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
   })
 
   test('does not rise while the promise of a running member is not on its disk', async () => {
     const world = await oldCluster('stalled')
-    for (const name of 'abc') await restart(world, name, undefined)
+    for (const name of 'abc') await restart(world, name, KNOWN)
     expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
     const { disk } = world.node(['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? '')
     disk.stall(true)
@@ -147,10 +147,10 @@ suite('the level in an upgrade', ({ test }) => {
     const outcomes = new Set<string>()
     for (const delayMs of [0, 150, 400, 700, 1500]) {
       const world = await oldCluster('join')
-      for (const name of 'ab') await restart(world, name, undefined)
+      for (const name of 'ab') await restart(world, name, KNOWN)
       await world.run(3000)
       world.crash('c')
-      world.node('c').commandLevel = undefined
+      world.node('c').commandLevel = KNOWN
       world.start('c')
       await world.run(delayMs)
       join(world, 'x', 1)
@@ -168,7 +168,7 @@ suite('the level in an upgrade', ({ test }) => {
     const log = (node: string): Logger => ({ ...silentLogger, info: (message) => { if (message.includes('level of the cluster has risen')) risen.push(node) } })
     const names = 'abcdefghij'
     const world = await oldCluster('overlay', names, { tuning: { meshMembersMax: 3 }, log })
-    for (const name of names) await restart(world, name, undefined)
+    for (const name of names) await restart(world, name, KNOWN)
     expect.ok(await world.until(() => hasRisen(world), 60_000))
     expect.is(risen.sort().join(''), names.replace(/./g, '$&'.repeat(KNOWN - 1)))
   })

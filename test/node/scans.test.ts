@@ -333,16 +333,6 @@ suite('a scan', ({ test }) => {
     for (let page = 0; page < 12; page++) await scan(world, 'c', { ...tagged, limit: 20 })
     expect.equal(await rest(), keys.slice(30))
   })
-
-  test('is refused, like a count and a clear, while a member does not know it', async () => {
-    const world = new World({ seed: 'old level' })
-    world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
-    world.node('a').commandLevel = 1
-    world.start('a')
-    await isReady(world, 'a')
-    const answers = [await scan(world, 'a', {}), await count(world, 'a', 0), await clear(world, 'a', { database: 'all' }), await clear(world, 'a', { database: 0, prefix: bytes('k') })]
-    for (const answer of answers) expect.match(told(answer), 'upgrade_pending')
-  })
 })
 
 suite('a clear', ({ test }) => {

@@ -4,7 +4,6 @@ import { applyMapCommand } from '../../src/cluster-map/index.js'
 import type { TokenChange } from '../../src/ports/index.js'
 import { CLUSTER_FRAME_SIZE_BYTES_MAX, decodeClusterMap, encodeClusterMap, TOKEN_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../protocols/cluster/index.js'
-import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown, isReady, mapOn } from './scaling-world.js'
@@ -44,19 +43,6 @@ suite('tokens in the cluster map', ({ test }) => {
     expect.equal([await change(world, 'h', { kind: 'revoke', name: 'web' }), namesAt(world, 'h')], ['done', ''])
     expect.ok(await world.until(() => everywhere(world, ''), 2000))
     expect.is(await change(world, 'a', { kind: 'revoke', name: 'web' }), 'token_unknown')
-  })
-
-  test('are refused until all members know them', async () => {
-    const world = new World({ seed: 'level 2' })
-    world.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).commandLevel = 2
-    world.start('a')
-    await isReady(world, 'a')
-    expect.is(await change(world, 'a', { kind: 'add', token: tokenOf('web') }), 'upgrade_pending')
-    const map = mapOn(world, 'a')
-    expect.is(applyMapCommand(map, { kind: 'add-token', token: tokenOf('web'), epoch: map.epoch }).map, map)
-    world.upgrade('a')
-    expect.ok(await world.until(() => world.node('a').driver?.status().level.cluster === COMMAND_LEVEL_KNOWN, 20_000))
-    expect.is(await change(world, 'a', { kind: 'add', token: tokenOf('web') }), 'done')
   })
 
   test('a late copy of a command neither brings a revoked token back, nor revokes its successor', async () => {

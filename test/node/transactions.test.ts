@@ -1,11 +1,11 @@
-import type { Operation, Transaction } from '../../protocols/kv/index.js'
+import type { Operation } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { dataRange, ALL_BUCKETS } from '../../src/disk-format/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import { PartitionClock } from '../../src/node/replicas/partition-clock.js'
 import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, grown, isReady } from './scaling-world.js'
+import { ask, ends, grown } from './scaling-world.js'
 import { called, transact, valueAt } from './store-world.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
@@ -66,23 +66,6 @@ suite('transactions in a cluster', ({ test }) => {
       expect.equal(await again('b'), first)
     }
     expect.is(await valueAt(world, 'a', 'n'), '1')
-  })
-
-  test('are refused below level 2, unless a plain command says all that they say', async () => {
-    const world = new World({ seed: 'old level' })
-    world.add('a', { kind: 'lone', partitions: 1, replicas: 3 }).commandLevel = 1
-    world.start('a')
-    await isReady(world, 'a')
-    const [key, write] = [bytes('k'), set('k', 'new')]
-    expect.is((await transact(world, 'a', [set('k', 'old')])).kind, 'committed')
-    const others: Array<Partial<Transaction>> = [
-      { checks: [{ kind: 'absent', key }] }, { database: 1 }, { idempotencyKey: key }, { operations: [write, write] }, { operations: [add('k')] },
-      { operations: [set('k', 'new', 1000)] }, { operations: [{ op: 'persist', key }] }, { operations: [{ op: 'delete', key: Buffer.of(0xff) }] }
-    ]
-    for (const [at, { operations = [write], ...rest }] of others.entries()) expect.match(JSON.stringify(await transact(world, 'a', operations, rest)), 'upgrade_pending', `case ${at}`)
-    expect.is(await valueAt(world, 'a', 'k'), 'old')
-    await transact(world, 'a', [{ op: 'delete', key }])
-    expect.is(await valueAt(world, 'a', 'k'), 'missing')
   })
 
   test('with an idempotency key can delete on a full disk, and get their first answer there', async () => {

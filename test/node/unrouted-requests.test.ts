@@ -30,8 +30,8 @@ class Halved {
   constructor (requestsMax: number) {
     const transport = { isConnected: () => true, arrivedValueBytes: () => 0 }
     this.#gateway = new Gateway({
-      outbox: new Outbox(transport, { ask () {} }), transport, levels: { answersInquiries: () => false },
-      cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },
+      outbox: new Outbox(transport, { ask () {} }), transport,
+      cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER, isAccepted: () => false },
       replicas: { queueAt: () => { this.lookups++; return undefined } },
       locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], positionOf: (partition) => partition, absentNamesOf: () => [] }
     }, { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax }, 0)

@@ -1,6 +1,5 @@
-import { ALL_BUCKETS, historyChangesRange, watchedKey } from '../../src/disk-format/index.js'
+import { historyChangesRange } from '../../src/disk-format/index.js'
 import { World } from '../../sim/world/world.js'
-import { encodeKvFrame } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, filled, grown, isReady, placedOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, text, transact, WatchClient } from './watch-client.js'
@@ -77,22 +76,6 @@ suite('watches: what a reader gets', ({ test }) => {
     await client.gets(1)
     expect.equal(client.events.slice(1).map((event) => event.kind === 'changes' && event.position), [undefined])
     expect.equal(await (await new WatchClient(world, [prefix('')], { since: position }).open('a')).gets(1), ['set new 1'])
-  })
-
-  test('below level 2 a watch is refused, and nothing is written that the older version does not know', async () => {
-    const world = new World({ seed: 'watch-level' })
-    world.add('a', { kind: 'lone', partitions: 1, replicas: 1 }).commandLevel = 1
-    world.start('a')
-    await isReady(world, 'a')
-    expect.is((await new WatchClient(world, [prefix('')]).open('a')).ended?.code, 'upgrade_pending')
-    world.add('b', { kind: 'joiner' }, [world.node('a').address])
-    world.start('b')
-    await isReady(world, 'b')
-    const payload = encodeKvFrame([{ kind: 'keep-history', watched: [{ range: ALL_BUCKETS, forMs: 60_000 }] }])
-    world.node('a').driver?.input({ kind: 'frame', peer: world.node('b').peer, channel: 'kv', payload })
-    await filled(world, 3)
-    await world.run(5000)
-    expect.equal([historyOn(world, 'a'), world.node('a').disk.get(watchedKey())], [0, undefined])
   })
 
   test('bad requests are refused, naming the field and the value', async () => {

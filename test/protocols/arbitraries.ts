@@ -321,7 +321,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record({ kind: fc.constant('place' as const), partition, from: someMembers, to: someMembers }),
   fc.record({ kind: fc.constantFrom('lose', 'stay', 'remove'), member }),
   fc.record({ kind: fc.constant('leave' as const), member, generation: process }, { requiredKeys: ['kind', 'member'] }),
-  fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }), keepsPartitionCount: fc.constant(true as const) }, { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }),
+  fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }) }, { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }),
   fc.record({ kind: fc.constant('cancel' as const), epoch: fc.option(mapEpoch, { nil: undefined }), reason: text(200), byOperator: fc.constant(true as const) }, { requiredKeys: ['kind', 'epoch', 'reason'] }),
   fc.record({ kind: fc.constant('raise' as const), level: count, epoch }),
   fc.record({ kind: fc.constant('add-token' as const), token: mapToken, epoch }),
@@ -414,8 +414,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('hello' as const), version: count, clusterName: text(60), clusterId: maybeClusterId, name: nodeName,
-    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count, invite: inviteProof,
-    answersInquiries: fc.boolean()
+    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count, invite: inviteProof
   }, { requiredKeys: ['kind', 'version', 'clusterName', 'clusterId', 'name', 'generation', 'multiaddrs', 'http', 'epoch', 'durableBatch', 'heardBatch'] }),
   fc.record({ kind: fc.constant('welcome' as const), clock }, { requiredKeys: ['kind'] }),
   fc.record({ kind: fc.constant('mark' as const), peer, mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) }) }),

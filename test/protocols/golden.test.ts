@@ -61,7 +61,6 @@ suite('the golden bytes', ({ test, after }) => {
     requests: [{ setting: 'partitions', value: 'nodes: 8', source: 'founding', node: undefined, state: 'accepted', epoch: toEpoch(1), leaving: [], missing: [] }]
   }], encodeClusterFrame, decodeClusterFrame)
   golden('map command scale alone', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined }, encodeMapCommand, decodeMapCommand)
-  golden('map command scale that keeps the count', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined, keepsPartitionCount: true }, encodeMapCommand, decodeMapCommand)
   golden('log run', entries, encodeLogEntries, decodeLogEntries)
   golden('hard state', { term: toTerm(11), vote: toMemberId(2), commitIndex: toLogIndex(303) }, encodeHardState, decodeHardState)
   golden('origin commands', origins, encodeOriginCommands, decodeOriginCommands)
@@ -69,14 +68,6 @@ suite('the golden bytes', ({ test, after }) => {
   golden('cluster map record with a plan', scalingMap, encodeClusterMap, decodeClusterMap)
   golden('cluster map record with a plan that an operator cancelled', { ...scalingMap, plan: { ...plan, cancelledByOperator: true } }, encodeClusterMap, decodeClusterMap)
   golden('map command cancel by an operator', { kind: 'cancel', epoch: undefined, reason: 'a test', byOperator: true }, encodeMapCommand, decodeMapCommand)
-
-  test('a plan that an operator cancelled is recognised by the reason that older versions gave', () => {
-    for (const [reason, byOperator] of [['an operator cancelled it', true], ['somebody asked for it', true], ['it waited too long', undefined]] as const) {
-      const command = decodeMapCommand(encodeMapCommand({ kind: 'cancel', epoch: undefined, reason }))
-      const stored = decodeClusterMap(encodeClusterMap({ ...scalingMap, plan: { ...plan, reason } }))
-      expect.equal([command.kind === 'cancel' && command.byOperator, stored.plan?.cancelledByOperator], [byOperator, byOperator], reason)
-    }
-  })
 
   test('a map without a desired placement, as an older version wrote it, is read with all replicas in their original places', () => {
     const name = 'cluster map record before placement'

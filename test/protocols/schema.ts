@@ -257,7 +257,7 @@ export function mapCommandPlain (command: MapCommand): Plain {
   if (command.kind === 'add-token') return { addToken: { token: tokenPlain(command.token), epoch: command.epoch } }
   if (command.kind !== 'scale') return { [camelCase(kind)]: rest }
   const { partitionCount, stepCount, sizeBytes, placement } = command
-  return { scale: { partitionCount, stepCount, sizeBytes, ...optional('keepsPartitionCount', command.keepsPartitionCount), ...optional('placement', placement === undefined ? undefined : placementPlain(placement)) } }
+  return { scale: { partitionCount, stepCount, sizeBytes, ...optional('placement', placement === undefined ? undefined : placementPlain(placement)) } }
 }
 
 function groupPlacementPlain ({ learners, slice, mapEpoch, ...others }: GroupPlacement): Plain {

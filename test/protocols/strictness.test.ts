@@ -11,7 +11,7 @@ const MAY_BE_ABSENT = new Set([
   'ActivityReply.reads',
   'GroupPlacement.learners', 'SliceReport.unconfirmed', 'GroupPlacement.slice', 'GroupPlacement.mapEpoch', 'SnapshotHeader.learners', 'ChangeReply.refusal', 'MapPartition.id', 'MapPartition.bucketCount',
   'MapPartition.merge', 'PartitionMerge.sealedAt', 'ClusterMap.partitionIdMax', 'ClusterMap.foundingPartitionCount', 'ClusterMap.plan',
-  'ScalePlan.cancelledByOperator', 'MapCancelling.byOperator', 'MapScaling.keepsPartitionCount', 'SettingsRequest.file', 'SettingRequest.node',
+  'ScalePlan.cancelledByOperator', 'MapCancelling.byOperator', 'SettingsRequest.file', 'SettingRequest.node',
   'MapPartition.recovery', 'GroupRecovery.isEmpty', 'GroupRecovery.lastBucket', 'GroupCopy.hasState', 'GroupCopy.isMaster', 'GroupCopy.isBarred', 'GroupCopy.voters', 'GroupCopy.first', 'GroupCopy.last', 'GroupCopy.mapEpoch', 'MapScaling.placement', 'PlanStage.deadlineMs', 'MapRequest.changesOnly',
   'Append.quiesceSession', 'Append.heardRound', 'Append.quorumAgeMs', 'AppendReply.quiesceSession', 'AppendReply.promiseMs', 'AppendReply.unfit', 'AppendReply.room', 'AppendReply.logFull'
 ])

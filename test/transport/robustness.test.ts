@@ -131,30 +131,6 @@ suite('transport robustness', ({ test, afterEach }) => {
     expect.is(node.of('frame').length, 0)
   })
 
-  test('a peer of an older version, which has no urgent stream, gets those frames on the replication stream', async () => {
-    const node = await startTestNode()
-    let received = ''
-    const old = await startHostileNode({
-      [channelTable.replication.protocol]: (stream) => { stream.addEventListener('message', ({ data }) => { received += Buffer.from(data.subarray()).toString() }) }
-    })
-    await old.connect(addressOf(node))
-    await until('it is connected', () => node.transport.isConnected(old.peer))
-    node.transport.send(old.peer, 'urgent', bytes('first'))
-    await until('the frame that waited for the stream arrives', () => received.includes('first'))
-    node.transport.send(old.peer, 'urgent', bytes('second'))
-    await until('a later frame arrives', () => received.includes('second'))
-    node.transport.setAddresses(old.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr]) // a peer without addresses would be forgotten when it disconnects
-    let urgent = ''
-    await old.node.handle(channelTable.urgent.protocol, (stream) => { stream.addEventListener('message', ({ data }) => { urgent += Buffer.from(data.subarray()).toString() }) })
-    await Promise.all(old.node.getConnections().map(async (connection) => { await connection.close() }))
-    await until('it is disconnected', () => !node.transport.isConnected(old.peer))
-    await old.connect(addressOf(node))
-    await until('the urgent stream is used after the upgrade', () => {
-      node.transport.send(old.peer, 'urgent', bytes('heartbeat'))
-      return urgent.includes('heartbeat')
-    })
-  })
-
   test('the newest stream of a channel replaces the older one', async () => {
     const node = await startTestNode()
     const hostile = await startHostileNode()

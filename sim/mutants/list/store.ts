@@ -126,7 +126,7 @@ export const storeMutants: readonly Mutant[] = [
     id: 'level-rises-without-the-absent',
     area: 'store',
     about: 'The level rises as soon as the members that are running know the next one.',
-    breaks: 'upgrade: no log gets an entry that a member cannot read',
+    breaks: 'upgrade: the cluster has no level that a member does not know',
     file: 'src/node/rebalancing/level-raiser.ts',
     find: 'peer === undefined || id === cluster.selfMember ||',
     replace: 'peer === undefined || id === cluster.selfMember || !health.isRunning(id) ||',

@@ -19,8 +19,3 @@ export function fencingProblem ({ key, tokens, writes }: Lock): string | undefin
   }
   return undefined
 }
-
-export function upgradeProblem (kept: ReadonlyMap<string, string>, values: FinalValues): string | undefined {
-  const lost = [...kept].find(([key, value]) => values.get(nameOf(0, key)) !== value)
-  return lost === undefined ? undefined : `${show(lost[0])} was set to ${show(lost[1])}, but in the end it is ${show(values.get(nameOf(0, lost[0])))}`
-}

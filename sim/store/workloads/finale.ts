@@ -17,7 +17,7 @@ const QUIET_DATABASE = 11
 const QUIET_TTL_MS = 200
 
 export class Finale extends Actor {
-  /** What the counters and the keys of the upgrade hold, by `nameOf`. */
+  /** What the counters hold, by `nameOf`. */
   readonly values = new Map<string, string>()
   readonly #scans: Scan[]
   readonly #watch: (watcher: StoreWatcher) => void
@@ -33,11 +33,11 @@ export class Finale extends Actor {
   }
 
   /** @returns what went wrong, apart from what the checks of the answers find later */
-  async run (counters: readonly Counter[], kept: ReadonlyMap<string, string>, time: TimeRules, limitMs: number): Promise<{ readonly invariant: string, readonly text: string } | undefined> {
+  async run (counters: readonly Counter[], time: TimeRules, limitMs: number): Promise<{ readonly invariant: string, readonly text: string } | undefined> {
     const { world, load, clients } = this.stage
     const isAnswered = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
-    const stuck = (): { invariant: string, text: string } => ({ invariant: load.workloads.includes('upgrade') ? 'upgrade' : 'liveness', text: `a calm cluster does not answer: ${clients.lastFailure}` })
-    for (const { database, key } of [...counters, ...[...kept.keys()].map((name) => ({ database: 0, key: bytesOf(name) }))]) this.#read(database, key)
+    const stuck = (): { invariant: string, text: string } => ({ invariant: 'liveness', text: `a calm cluster does not answer: ${clients.lastFailure}` })
+    for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
     this.#setQuietly('read')
     if (!await isAnswered()) return stuck()

@@ -10,7 +10,7 @@ import { DIALS_MAX, dial, endpointOf, endpointText, someOf } from './network.js'
 
 const ASK_MS_MAX = 6000
 
-/** The fields of `GET /status` that the doctor reads. Older versions lack some. */
+/** The fields of `GET /status` that the doctor reads. */
 export interface Status {
   readonly name: string
   readonly peer: string

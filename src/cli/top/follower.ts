@@ -17,8 +17,7 @@ const isOverview = (body: unknown): body is Json<Overview> => isObject(body) && 
 const isActivity = (body: unknown): body is Json<Activity> =>
   isObject(body) && isObject(body['total']) && ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
 
-const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error =>
-  status === 404 && refusalOf(body) !== undefined ? new Error(`${node.url} runs an older version, which cannot show this`) : refusalOf(body) ?? node.unexpectedAnswer(status)
+const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error => refusalOf(body) ?? node.unexpectedAnswer(status)
 
 /** Keeps a picture of the cluster up to date, through any member that answers. */
 export class Follower {

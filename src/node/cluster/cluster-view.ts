@@ -12,7 +12,7 @@ export interface ClusterView {
   readonly map: ClusterMap | undefined
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
-  /** The level of commands that all members know, according to this node's map (`COMMAND_LEVEL`). It never falls. 1 if there is no map. */
+  /** The level of commands that all members know, according to this node's map (`COMMAND_LEVEL_KNOWN`). It never falls. 1 if there is no map. */
   readonly level: number
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined

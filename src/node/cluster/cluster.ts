@@ -124,11 +124,6 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return levelOf(this.map)
   }
 
-  /** For clients whose request needs a higher `level`: which members hold it back, and what to do. */
-  whyLevelIsLow (): string {
-    return this.levels.whyLow()
-  }
-
   /** This node's number in the map; undefined until it is admitted. */
   get selfMember (): MemberId | undefined {
     return this.memberOf(this.#options.peer)

@@ -1,4 +1,4 @@
-import type { MemberId, PeerId } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
 import { levelOf } from '../../cluster-map/index.js'
 import { encodeLevel, levelKey } from '../../disk-format/index.js'
 import type { LevelHolder, LevelReport } from '../../ports/index.js'
@@ -38,11 +38,6 @@ export class Levels {
     this.#promised = levels.stored
   }
 
-  /** Whether a peer is connected, and its version replies to inquiries about forwarded requests. This does not depend on the cluster's level. */
-  answersInquiries (peer: PeerId): boolean {
-    return this.#parts.handshakes.helloOf(peer)?.answersInquiries === true
-  }
-
   /** The highest level that was passed to `promise`, whether or not it is durable yet. This node helps to admit no peer that knows less. */
   get required (): number {
     return this.#required
@@ -79,11 +74,11 @@ export class Levels {
   get report (): LevelReport {
     const cluster = levelOf(this.#parts.cluster.map)
     const isLow = cluster < this.known && this.#parts.cluster.map !== undefined
-    return { cluster, known: this.known, heldBackBy: isLow ? this.#holders(cluster + 1) : [], advice: isLow ? this.whyLow() : undefined }
+    return { cluster, known: this.known, heldBackBy: isLow ? this.#holders(cluster + 1) : [], advice: isLow ? this.#whyLow() : undefined }
   }
 
   /** Which members keep the cluster from its next level, and what to do about them. For operators and clients. */
-  whyLow (): string {
+  #whyLow (): string {
     const { map } = this.#parts.cluster
     if (map === undefined) return 'this node does not belong to a cluster yet'
     const holders = this.#holders(levelOf(map) + 1)

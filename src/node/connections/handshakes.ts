@@ -404,7 +404,6 @@ export class Handshakes {
     const isMember = this.#parts.cluster.isMember(peer)
     this.#parts.effects.ask({ kind: 'trust', peer, isMember })
     this.#remember(peer, hello)
-    if (hello.lineage === undefined) link.hasWelcomed = true // the peer runs an older version, which sends no `welcome`
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello)) // also after a repeated handshake, since the first `welcome` may be lost
     if (!isNew) return
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
@@ -428,7 +427,6 @@ export class Handshakes {
       name: this.#options.name,
       multiaddrs: transport.multiaddrs().map(withoutPeer),
       http: this.#options.http,
-      answersInquiries: true,
       heardBatch: this.heardBatch(peer)
     }
   }

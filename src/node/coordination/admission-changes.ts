@@ -3,7 +3,6 @@ import type { KvErrorDetail, PeerId } from '../../base/index.js'
 import { applyMapCommand, isRevoked, memberByPeer } from '../../cluster-map/index.js'
 import type { MemberView } from '../../membership/index.js'
 import type { AdmissionCommand, ClusterMap } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/index.js'
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
@@ -20,8 +19,6 @@ const NAMED_MAX = 8
 /** Adds or cancels invites, or revokes a node (`NodeApi.changeAdmission`). */
 export function changeAdmission (parts: SeenChangeParts, peers: Peers, change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void {
   changeAndSee(parts, {
-    level: COMMAND_LEVEL.invites,
-    feature: change.kind === 'revoke-node' ? 'revoking a node' : 'an invite',
     needsConfirmation: change.kind === 'revoke-node' && !change.force,
     commandFor: (map) => change.kind === 'revoke-node' ? revocation(map, peers, change) : change.kind === 'cancel-invites' ? { ...change, epoch: map.epoch } : change,
     isSeen: (map, command) => applyMapCommand(map, command).outcome !== 'changed'

@@ -1,7 +1,6 @@
 import { memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
-import { CANCELLED_BY_OPERATOR } from '../../../protocols/cluster/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
 import type { Joining } from '../cluster/admission.js'
@@ -96,7 +95,7 @@ export class CoordinatorClient {
 
   /** Requests that the running plan is cancelled. */
   cancelPlan (options: CallOptions, nowMs: number, answer: ChangeCallback): void {
-    this.change({ kind: 'cancel', epoch: undefined, reason: CANCELLED_BY_OPERATOR, byOperator: true }, options, nowMs, answer)
+    this.change({ kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true }, options, nowMs, answer)
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */

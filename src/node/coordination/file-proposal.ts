@@ -29,7 +29,7 @@ const MESSAGES = {
   dropped: 'the cluster does not follow an edit of the configuration file'
 } as const satisfies Record<EditOutcome['outcome'], string>
 
-const NO_ANSWER = 'no coordinator is elected, it cannot be reached, or it runs an older version and has to be upgraded first; "gokeydb members" shows which'
+const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
 
 /** The parts of the node that a proposal needs. */
 export interface FileProposalParts {

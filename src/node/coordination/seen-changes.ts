@@ -12,7 +12,7 @@ import type { CoordinatorClient } from './coordinator-client.js'
 const CONFIRMING_COUNT_MAX = 64
 
 export interface SeenChangeParts {
-  readonly cluster: Pick<Cluster, 'map' | 'level' | 'whyLevelIsLow'>
+  readonly cluster: Pick<Cluster, 'map'>
   readonly client: CoordinatorClient
   readonly watches: MapWatches
   readonly gateway: Pick<Gateway, 'command'>
@@ -21,9 +21,6 @@ export interface SeenChangeParts {
 
 /** A change of who may use the cluster. */
 interface SeenChange<Command> {
-  /** The level of commands that the cluster needs for it, and what the error calls the change if the level is lower. */
-  readonly level: number
-  readonly feature: string
   /** Whether the answer waits until every partition has confirmed the change. */
   readonly needsConfirmation: boolean
   commandFor (map: ClusterMap): Command | KvErrorDetail
@@ -39,7 +36,6 @@ export function changeAndSee<Command extends MapCommand> (parts: SeenChangeParts
   const { cluster, client, watches, turn } = parts
   const { map } = cluster
   if (map === undefined) return answer({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
-  if (cluster.level < change.level) return answer({ code: 'upgrade_pending', feature: change.feature, reason: cluster.whyLevelIsLow() })
   const deadlineMs = turn.nowMs + options.timeoutMs
   const command = change.commandFor(map)
   if ('code' in command) return answer(command)

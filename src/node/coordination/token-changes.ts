@@ -1,7 +1,6 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { isTokenName, tokenProblem } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { CallOptions, ChangeCallback, TokenChange } from '../../ports/index.js'
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
@@ -13,8 +12,6 @@ const NO_HASH = '0'.repeat(64)
 export function changeTokens (parts: SeenChangeParts, change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
   const isUnknown = change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
   changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(parts, {
-    level: COMMAND_LEVEL.tokens,
-    feature: 'a token',
     needsConfirmation: change.kind === 'revoke',
     commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
     isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)

@@ -1,5 +1,5 @@
 import type { Logger, MemberId } from '../../base/index.js'
-import { desiredShapeOf, isRevoked } from '../../cluster-map/index.js'
+import { isRevoked } from '../../cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 import { admissionOf } from '../cluster/admission.js'
 import type { Admission, Joining, Presence } from '../cluster/admission.js'
@@ -78,10 +78,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
         const admission = this.admissionOf(map, command, nowMs)
         return admission.kind === 'refuse' ? { ...admission, kind: 'refused' } : admission.kind === 'propose' ? admission.command : command
       }
-      case 'scale': {
-        const partitionCount = command.keepsPartitionCount === true ? desiredShapeOf(map).partitionCount : command.partitionCount
-        return { kind: 'scale', partitionCount, placement: command.placement, ...coordinator.estimate(map, partitionCount, nowMs) }
-      }
+      case 'scale': return { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
       case 'recover': return recovery.complete(map, command)
       case 'revoke-token': {
         const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true

@@ -48,7 +48,6 @@ export class LevelRaiser {
   request (from: PeerId, promise: number): void {
     const { levels, relay, commit } = this.#parts
     const answer = (): void => { relay.send([from], { kind: 'level-reply', known: levels.known, promised: levels.promised }) }
-    if (levels.known === 1) return // a test plays the version before levels, which skips the message
     if (levels.promise(promise)) commit.afterUrgentFlush(answer)
     else answer()
   }

@@ -201,7 +201,7 @@ export class WriteProposer {
   /**
    * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway. Small and missing values are then
    * in the cache when the entry is applied. Values that unapplied entries write are not seen. So until a new master has applied its predecessors'
-   * entries, any key may have ended. Plain writes never need the time: older versions may have to apply them.
+   * entries, any key may have ended. Plain writes never need the time.
    */
   #touchedBy ({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
     const { machine, replica } = this.#queue

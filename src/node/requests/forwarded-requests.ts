@@ -109,7 +109,7 @@ export class ForwardedRequests {
     const idsByPeer = new Map<PeerId, Record<RequestChannel, number[]>>()
     for (const { id, target, channel, sentAtMs } of this.#requests.values()) {
       if (nowMs - sentAtMs < INQUIRE_AFTER_MS) break
-      if (target === undefined || !this.#parts.levels.answersInquiries(target)) continue
+      if (target === undefined || !this.#parts.cluster.isAccepted(target)) continue
       const ids = idsByPeer.get(target) ?? { kv: [], values: [] }
       ids[channel].push(id)
       idsByPeer.set(target, ids)
@@ -167,8 +167,8 @@ export class ForwardedRequests {
   /** Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead to the same node. */
   #stays (request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
-    const { levels, replicas, locations } = this.#parts
-    if (target === undefined || isDetour || !levels.answersInquiries(target)) return false
+    const { cluster, replicas, locations } = this.#parts
+    if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
     if (write !== undefined && this.#repliedMs.has(target)) return true // only a master lets a write wait
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined) return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target

@@ -1,7 +1,6 @@
 import type { Generation, PartitionId, PeerId } from '../../base/index.js'
 import type { TransportReader } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
-import type { Levels } from '../cluster/levels.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 
@@ -17,8 +16,7 @@ export interface ReplicaLocations {
 
 /** The parts of the node that are needed to route requests. */
 export interface GatewayParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'peerOf'>
-  readonly levels: Pick<Levels, 'answersInquiries'>
+  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'peerOf' | 'isAccepted'>
   /** The replicas on this node. */
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   /** The replicas on other nodes. */

@@ -2,7 +2,7 @@ import { assert } from '../../base/index.js'
 import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
-import { COMMAND_LEVEL, isReadOnly } from '../../../protocols/kv/index.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -97,11 +97,10 @@ export class ReceivedRequests {
       settle(failed('misrouted', 'no partition takes this transaction'))
       return
     }
-    const isTooNew = !isPlain(request) && this.#parts.cluster.level < COMMAND_LEVEL.transactions
     const queue = this.#parts.replicas.queueAt(bucket)
-    if (queue === undefined || isTooNew) {
+    if (queue === undefined) {
       if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch) // one of the two nodes has an old map
-      settle(failed('misrouted', isTooNew ? 'this node has not heard yet that all members know such requests' : 'this node holds no replica of the partition'))
+      settle(failed('misrouted', 'this node holds no replica of the partition'))
       return
     }
     const deadlineMs = nowMs + request.timeoutMs
@@ -155,10 +154,6 @@ function requestBucket (request: KvRequestMessage): Bucket | undefined {
   if (query.kind !== 'transaction') return request.bucket
   return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
 }
-
-/** Whether members of every level know the request. */
-const isPlain = (request: KvRequestMessage): boolean =>
-  request.op === 'get' || (request.op === 'write' && (request.command.write.op === 'set' || request.command.write.op === 'delete'))
 
 function toResponse (id: number, result: RequestResult): KvResponseMessage {
   return { id, ...result }

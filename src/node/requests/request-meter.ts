@@ -52,7 +52,7 @@ const [OK, CONFLICT, INVALID, OVERLOADED] = (['ok', 'conflict', 'invalid', 'over
 /** Any other error is the request's fault. */
 const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
   overloaded: 'overloaded', no_quorum: 'unavailable', not_ready: 'unavailable', stopping: 'unavailable', read_timeout: 'unavailable', disk_full: 'unavailable',
-  storage_failed: 'unavailable', upgrade_pending: 'unavailable', write_unknown: 'unknown', internal: 'unknown'
+  storage_failed: 'unavailable', write_unknown: 'unknown', internal: 'unknown'
 }
 
 function outcomeOf (answer: unknown): number {

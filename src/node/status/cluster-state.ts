@@ -94,8 +94,7 @@ function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs 
 const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean => plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
 
 /**
- * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on. Its master's word would not do:
- * in older versions, the report that is sent when a learner is added does not yet list it as incomplete.
+ * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on.
  */
 export const isFilledLearner = (member: MemberId, desired: readonly MemberId[], report: GroupPlacement | undefined): boolean =>
   report === undefined ? rolesOf(desired).learners.includes(member) : hasData(report, member) && !rolesOf(desired).voters.includes(member)

@@ -10,7 +10,7 @@ import type { StepDone } from './bucket-requests.js'
 import type { PageRequest } from './scan-page.js'
 import { firstPageOf } from './scans.js'
 import type { Scans } from './scans.js'
-import { levelProblem } from './store-parts.js'
+import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
 /** How many commands of one clear are under way at a time. The answers to this many full transactions fit into a session. */
@@ -35,7 +35,7 @@ export class Clearing {
 
   begin (request: ClearRequest): void {
     const problem = (request.database === 'all' ? undefined : databaseProblem(request.database) ?? boundProblem('prefix', request.prefix)) ??
-      levelProblem(this.#parts.cluster, 'clearing')
+      mapProblem(this.#parts.cluster)
     if (problem !== undefined) this.#answer(failure(problem))
     else if (request.database === 'all' || request.prefix === undefined || request.prefix.length === 0) this.#clearDatabase(request.database)
     else this.#deletePage(firstPageOf({ database: request.database, prefix: request.prefix, reverse: false, order: 'any', withValues: false, limit: PAGE_KEY_COUNT }))

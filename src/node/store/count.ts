@@ -1,7 +1,7 @@
 import { databaseProblem } from '../../ports/index.js'
 import type { CountAnswer, StoreOptions } from '../../ports/index.js'
 import { bucketsOf, Deadline, failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
-import { levelProblem } from './store-parts.js'
+import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
 /** How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits. */
@@ -9,7 +9,7 @@ const QUERY_COUNT_MAX = 64
 
 /** Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its own. */
 export function count (parts: StoreParts, database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void {
-  const problem = databaseProblem(database) ?? levelProblem(parts.cluster, 'counting keys')
+  const problem = databaseProblem(database) ?? mapProblem(parts.cluster)
   if (problem !== undefined) {
     answer(failure(problem))
     return

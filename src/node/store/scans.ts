@@ -8,7 +8,7 @@ import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scan-cursor
 import type { ScanPlace } from './scan-cursor.js'
 import { PageGathering } from './scan-page.js'
 import type { Page, PageRequest } from './scan-page.js'
-import { levelProblem } from './store-parts.js'
+import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
 /** An error message shows this many characters of a cursor. */
@@ -25,7 +25,7 @@ export class Scans {
   scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
     const { cluster, places } = this.#parts
     const { clusterId } = cluster
-    const problem = requestProblem(request) ?? levelProblem(cluster, 'a scan')
+    const problem = requestProblem(request) ?? mapProblem(cluster)
     if (problem !== undefined || clusterId === undefined) {
       answer(failure(problem ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
       return

@@ -11,7 +11,7 @@ import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
 import { failure } from './bucket-requests.js'
 import type { HeldSnapshots } from './held-snapshots.js'
-import { levelProblem } from './store-parts.js'
+import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
@@ -56,7 +56,7 @@ export class SnapshotCalls {
       told(lapse === undefined ? answer : failure(lapse))
     }
     const { cluster, gateway, time, turn } = this.#parts
-    const problem = levelProblem(cluster, 'a backup')
+    const problem = mapProblem(cluster)
     if (problem !== undefined) return tell(failure(problem))
     if (request.step !== 'hold') return this.#fetch(request, timeoutMs, tell)
     gateway.query(request.bucket, { kind: 'hold' }, { timeoutMs, requester }, (answer) => {

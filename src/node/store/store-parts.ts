@@ -1,5 +1,4 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { DeferredAnswers } from '../requests/deferred-answers.js'
@@ -10,7 +9,7 @@ import type { NumberedPlaces } from './numbered-places.js'
 
 /** The parts of the node with which clients' calls are carried out. */
 export interface StoreParts {
-  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'memberOf' | 'clusterId' | 'level' | 'whyLevelIsLow'>
+  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'memberOf' | 'clusterId'>
   readonly gateway: Pick<Gateway, 'get' | 'write' | 'command' | 'query'>
   readonly replicas: TracerParts['replicas']
   readonly answers: DeferredAnswers
@@ -19,8 +18,6 @@ export interface StoreParts {
   readonly turn: Turn
 }
 
-/** Why a feature beyond plain get, set and delete cannot be used now, or undefined if it can. */
-export function levelProblem (cluster: StoreParts['cluster'], feature: string): KvErrorDetail | undefined {
-  if (cluster.map === undefined) return { code: 'not_ready', reason: 'it has not found its cluster yet' }
-  return cluster.level >= COMMAND_LEVEL.transactions ? undefined : { code: 'upgrade_pending', feature, reason: cluster.whyLevelIsLow() }
-}
+/** Why a node without a map takes no call. */
+export const mapProblem = ({ map }: StoreParts['cluster']): KvErrorDetail | undefined =>
+  map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined

@@ -1,7 +1,6 @@
 import type { Bucket, BucketRange, KvErrorDetail, Logger, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt, recoveryCountOf } from '../../cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
 import { refuseCall, storeApiOf } from '../../ports/index.js'
 import type { DiskReader, DiskUse, NodeOptions, Scheduler, StoreCall, TransportReader, Turn } from '../../ports/index.js'
@@ -78,12 +77,7 @@ export class WatchService implements ChangeListener {
   }
 
   wantsChanges (range: BucketRange): boolean {
-    return this.#watched.has(range) && this.#mayWrite
-  }
-
-  /** Until the cluster has level 2, a node may go back to the older version, which refuses a disk with records that it does not know. */
-  get #mayWrite (): boolean {
-    return this.#parts.cluster.level >= COMMAND_LEVEL.transactions
+    return this.#watched.has(range)
   }
 
   changed (partition: PartitionId, span: ChangeSpan): void {
@@ -114,10 +108,8 @@ export class WatchService implements ChangeListener {
   }
 
   #refusal (): KvErrorDetail | undefined {
-    const { cluster, turn } = this.#parts
-    if (turn.isStopping) return { code: 'stopping' }
-    if (this.#map === undefined) return { code: 'not_ready', reason: 'it has not found its cluster yet' }
-    return this.#mayWrite ? undefined : { code: 'upgrade_pending', feature: 'watch', reason: cluster.whyLevelIsLow() }
+    if (this.#parts.turn.isStopping) return { code: 'stopping' }
+    return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
   }
 
   /** Handles a message of another node, or of this one. */
@@ -192,13 +184,13 @@ export class WatchService implements ChangeListener {
     }
     if (turn.isStopping) this.#watches.endAll({ code: 'stopping' })
     if (this.#map !== undefined) this.#watches.step(this.#map, nowMs)
-    if (this.#mayWrite && this.#watched.tick(nowMs)) {
+    if (this.#map !== undefined && this.#watched.tick(nowMs)) {
       this.#history.closeAll()
       this.#history.keepOnly(({ range }) => this.#watched.has(range))
     }
     this.#history.trim()
     outbox.flush()
-    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#mayWrite ? this.#watched.nextDeadlineMs : Infinity)
+    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#map !== undefined ? this.#watched.nextDeadlineMs : Infinity)
     const isDue = dueMs <= nowMs || this.#work.length > 0 || this.#history.isTrimming
     this.nextDeadlineMs = isDue ? Infinity : dueMs
     if (isDue) scheduler.requestTurn()

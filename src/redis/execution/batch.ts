@@ -202,7 +202,7 @@ export class Batch {
   }
 
   #failed ({ detail }: TransactionAnswer & { readonly kind: 'failed' }): void {
-    const isTooMuch = detail.code === 'batch_too_large' || detail.code === 'upgrade_pending' || detail.code === 'disk_full' // deletes pass a full disk
+    const isTooMuch = detail.code === 'batch_too_large' || detail.code === 'disk_full' // deletes pass a full disk
     this.#done(isTooMuch && this.#jobs.length > 1 ? this.#half : { kind: 'failed', reply: failureReply(detail) })
   }
 
