@@ -112,7 +112,7 @@ suite('a client with many scans', ({ test }) => {
   })
 
   test('makes a node read no more large values than a transaction can return', async () => {
-    const world = new World({ seed: 'heads', segments: { segmentBytes: 2 ** 22, checkpointBytes: 2 ** 20, youngCount: 1, tickUs: 100_000, paddedOneIn: 0, takeover: [] }, tuning: { valueCacheBytes: 1 } })
+    const world = new World({ seed: 'heads', segments: { segmentBytes: 2 ** 22, checkpointBytes: 2 ** 20, youngCount: 1, tickUs: 100_000, paddedOneIn: 0 }, tuning: { valueCacheBytes: 1 } })
     world.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
     world.start('a')
     await isReady(world, 'a')
