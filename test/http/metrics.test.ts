@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { samplesOf } from '../metrics/samples.js'
 import { eventually } from '../process/processes.js'
-import { DAY_MS, issue, withTls, writeFiles } from '../tls/fixture.js'
+import { DAY_MS, issue, withTls, writeFiles } from '../sockets/tls/fixture.js'
 import { withFixture } from './fixture.js'
 
 const EXPIRY = 'gokeydb_tls_certificate_expiry_timestamp_seconds'

@@ -5,7 +5,7 @@ import { labSchemas } from '../../../src/http/openapi/lab-paths.js'
 import { keyProofs } from '../../../src/key-proof.js'
 import type { CheckReport, LabReport } from '../../../src/lab/index.js'
 import { expect, suite } from '../../harness.js'
-import { startLocal } from '../../page/local-cluster.js'
+import { startLocal } from '../../acceptance/page/local-cluster.js'
 import { ask, eventually, freePorts, json, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 
 const isDocumented = new Ajv2020().compile(JSON.parse(JSON.stringify(labSchemas['Lab']), (_name, value: unknown) =>

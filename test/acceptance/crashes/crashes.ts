@@ -1,0 +1,97 @@
+/** Kills all nodes under load, again and again. The page cache survives that: what a power failure does is tested in the simulator. */
+import { randomInt } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { findLost, writeKeys } from '../../bench/all-keys.js'
+import { valueOf } from '../../bench/growth/data.js'
+import { ThreeNodes } from '../../bench/growth/three-nodes.js'
+import { Ledger } from '../../bench/ledger.js'
+import { VALUE_BYTES } from '../../bench/load.js'
+import type { Say } from '../../bench/session.js'
+import { median } from '../../bench/statistics.js'
+import { nameOf } from '../../bench/steady-load.js'
+import { getKey, setKey } from '../../process/processes.js'
+
+/** The first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small and large values replace each other. */
+export const HOT_KEYS = 1000
+const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
+const WRITERS = 48
+/** The load lasts for a random time in this range, so that kills fall before and after the state is stored. */
+const LOAD_MS = { min: 200, max: 3000 } as const
+/** After every so many crashes, the nodes are also killed while they start. */
+const INTERRUPTED_EVERY = 5
+
+export interface CrashPlan {
+  readonly times: number
+  readonly keyCount: number
+  /** The longest allowed time from the start of the processes until all are ready. */
+  readonly readyMsMax: number
+}
+
+/** Values are random to their end, so that the bytes of one write cannot pass for those of another. */
+class MixedLedger extends Ledger {
+  override valueOf (key: number, write: number): string {
+    const bytes = key < HOT_KEYS ? HOT_SIZES[write % HOT_SIZES.length] ?? 0 : VALUE_BYTES
+    return `${write}-${key}-${valueOf(write, bytes)}`.slice(0, bytes)
+  }
+}
+
+/** After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys. @returns the problems */
+export async function crash ({ times, keyCount, readyMsMax }: CrashPlan, say: Say): Promise<string[]> {
+  const nodes = await ThreeNodes.start(4)
+  const ledger = new MixedLedger(keyCount)
+  const problems: string[] = []
+  const readyMs: number[] = []
+  let total = 0
+  const kill = async (): Promise<void> => {
+    await nodes.kill()
+    for (const { err, exit } of nodes.processes) if (err !== '' || exit?.signal !== 'SIGKILL') problems.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
+  }
+  await writeKeys(nodes.urls, ledger)
+  say(`${keyCount} keys are written`)
+  for (let time = 1; time <= times && problems.length === 0; time++) {
+    const { keys, acknowledged } = await writeUntil(sleep(randomInt(LOAD_MS.min, LOAD_MS.max)), kill, nodes.urls, ledger)
+    total += acknowledged
+    if (time % INTERRUPTED_EVERY === 0) {
+      nodes.launch()
+      await sleep(Math.random() * median(readyMs))
+      await kill()
+    }
+    const begunMs = performance.now()
+    nodes.launch()
+    await Promise.all(nodes.processes.map((node) => node.ready()))
+    readyMs.push(Math.round(performance.now() - begunMs))
+    for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.base, nameOf(key))).body)
+    const lost = await findLost(nodes.urls, ledger, time === times ? undefined : [...keys])
+    for (const line of lost) problems.push(`lost by crash ${time}: ${line}`)
+    say(`crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${nodes.diskMib.toFixed(0)} MiB on a node's disk`)
+  }
+  await kill()
+  say(`${readyMs.length} crashes, ${total} writes acknowledged; ready after ${median(readyMs)} ms (median), ${Math.max(...readyMs)} ms at most`)
+  if (total === 0) problems.push('no write was acknowledged')
+  const slowCount = readyMs.filter((ms) => ms > readyMsMax).length
+  if (slowCount > 0) problems.push(`${slowCount} starts took more than ${readyMsMax} ms`)
+  return problems
+}
+
+/** Writes through all nodes, and calls `kill` at `end`, with writes in flight. @returns the keys to check, and the number of acknowledged writes */
+async function writeUntil (end: Promise<void>, kill: () => Promise<void>, urls: readonly string[], ledger: Ledger): Promise<{ keys: Set<number>, acknowledged: number }> {
+  const keys = new Set(Array.from({ length: HOT_KEYS }, (_, key) => key))
+  let acknowledged = 0
+  let isOver = false
+  const writers = Array.from({ length: WRITERS }, async (_, writer) => {
+    while (!isOver) {
+      const key = randomInt(randomInt(4) === 0 ? HOT_KEYS : ledger.keyCount)
+      const write = ledger.begin(key)
+      if (write === undefined) continue
+      keys.add(key)
+      const isAcknowledged = await setKey(urls[writer % urls.length] as string, nameOf(key), ledger.valueOf(key, write)).then(({ status }) => status === 200, () => false)
+      if (isAcknowledged) acknowledged++
+      else ledger.doubt(key, write)
+      ledger.end(key, write, isAcknowledged)
+    }
+  })
+  await end
+  isOver = true
+  await Promise.all([kill(), ...writers])
+  return { keys, acknowledged }
+}

@@ -1,0 +1,61 @@
+import { join } from 'node:path'
+import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { addressOf, MACHINES, NETWORKS, of, PEER_PORT, TRANSLATED } from './lab.js'
+import type { Lab } from './lab.js'
+
+export const PARTITIONS = 4
+const HTTP_PORT = 8080
+/** The URL at which a program reaches the node on its own machine. */
+export const HTTP = `http://127.0.0.1:${HTTP_PORT}`
+
+/** A cluster with a node on each of the five machines of a test network (`Lab`). Each node has all data, so any two nodes can be lost. */
+export class Cluster {
+  readonly #lab: Lab
+  readonly #directory = temporaryDirectory()
+  readonly #nodes = new Map<number, NodeProcess>()
+
+  constructor (lab: Lab) {
+    this.#lab = lab
+  }
+
+  async start (): Promise<void> {
+    const [first = 0, ...others] = MACHINES
+    this.run(first)
+    await of(this.#nodes, first).listening()
+    for (const machine of others) this.run(machine)
+    for (const machine of others) await of(this.#nodes, machine).listening()
+  }
+
+  /** Starts a machine's node, with the data from earlier runs if there are any. */
+  run (machine: number): void {
+    const doors = MACHINES.slice(0, 2).filter((other) => other < machine).flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
+    const announced = machine === TRANSLATED ? NETWORKS.map((network) => `--announce=${told(machine, network)}`) : []
+    const args = ['start', '--name', nameOf(machine), '--data', join(this.#directory, nameOf(machine)), '--port', String(HTTP_PORT), '--listen', `/ip4/0.0.0.0/tcp/${PEER_PORT}`, ...doors, ...announced]
+    // The clients of this test run in other namespaces, and it is about networks, not tokens.
+    const environment = { GOKEYDB_INSECURE: '1', GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length), GOKEYDB_CLUSTER_NODES: String(PARTITIONS) }
+    this.#nodes.set(machine, new NodeProcess(args, environment, undefined, this.#lab.prefixOf(machine)))
+  }
+
+  /** Kills the process and starts a new one. */
+  async restart (machine: number): Promise<void> {
+    await of(this.#nodes, machine).kill()
+    this.run(machine)
+  }
+
+  get pids (): readonly number[] {
+    return [...this.#nodes.values()].flatMap(({ child }) => child.pid ?? [])
+  }
+
+  /** The log of a node's current process, one JSON object on each line. */
+  logOf (machine: number): string {
+    return of(this.#nodes, machine).err
+  }
+
+  async stop (): Promise<void> {
+    await Promise.all([...this.#nodes.values()].map((node) => node.kill()))
+  }
+}
+
+export const nameOf = (machine: number): string => `n${machine}`
+
+const told = (machine: number, network: typeof NETWORKS[number]): string => `/ip4/${addressOf(machine, network)}/tcp/${PEER_PORT}`

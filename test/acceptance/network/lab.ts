@@ -1,0 +1,153 @@
+import { ip, Namespace, run } from '../../process/namespaces.js'
+
+/** The numbers of the machines. */
+export const MACHINES: readonly number[] = [1, 2, 3, 4, 5]
+/** The machine behind a router that translates addresses (NAT). */
+export const TRANSLATED = 5
+/** The two networks. Each machine is connected to both. */
+export const NETWORKS = ['red', 'blue'] as const
+export type Network = typeof NETWORKS[number]
+
+export const PEER_PORT = 9080
+const INNER_ADDRESS = '192.168.5.2'
+
+/** The switch's network interface for a machine's cable. Firewall rules on the switch identify the machine by this interface. */
+export const plugOf = (machine: number, network: Network): string => `${network}${machine}`
+export const addressOf = (machine: number, network: Network): string => `10.77.${network === 'red' ? 1 : 2}.${machine}`
+
+/** nftables rules for the router of the machine behind NAT. @param zone the conntrack zone; a new zone makes the router forget all connections */
+const translation = (zone: number): string => `flush ruleset
+table ip router {
+  chain first { type filter hook prerouting priority -300; ct zone set ${zone}; }
+  chain inward { type nat hook prerouting priority -100; iifname { "red", "blue" } tcp dport ${PEER_PORT} dnat to ${INNER_ADDRESS}; }
+  chain outward { type nat hook postrouting priority 100; oifname { "red", "blue" } masquerade; }
+}`
+
+/**
+ * Five simulated machines in two networks, made of Linux network namespaces. This process runs in the namespace of both switches, through which every
+ * packet between two machines passes. Firewall rules there break connections without notice to the machines. `mend` removes all faults.
+ */
+export class Lab {
+  /** The namespace in which each machine's programs run. */
+  readonly #inner = new Map<number, Namespace>()
+  /** The namespace that is connected to both networks: that of the machine, or of its router. */
+  readonly #outer = new Map<number, Namespace>()
+  readonly #mending: Array<() => void> = []
+  #zone = 1
+
+  static async make (): Promise<Lab> {
+    const lab = new Lab()
+    for (const network of NETWORKS) {
+      ip('link', 'add', switchOf(network), 'type', 'bridge')
+      ip('link', 'set', switchOf(network), 'up')
+    }
+    for (const machine of MACHINES) await lab.#add(machine)
+    return lab
+  }
+
+  async #add (machine: number): Promise<void> {
+    const outer = await Namespace.make()
+    this.#outer.set(machine, outer)
+    for (const network of NETWORKS) {
+      outer.wire(plugOf(machine, network), network, `${addressOf(machine, network)}/24`)
+      ip('link', 'set', plugOf(machine, network), 'master', switchOf(network))
+    }
+    this.#inner.set(machine, machine === TRANSLATED ? await this.#translate(outer) : outer)
+  }
+
+  /** Creates a machine that others reach only at its router's addresses. */
+  async #translate (router: Namespace): Promise<Namespace> {
+    const machine = await Namespace.make()
+    router.ip('link', 'add', 'inside', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)
+    router.ip('address', 'add', '192.168.5.1/24', 'dev', 'inside')
+    router.ip('link', 'set', 'inside', 'up')
+    machine.ip('address', 'add', `${INNER_ADDRESS}/24`, 'dev', 'wire')
+    machine.ip('link', 'set', 'wire', 'up')
+    machine.ip('route', 'add', 'default', 'via', '192.168.5.1')
+    router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward'])
+    router.run('nft', ['-f', '-'], translation(this.#zone))
+    return machine
+  }
+
+  /** The command prefix that runs a command on a machine. */
+  prefixOf (machine: number): readonly string[] {
+    return of(this.#inner, machine).prefix
+  }
+
+  /** Adds nftables rules for every packet between two machines; the rules can record connections in the nftables set `@known`. */
+  filter (...rules: readonly string[]): void {
+    run('nft', ['-f', '-'], `table bridge faults {
+  set known { type ipv4_addr . inet_service . ipv4_addr . inet_service; size 65535; flags dynamic; }
+  chain forward { type filter hook forward priority 0;
+${rules.join('\n')}
+  }
+}`)
+    this.#mending.push(() => { run('nft', ['delete', 'table', 'bridge', 'faults']) })
+  }
+
+  /** Disconnects a machine's cable. The machine's interface then reports that it has no link. */
+  pull (machine: number, network: Network): void {
+    this.#turnOff(plugOf(machine, network))
+  }
+
+  /** Turns a switch off, but the machines' interfaces still report a link. */
+  switchOff (network: Network): void {
+    this.#turnOff(switchOf(network))
+  }
+
+  #turnOff (link: string): void {
+    ip('link', 'set', link, 'down')
+    this.#mending.push(() => { ip('link', 'set', link, 'up') })
+  }
+
+  /** Limits the rate of packets from and to a machine. Packets beyond the rate wait in a queue for up to a second, or are dropped. */
+  slowDown (machine: number, kilobitsPerSecond: number): void {
+    const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', '1000ms']
+    for (const network of NETWORKS) {
+      const plug = plugOf(machine, network)
+      run('tc', ['qdisc', 'add', 'dev', plug, ...limit])
+      of(this.#outer, machine).run('tc', ['qdisc', 'add', 'dev', network, ...limit])
+      this.#mending.push(() => {
+        run('tc', ['qdisc', 'del', 'dev', plug, 'root'])
+        of(this.#outer, machine).run('tc', ['qdisc', 'del', 'dev', network, 'root'])
+      })
+    }
+  }
+
+  /** Gives a machine another address in a network, as DHCP does. Its old one no longer works. */
+  readdress (machine: number, network: Network): void {
+    const outer = of(this.#outer, machine)
+    const former = `${addressOf(machine, network)}/24`
+    const next = `${addressOf(machine + 100, network)}/24`
+    const replace = (old: string, another: string): void => {
+      outer.ip('address', 'del', old, 'dev', network)
+      outer.ip('address', 'add', another, 'dev', network)
+    }
+    replace(former, next)
+    this.#mending.push(() => { replace(next, former) })
+  }
+
+  /** Simulates a restart of the NAT router: it forgets all existing connections. */
+  restartRouter (): void {
+    this.#zone++
+    of(this.#outer, TRANSLATED).run('nft', ['-f', '-'], translation(this.#zone))
+  }
+
+  /** Removes all faults, the last one first. */
+  mend (): void {
+    for (let undo = this.#mending.pop(); undo !== undefined; undo = this.#mending.pop()) undo()
+  }
+
+  end (): void {
+    for (const namespace of new Set([...this.#inner.values(), ...this.#outer.values()])) namespace.end()
+  }
+}
+
+const switchOf = (network: Network): string => `switch-${network}`
+
+/** The item for a machine, which must exist. */
+export function of<Item> (items: ReadonlyMap<number, Item>, machine: number): Item {
+  const item = items.get(machine)
+  if (item === undefined) throw new Error(`there is no machine ${machine}`)
+  return item
+}

@@ -1,0 +1,123 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Options, UsageError } from '../../bench/options.js'
+import { insideNamespace } from '../../process/namespaces.js'
+import { eventually } from '../../process/processes.js'
+import { Cluster } from './cluster.js'
+import { FAULTS } from './faults.js'
+import type { Fault } from './faults.js'
+import { Lab, MACHINES } from './lab.js'
+import { Waiting } from './waiting.js'
+import { Watch } from './watch.js'
+import type { Gap } from './watch.js'
+
+const USAGE = `npm run test:network -- [PART-OF-A-FAULT'S-NAME …] [--logs DIR]    five nodes in two networks, and what breaks between them
+  shows the longest time without a successful set through any node that is not cut off; ends with the totals, and with 1 where that was too long
+  --logs DIR    keeps what all nodes logged until the end of a fault that failed
+  needs Linux, nftables, iproute2 and the right to make network namespaces; says so and ends with 0 where something lacks`
+
+/** A gap is a time in which no `set` succeeds through a node that is not cut off. This is the longest allowed on an idle machine, in ms. */
+const GAP_MS_MAX = 5000
+/** How long a fault lasts at least, in ms: long enough for a gap to exceed `GAP_MS_MAX`. */
+const FAULT_MS = 7000
+/** A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing) gap. */
+const OPEN_MS_MIN = 1000
+const HEALED_MS_MAX = 60_000
+
+interface Outcome {
+  readonly gap: Gap
+  /** How many times slower this machine was than an idle one. The limit for the gap is multiplied by it. */
+  readonly factor: number
+  readonly healedMs: number
+}
+
+async function suffer (fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): Promise<Outcome> {
+  const { master, coordinator } = watch
+  watch.begin()
+  const waiting = new Waiting(cluster.pids)
+  const begunMs = performance.now()
+  const cut = await fault.begin({ lab, cluster, master, coordinator })
+  const connected = MACHINES.filter((machine) => !cut.includes(machine))
+  const isOver = (): boolean => {
+    const { ms, isOpen } = watch.gapThrough(connected)
+    // If a gap is still open after `FAULT_MS`, the fault continues until the gap ends or exceeds the limit.
+    return performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * waiting.factor)
+  }
+  await eventually('the fault is over', isOver)
+  const gap = watch.gapThrough(connected)
+  const { factor } = waiting
+  lab.mend()
+  const mendedMs = performance.now()
+  await whole(watch)
+  return { gap, factor, healedMs: performance.now() - mendedMs }
+}
+
+async function whole (watch: Watch): Promise<void> {
+  watch.begin()
+  await eventually('all nodes are healthy', () => {
+    if (watch.trouble !== undefined) throw new Error(watch.trouble)
+    return true
+  }, HEALED_MS_MAX)
+}
+
+const row = (fault: string, gap: string, factor: string, healed: string, verdict: string): string =>
+  `${fault.padEnd(58)}${gap.padStart(8)}${factor.padStart(9)}${healed.padStart(11)}  ${verdict}`
+
+function keepLogs (cluster: Cluster, directory: string): void {
+  mkdirSync(directory, { recursive: true })
+  for (const machine of MACHINES) writeFileSync(join(directory, `n${machine}.log`), cluster.logOf(machine))
+}
+
+async function main (faults: readonly Fault[], logs: string | undefined): Promise<number> {
+  const lab = await Lab.make()
+  const cluster = new Cluster(lab)
+  let failed = 0
+  try {
+    await cluster.start()
+    const watch = new Watch(lab)
+    await whole(watch)
+    console.log(row('fault', 'gap ms', 'machine', 'healed ms', 'verdict'))
+    for (const fault of faults) {
+      const { gap, factor, healedMs } = await suffer(fault, lab, cluster, watch)
+      const isWell = gap.ms <= GAP_MS_MAX * factor
+      console.log(row(fault.name, gap.ms.toFixed(0), `${factor.toFixed(1)} ×`, healedMs.toFixed(0), isWell ? 'ok' : `FAILED: more than ${(GAP_MS_MAX * factor).toFixed(0)} ms through n${gap.machine}: ${gap.reason}`))
+      if (isWell) continue
+      failed++
+      if (logs !== undefined) keepLogs(cluster, join(logs, fault.name.replaceAll(' ', '-')))
+    }
+  } finally {
+    await cluster.stop()
+    lab.end()
+  }
+  console.log(`${faults.length - failed} passed, ${failed} failed`)
+  return failed === 0 ? 0 : 1
+}
+
+function lacking (): string | undefined {
+  if (process.getuid?.() !== 0) return 'only root may'
+  for (const [command, word] of [['nft', '--version'], ['tc', '-Version']] as const) {
+    const { error } = spawnSync(command, [word])
+    if (error !== undefined) return error.message
+  }
+  return undefined
+}
+
+try {
+  const options = new Options(process.argv.slice(2))
+  const logs = options.text('--logs')
+  const words = options.words()
+  const faults = FAULTS.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
+  if (faults.length === 0) throw new UsageError(`no fault has ${words.join(' or ')} in its name`)
+  const cannot = lacking() ?? insideNamespace(import.meta.url)?.cannot
+  if (cannot !== undefined) {
+    console.log(`skipped: no machines can be made here: ${cannot}`)
+    console.log('0 passed, 0 failed')
+    process.exit(0)
+  }
+  process.exit(await main(faults, logs))
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n\n${USAGE}`)
+  process.exit(2)
+}

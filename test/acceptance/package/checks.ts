@@ -1,0 +1,127 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect } from '../../harness.js'
+import { ask, eventually, freePorts, getKey, MAIN, setKey, Stop } from '../../process/processes.js'
+import { outputOf, start } from './stranger.js'
+import type { Command, Stranger } from './stranger.js'
+import { differences, installedVersions, lockedVersions } from './versions.js'
+
+/** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */
+export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
+
+const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string, readonly exports: object }
+const NODE_NAMES = ['node1', 'node2', 'node3']
+/** This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time. */
+const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
+
+/** A program that embeds a node. Unlike the `gokeydb` command, it loads the dependencies from `node_modules` and not from `dist/bundle`. */
+const EMBEDDING = `
+  const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
+  const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
+  const node = await startNode(resolveStart(options).settings, silentLogger, (reason) => { throw new Error(reason) })
+  const script = await fetch(node.http + '/page.js')
+  if (!script.ok || (await script.text()) === '') throw new Error('an embedded node does not serve the page')
+  await node.stop()
+  console.log('stopped')`
+
+const packageOf = (stranger: Stranger): string => join(stranger.directory, 'node_modules/gokeydb')
+
+async function checkVersions (stranger: Stranger): Promise<void> {
+  const locked = lockedVersions(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
+  const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set('node_modules/gokeydb', MANIFEST.version)
+  const found = differences(tested, installedVersions(stranger.directory))
+  expect.is(found.length, 0, found.join('\n'))
+  await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a dependency's installed version is not the required one.
+}
+
+/** Only this platform's native addon can run here, so check that our npm tarball has the same addon files as `classic-level` from the registry. */
+function checkAddons (stranger: Stranger): void {
+  const filesBelow = (root: string): string[] => ['prebuilds', 'deps']
+    .flatMap((folder) => readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' }))
+    .filter((path) => /\.(node|cc|h|gyp)$/.test(path)).sort()
+  expect.equal(filesBelow(packageOf(stranger)), filesBelow(ROOT))
+}
+
+async function checkCommand (stranger: Stranger): Promise<void> {
+  expect.ok(existsSync(join(packageOf(stranger), 'dist/bundle/program.js')), 'the archive has no bundle; was a build running while it was packed?')
+  expect.is(await stranger.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
+}
+
+async function readyUrl (node: Command): Promise<string> {
+  let end: number | string | undefined
+  void node.ended.then((how) => { end = how })
+  const url = (): string => /^ready \S+ (\S+) /m.exec(node.out)?.[1] ?? ''
+  await eventually('a node is ready', () => {
+    if (end !== undefined) throw new Stop(`a node ended with ${end}:\n${node.err}`)
+    return url() !== ''
+  })
+  return url()
+}
+
+async function checkCluster (stranger: Stranger): Promise<void> {
+  const firstPort = await freePorts(NODE_NAMES.length)
+  const hosts = NODE_NAMES.map((name, i) => `${name}: /ip4/127.0.0.1/tcp/${firstPort + i}`)
+  writeFileSync(join(stranger.directory, 'config.yaml'), `
+cluster: {nodes: 2, secret: known only to this test, master_slaves: [{master: node1, slaves: [node2, node3]}]}
+storage: {path: ./data}
+network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
+`)
+  const nodes = NODE_NAMES.map((name) => stranger.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn'))
+  try {
+    const [, second = '', third = ''] = await Promise.all(nodes.map(readyUrl))
+    expect.is((await setKey(second, 'key', 'value')).status, 200)
+    expect.is((await getKey(third, 'key')).body, 'value')
+    expect.match((await ask(third, 'GET', '/', undefined, { accept: 'text/html' })).body, '<title>GoKeyDB</title>')
+  } finally {
+    for (const node of nodes) node.stop()
+    await Promise.all(nodes.map(({ ended }) => ended))
+  }
+  await Promise.all(nodes.map(outputOf))
+  const warnings = nodes.flatMap(({ err }) => err.split('\n')).filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
+  expect.is(warnings.length, 0, warnings.join('\n'))
+}
+
+/** `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory. */
+async function checkNpx (stranger: Stranger): Promise<void> {
+  const node = stranger.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
+  try {
+    const url = await readyUrl(node)
+    const page = await fetch(url, { headers: { accept: 'text/html' } })
+    expect.match(await page.text(), 'page.js')
+    for (const file of ['page.js', 'page.css']) expect.is((await fetch(`${url}/${file}`)).status, 200)
+    expect.match(await (await fetch(`${url}/metrics`)).text(), 'gokeydb_http_requests_total')
+  } finally {
+    process.kill(Number(readFileSync(join(stranger.directory, 'data/node.pid'), 'utf8')))
+  }
+  await outputOf(node)
+}
+
+async function checkSimulator (stranger: Stranger): Promise<void> {
+  const words = ['sim', '--seed', '1', '--time', '2s']
+  const hashIn = (out: string): string | undefined => /^trace hash (\w+)$/m.exec(out)?.[1]
+  const installed = hashIn(await stranger.run('gokeydb', ...words))
+  expect.ok(installed, 'the simulator printed no trace hash')
+  expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
+}
+
+async function checkExports (stranger: Stranger): Promise<void> {
+  const evaluate = (code: string): Promise<string> => stranger.run('node', '--input-type=module', '-e', code)
+  for (const path of Object.keys(MANIFEST.exports)) {
+    const attributes = path.endsWith('.json') ? "{ with: { type: 'json' } }" : '{}'
+    const code = `console.log(Object.keys(await import('${join('gokeydb', path)}', ${attributes})).join())`
+    expect.is(await evaluate(code), await outputOf(start([process.execPath, '--input-type=module', '-e', code], ROOT)))
+  }
+  expect.is(await evaluate(EMBEDDING), 'stopped')
+}
+
+/** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. A check that fails throws an error. */
+export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>> = {
+  'every package has the version in the lock file, and npm ls agrees': checkVersions,
+  'the native addon is there for all platforms': checkAddons,
+  'gokeydb --version': checkCommand,
+  'three nodes serve a set, a get and the page, and stop without a warning': checkCluster,
+  'npx gokeydb starts a node, with its page and its metrics': checkNpx,
+  'gokeydb sim runs a seed exactly as the checkout does': checkSimulator,
+  'all exports load, and an embedded node starts and stops': checkExports
+}

@@ -1,0 +1,66 @@
+/**
+ * `npm run test:package`: packs the last build, then installs and uses the archive as a new user would, on several versions of Node.js and npm. The
+ * test builds nothing and writes nothing into the checkout, so it is safe to run while other programs use `dist`, but not during a build.
+ *
+ * `npm run test:package -- ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
+ */
+import { lstatSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { temporaryDirectory } from '../../process/processes.js'
+import { CHECKS, ROOT } from './checks.js'
+import { outputOf, start, Stranger } from './stranger.js'
+import type { Setup } from './stranger.js'
+
+/** The first is the oldest Node.js that `engines` allows. The versions of npm differ in how they treat bundled packages and install scripts. */
+const SETUPS: readonly Setup[] = [
+  { node: '20.19.0', npm: '10', isGlobal: false },
+  { node: '22', npm: '11', isGlobal: true },
+  { node: '24', npm: '12', isGlobal: false }
+]
+
+let passed = 0
+let failed = 0
+
+/** Runs one step, and prints and counts its outcome. Returns the step's result, or undefined if it failed. */
+async function step<Result> (name: string, body: () => Result | Promise<Result>): Promise<Result | undefined> {
+  const startMs = performance.now()
+  const line = (verdict: string): string => `${verdict} ${name}  ${((performance.now() - startMs) / 1000).toFixed(1)} s`
+  try {
+    const result = await body()
+    passed++
+    console.log(line('ok  '))
+    return result
+  } catch (error) {
+    failed++
+    const text = error instanceof Error ? [error.message, 'details' in error && typeof error.details === 'string' ? error.details : ''].join('\n') : String(error)
+    console.log(`${line('FAIL')}\n${text.trimEnd().replace(/^/gm, '     | ')}`)
+    return undefined
+  }
+}
+
+async function pack (): Promise<string> {
+  if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink()) throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
+  const directory = temporaryDirectory()
+  return join(directory, await outputOf(start(['npm', 'pack', '--ignore-scripts', '--loglevel=warn', '--pack-destination', directory], ROOT)))
+}
+
+async function install (setup: Setup, archive: string): Promise<Stranger> {
+  const stranger = await Stranger.equip(setup)
+  await stranger.run('npm', 'install', ...stranger.scope, archive)
+  // npm checks the `engines` field of bundled packages against the Node.js version only from the second install on.
+  if (!setup.isGlobal) await stranger.run('npm', 'install')
+  return stranger
+}
+
+const [given] = process.argv.slice(2)
+const archive = given === undefined ? await step('npm pack', pack) : resolve(given)
+if (archive !== undefined) {
+  for (const setup of SETUPS) {
+    console.log(`Node.js ${setup.node}, npm ${setup.npm}`)
+    const stranger = await step(`npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () => install(setup, archive))
+    if (stranger === undefined) continue
+    for (const [name, check] of Object.entries(CHECKS)) await step(name, () => check(stranger))
+  }
+}
+console.log(`${passed} passed, ${failed} failed`)
+process.exit(failed === 0 ? 0 : 1)

@@ -1,0 +1,218 @@
+import { expect } from '../../harness.js'
+import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { browserSuite, type Tab } from './browser.js'
+import { button, dialogButton, expectFocus, expectRows, OtherClient, row, sees, signIn, startGuardedNode } from './keys-helpers.js'
+import { type LocalCluster, startLocal } from './local-cluster.js'
+
+const isLeaving = async (client: OtherClient, member: string): Promise<boolean | undefined> =>
+  (await client.json<{ members: Array<{ name: string, leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(({ name }) => name === member)?.leaving
+
+browserSuite('the page of a node that requires tokens', ({ before, after, test }, open) => {
+  let url: string
+  let adminToken: string
+  let admin: OtherClient
+  const nodes: NodeProcess[] = []
+  before(async () => {
+    const started = await startGuardedNode()
+    nodes.push(started.node);
+    ({ url, adminToken } = started)
+    admin = new OtherClient(url, adminToken)
+    for (const key of ['session:1', 'session:2', 'motd', 'secret']) await admin.set(1, key, `value of ${key}`)
+    await admin.setMany(0, 128 * 40, (index) => `{${index >> 7}}${index}`, 'v'.repeat(200))
+  })
+  after(async () => { for (const node of nodes) await node.kill() })
+
+  const grant = async (request: object): Promise<string> => (await admin.json<{ token: string }>('POST', '/v1/tokens', request)).token
+
+  async function startNode (name: string, args: readonly string[]): Promise<NodeProcess> {
+    const port = await freePorts(2)
+    const node = new NodeProcess([...args, '--name', name, '--data', temporaryDirectory(), '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`])
+    nodes.push(node)
+    await node.ready()
+    return node
+  }
+
+  async function openWith (token: string, view: string): Promise<Tab> {
+    const tab = await open(`${url}/#/${view}`, (tab) => { tab.allow(/status of 401/) })
+    await signIn(tab, token)
+    return tab
+  }
+
+  test('a token for some keys begins at those, and is offered nothing else', async () => {
+    const tab = await openWith(await grant({ name: 'web', write: ['session:*'], read: ['motd'], db: [1] }), 'keys')
+    await expectRows(tab, ['1', '2'].map((name) => `session:${name}`))
+    await row(tab, 'session:1').click()
+    await button(tab, 'Edit').click()
+    await tab.page.getByRole('textbox', { name: 'Value' }).fill('changed')
+    await button(tab, 'Save').click()
+    await button(tab, 'Edit').waitFor()
+    expect.is((await admin.get(1, 'session:1'))?.value, 'changed')
+    await button(tab, 'motd').click()
+    await sees(tab, 'may only read')
+    await admin.set(1, 'motd', 'news')
+    await sees(tab, 'news')
+    expect.is(await button(tab, 'Edit').count(), 0)
+    await tab.checkLooks('keys-limited')
+    await button(tab, 'New key').click()
+    await tab.page.getByLabel('Key', { exact: true }).fill('other')
+    await button(tab, 'Save').click()
+    await sees(tab, 'Your token may not write this key.')
+    await tab.page.goto(`${url}/#/keys?prefix=s&key=secret`)
+    await button(tab, 'Cancel').waitFor({ state: 'hidden' })
+    await sees(tab, 'Your token may not list the keys with this prefix in database 1.')
+    await sees(tab, 'Your token may not read this key.')
+  })
+
+  test('a reader cannot write, and is asked to sign in for the administration', async () => {
+    const tab = await openWith(await grant({ name: 'reader', read: ['*'] }), 'keys?db=1&key=secret')
+    await sees(tab, 'value of secret')
+    expect.is(await button(tab, /^(New key|Delete.*|Edit|Expiry)$/).count(), 0)
+    await tab.show('Administration')
+    await sees(tab, 'Sign in as an administrator')
+    await tab.checkLooks('admin-refused')
+    await signIn(tab, adminToken)
+    await button(tab, 'New token').waitFor()
+  })
+
+  test('a token is made with its rights, shown once, copied, and revoked', async () => {
+    const tab = await openWith(adminToken, 'admin')
+    const { page } = tab
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await button(tab, 'New token').click()
+    await page.getByLabel('Name', { exact: true }).fill('shop')
+    await page.getByLabel('May write and read').fill('cart:*\norder:*\n')
+    await page.getByLabel('May only read').fill('motd')
+    await page.getByLabel('Expires after').fill('90d')
+    await page.getByLabel('Databases').fill('one')
+    await dialogButton(tab, 'Create').click()
+    await sees(tab, 'Databases must be numbers')
+    await page.getByLabel('Databases').fill('1, 2')
+    await tab.checkLooks('admin-new-token')
+    await dialogButton(tab, 'Create').click()
+    await dialogButton(tab, 'Copy').click()
+    await sees(tab, 'Copied.')
+    await tab.checkLooks('admin-secret')
+    const secret = await page.evaluate(() => navigator.clipboard.readText())
+    const shop = new OtherClient(url, secret)
+    expect.equal(await shop.json('GET', '/v1/rights'), { name: 'shop', admin: false, read: ['motd'], write: ['cart:*', 'order:*'], db: [1, 2] })
+    const listed = (await admin.json<{ tokens: Array<{ name: string, createdAt: number, expiresAt: number }> }>('GET', '/v1/tokens')).tokens.find(({ name }) => name === 'shop')!
+    expect.is(listed.expiresAt - listed.createdAt, 90 * 86_400_000)
+    await dialogButton(tab, 'Done').click()
+    await button(tab, 'Revoke shop').click()
+    expect.is(await page.getByLabel('Secret').count(), 0)
+    await dialogButton(tab, 'Revoke').click()
+    await button(tab, 'Revoke shop').waitFor({ state: 'detached' })
+    await expectFocus(page.getByRole('heading', { name: 'Tokens' }))
+    expect.match(await shop.json('GET', '/v1/rights').then(String, String), '401')
+  })
+
+  test('scaling begins with a dry run, and is followed to its end', async () => {
+    const tab = await openWith(adminToken, 'admin')
+    const partitionCount = async (): Promise<number> => (await admin.json<{ partitions: { count: number } }>('GET', '/status')).partitions.count
+    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
+    expect.is(await button(tab, /^Scale to/).count(), 0)
+    await button(tab, 'Dry run').click()
+    await button(tab, 'Scale to 4 partitions').waitFor()
+    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('8')
+    await button(tab, /^Scale to/).waitFor({ state: 'detached' })
+    await button(tab, 'Dry run').click()
+    await sees(tab, '6 splits')
+    await tab.checkLooks('admin')
+    expect.is(await partitionCount(), 2)
+    await button(tab, 'Scale to 8 partitions').click()
+    await sees(tab, 'The plan is done.')
+    await sees(tab, 'The cluster has 8 partitions')
+    expect.is(await partitionCount(), 8)
+    // A plan can be over before the page has heard of it. So its progress is looked at in `cluster.browser.ts`, where a dead node holds it up.
+    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
+    await button(tab, 'Dry run').click()
+    await button(tab, 'Scale to 4 partitions').click()
+    await sees(tab, 'The cluster has 4 partitions')
+    await sees(tab, 'The plan is done.')
+    await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
+    expect.is(await partitionCount(), 4)
+  })
+
+  test('the first invite warns, an invite lets a node join, and unused ones are cancelled', async () => {
+    const tab = await openWith(adminToken, 'admin')
+    const invite = async (isFirst: boolean): Promise<string[]> => {
+      await button(tab, 'New invite').click()
+      await dialogButton(tab, 'Create').waitFor()
+      expect.is(await tab.page.getByText('From this invite on').isVisible(), isFirst)
+      if (isFirst) await tab.checkLooks('admin-new-invite')
+      await dialogButton(tab, 'Create').click()
+      const command = await tab.page.getByLabel('Command for the new machine').inputValue()
+      await dialogButton(tab, 'Done').click()
+      await sees(tab, 'Only invited nodes are admitted.')
+      return command.split(' ').slice(1)
+    }
+    await startNode('guest', await invite(true))
+    await button(tab, 'Let guest leave').waitFor()
+    await sees(tab, /^used$/)
+    await invite(false)
+    await button(tab, 'Cancel unused invites').click()
+    await dialogButton(tab, 'Cancel 1 invite').click()
+    await sees(tab, /^cancelled$/)
+    await tab.checkLooks('admin-invites')
+    await button(tab, 'Stop requiring invites').click()
+    await dialogButton(tab, 'Admit them').click()
+    await sees(tab, 'Nodes need no invite:')
+  })
+
+  test('a member leaves, but only after a question', async () => {
+    const tab = await openWith(adminToken, 'admin')
+    await button(tab, 'Let guest leave').click()
+    await dialogButton(tab, 'Go back').click()
+    expect.is(await isLeaving(admin, 'guest'), false)
+    await button(tab, 'Let guest leave').click()
+    await dialogButton(tab, 'Leave').click()
+    await eventually('its process has ended', () => nodes[1]?.exit?.code === 0)
+  })
+
+  // No member is removed while a partition has no master, which leaves time for Stay.
+  test('a member that is leaving can stay after all', async () => {
+    const join = ['--join', (await nodes[0]!.listening()).multiaddr]
+    await startNode('second', join)
+    const third = await startNode('third', join)
+    await eventually('each node has the only copy of a partition', async () => {
+      const { partitions } = await admin.json<{ partitions: Array<{ master: string | null, slaves: string[], arriving: string[] }> }>('GET', '/v1/overview')
+      return partitions.every(({ master, slaves, arriving }) => master !== null && slaves.length + arriving.length === 0) && new Set(partitions.map(({ master }) => master)).size === 3
+    }, 120_000, 200)
+    await third.kill()
+    const tab = await openWith(adminToken, 'admin')
+    await sees(tab, /^dead$/)
+    await button(tab, 'Let second leave').click()
+    await dialogButton(tab, 'Leave').click()
+    await button(tab, 'Let second stay').waitFor()
+    await tab.checkLooks('admin-members')
+    await button(tab, 'Let second stay').click()
+    expect.is(await isLeaving(admin, 'second'), true)
+    await dialogButton(tab, 'Stay').click()
+    await button(tab, 'Let second leave').waitFor()
+    expect.is(await isLeaving(admin, 'second'), false)
+  }, { limitMs: 300_000 })
+})
+
+browserSuite('the administration of a local cluster, without a token', ({ before, after, test }, open) => {
+  let cluster: LocalCluster
+  before(async () => { cluster = await startLocal(3, 2) })
+  after(() => cluster.stop())
+
+  test('a refusal is shown, and a dead member is declared lost after a warning', async () => {
+    const client = new OtherClient(cluster.urls[0])
+    const tab = await open(`${cluster.urls[0]}/#/admin`)
+    tab.allow(/status of 409/)
+    await button(tab, 'Let node3 leave').click()
+    await dialogButton(tab, 'Leave').click()
+    await sees(tab, 'first take it out of master_slaves')
+    await dialogButton(tab, 'Go back').click()
+    await button(tab, 'Let node3 leave').click()
+    await client.json('POST', '/v1/lab/faults?kind=kill&node=node3') // while the dialog is open
+    await sees(tab, /^dead$/)
+    await sees(tab, 'it counts as lost for good')
+    await dialogButton(tab, 'Leave').click()
+    await tab.page.getByText('node3 is declared lost.').waitFor()
+    const { members } = await client.json<{ members: Array<{ name: string, peer: string | null }> }>('GET', '/v1/cluster/map')
+    expect.ok(members.some(({ name, peer }) => name === 'node3' && peer === null), 'its place waits for a new node')
+  })
+})

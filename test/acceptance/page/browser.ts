@@ -1,0 +1,117 @@
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import type { AxeResults } from 'axe-core'
+import type { Browser, Page } from 'playwright-core'
+import { expect, type Suite, suite } from '../../harness.js'
+import { launchChromium } from './chromium.js'
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+const SCREENSHOTS = 'dist/screenshots'
+const DESKTOP = { width: 1280, height: 860 }
+const LOOKS = {
+  light: { colorScheme: 'light', size: DESKTOP },
+  dark: { colorScheme: 'dark', size: DESKTOP },
+  phone: { colorScheme: 'light', size: { width: 375, height: 740 } }
+} as const
+export type Look = keyof typeof LOOKS
+
+/** The page in a browser of its own. Its test fails on an exception, an error in the console, a breach of the security policy, or a request elsewhere. */
+export class Tab {
+  readonly page: Page
+  readonly #problems: string[] = []
+  readonly #allowed: RegExp[] = []
+
+  constructor (page: Page, origin: string) {
+    this.page = page
+    page.on('pageerror', (error) => { this.#problems.push(`exception: ${error.stack ?? error.message}`) })
+    // Chromium reports breaches of the content security policy in the console.
+    page.on('console', (message) => { if (message.type() === 'error') this.#problems.push(`${message.text()} ${message.location().url}`) })
+    page.on('request', (request) => { if (new URL(request.url()).origin !== origin) this.#problems.push(`a request elsewhere: ${request.url()}`) })
+  }
+
+  get problems (): string[] {
+    return this.#problems.filter((problem) => !this.#allowed.some((pattern) => pattern.test(problem)))
+  }
+
+  /** Chromium logs every failed request as an error, followed here by its URL. A test that provokes one says so: `allow(/status of 403/)`. */
+  allow (pattern: RegExp): void {
+    this.#allowed.push(pattern)
+  }
+
+  /** Follows a link of the navigation. */
+  async show (title: string): Promise<void> {
+    await this.page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: title }).click()
+  }
+
+  /**
+   * Begins to watch for a text that may be shown only for a moment.
+   * @returns a function that waits for the first frame with the text, and gives its time in ms since 1970
+   */
+  async watchFor (text: RegExp, selector = 'body'): Promise<() => Promise<number>> {
+    const watch = await this.page.evaluateHandle(([text, selector]) => ({
+      atMs: new Promise<number>((resolve) => {
+        new MutationObserver((_, observer) => {
+          if (!text.test(document.querySelector(selector)?.textContent ?? '')) return
+          observer.disconnect()
+          requestAnimationFrame(() => { resolve(Date.now()) })
+        }).observe(document.body, { subtree: true, childList: true, characterData: true })
+      })
+    }), [text, selector] as const)
+    return () => watch.evaluate(({ atMs }) => atMs)
+  }
+
+  async setLook (look: Look): Promise<void> {
+    await this.page.emulateMedia({ colorScheme: LOOKS[look].colorScheme })
+    await this.page.setViewportSize(LOOKS[look].size)
+    await this.page.locator(`html[data-theme=${LOOKS[look].colorScheme}]`).waitFor()
+  }
+
+  /** Fails if axe-core finds anything but a minor flaw, or if the page is wider than the window. */
+  async checkAccessibility (what: string): Promise<void> {
+    const { violations } = await this.page.evaluate<AxeResults>(`if (window.axe === undefined) { ${AXE}\n}; axe.run({ preload: false, resultTypes: ['violations'] })`)
+    const found = violations.filter(({ impact }) => impact !== 'minor').flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`))
+    expect.ok(found.length === 0, `${what}:\n${found.join('\n')}`)
+    expect.ok(await this.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${what} is wider than the window`)
+  }
+
+  /** Saves the whole page as `dist/screenshots/NAME.png`. */
+  async screenshot (name: string): Promise<void> {
+    await this.page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true, caret: 'initial' })
+  }
+
+  /** A screenshot and `checkAccessibility` in each look: dark, on a phone, and light. */
+  async checkLooks (name: string): Promise<void> {
+    for (const look of ['dark', 'phone', 'light'] as const) {
+      await this.setLook(look)
+      await this.screenshot(`${name}-${look}`)
+      await this.checkAccessibility(`${name}, ${look}`)
+    }
+  }
+}
+
+/** @param prepare runs before the address is opened, for example to intercept requests */
+export type Open = (url: string, prepare?: (tab: Tab) => void | Promise<void>) => Promise<Tab>
+
+/** A suite whose cases open the page. Their tabs are checked and closed after each case. */
+export function browserSuite (name: string, define: (suite: Suite, open: Open) => void): void {
+  suite(name, (cases) => {
+    let browser: Browser
+    const tabs: Tab[] = []
+    cases.before(async () => { browser = await launchChromium() })
+    cases.afterEach(async () => {
+      const problems = tabs.flatMap((tab) => tab.problems)
+      await Promise.all(tabs.splice(0).map(({ page }) => page.context().close()))
+      expect.ok(problems.length === 0, problems.join('\n'))
+    })
+    cases.after(() => browser.close())
+    define(cases, async (url, prepare) => {
+      const context = await browser.newContext({ viewport: DESKTOP, colorScheme: 'light', ignoreHTTPSErrors: true })
+      context.setDefaultTimeout(60_000)
+      const tab = new Tab(await context.newPage(), new URL(url).origin)
+      tabs.push(tab)
+      await prepare?.(tab)
+      await tab.page.goto(url)
+      return tab
+    })
+  })
+}

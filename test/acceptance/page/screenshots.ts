@@ -1,0 +1,47 @@
+/** `npm run screenshots`: takes the README's two pictures of the page again, from a real cluster under load. It takes a minute or two. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ask, getKey, setKey } from '../../process/processes.js'
+import { launchChromium } from './chromium.js'
+import { startLocal } from './local-cluster.js'
+
+const CLIENT_COUNT = 12
+/** Long enough for the curves to have a shape. */
+const WARM_UP_MS = 30_000
+
+const cluster = await startLocal(5, 8, [], 3)
+const browser = await launchChromium()
+let isOver = false
+
+/** A shop's requests, in waves, with a few keys in much demand. */
+async function client (url: string): Promise<void> {
+  while (!isOver) {
+    const key = `${['session', 'cart', 'product'][Math.floor(3 * Math.random() ** 2)]}:${Math.floor(1000 * Math.random() ** 6)}`
+    await (Math.random() < 0.2 ? setKey(url, key, 'x'.repeat(200)) : getKey(url, key))
+    await sleep(14 + 8 * Math.sin(performance.now() / 3000))
+  }
+}
+
+try {
+  const clients = Array.from({ length: CLIENT_COUNT }, (_, index) => client(cluster.urls[index % 2] as string))
+  const page = await browser.newPage({ viewport: { width: 1280, height: 890 }, colorScheme: 'light' })
+  await page.goto(cluster.urls[0])
+  await sleep(WARM_UP_MS / 2)
+  await ask(cluster.urls[0], 'POST', '/v1/cluster/scale?partitions=16')
+  await page.getByText('partitions is done').waitFor({ timeout: 120_000 })
+  await sleep(WARM_UP_MS)
+  await page.screenshot({ path: 'docs/page-light.png' })
+  await page.emulateMedia({ colorScheme: 'dark' })
+  process.kill(cluster.pidOf('node4'), 'SIGKILL')
+  await page.getByText('node4 does not answer').first().waitFor()
+  await sleep(2500)
+  await page.screenshot({ path: 'docs/page-dark.png' })
+  await page.getByRole('link', { name: 'Activity' }).click()
+  await page.getByText('Hottest keys').waitFor()
+  await page.screenshot({ path: 'dist/screenshots/activity-under-load.png', fullPage: true })
+  isOver = true
+  await Promise.all(clients)
+} finally {
+  await browser.close()
+  await cluster.stop()
+}
+process.exit(0)

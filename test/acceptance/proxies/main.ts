@@ -1,0 +1,77 @@
+import { Options, UsageError } from '../../bench/options.js'
+import { ask, eventually } from '../../process/processes.js'
+import { Load } from './load.js'
+import { Nodes } from './nodes.js'
+import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
+import type { ProxyKind } from './proxies.js'
+
+const USAGE = `npm run test:proxies -- [NAME …]    three nodes behind each proxy of docs/behind-a-proxy.md, configured as that page says
+  each node is stopped and started again, while requests go through the proxy; ends with 1 where one of them fails,
+  or where one without a token is served`
+
+/** The minimum number of requests through each proxy. */
+const REQUESTS_MIN = 1000
+const FAILURES_SHOWN_MAX = 10
+
+/** The nodes trust their own machine here, so only the proxy's header keeps a stranger out. @returns the number of requests that were not refused */
+async function tryWithoutToken (kind: ProxyKind, url: string): Promise<number> {
+  let count = 0
+  for (const headers of [{}, { 'x-forwarded-for': '127.0.0.1' }, { 'x-forwarded-for': '' }]) {
+    const { status } = await ask(url, 'GET', '/get?key=first', undefined, headers)
+    if (status === 401) continue
+    count++
+    console.log(`FAIL ${kind.name.padEnd(9)} a request without a token, with the headers ${JSON.stringify(headers)}, gets ${status}`)
+  }
+  return count
+}
+
+/** @returns the number of failed requests */
+async function restartBehind (kind: ProxyKind, nodes: Nodes, token: string): Promise<number> {
+  const proxy = await startProxy(kind, nodes.ports)
+  try {
+    const admittedCount = await tryWithoutToken(kind, proxy.url)
+    const load = new Load(proxy.url, token)
+    const begunMs = performance.now()
+    const moments: string[] = []
+    for (const port of nodes.ports) {
+      moments.push(`${((performance.now() - begunMs) / 1000).toFixed(2)} s`)
+      await nodes.restart(port)
+    }
+    await eventually('there were enough requests', () => load.requestCount >= REQUESTS_MIN)
+    await load.stop()
+    const { failures, requestCount } = load
+    console.log(`${failures.length === 0 ? 'ok  ' : 'FAIL'} ${kind.name.padEnd(9)} ${failures.length} of ${requestCount} requests failed; nodes were stopped after ${moments.join(', ')}`)
+    for (const failure of failures.slice(0, FAILURES_SHOWN_MAX)) console.log(`     ${failure}`)
+    return failures.length + admittedCount
+  } finally {
+    await proxy.stop()
+  }
+}
+
+async function main (kinds: readonly ProxyKind[]): Promise<number> {
+  const missing = kinds.filter(({ program }) => !isInstalled(program))
+  if (missing.length > 0) {
+    console.error(`not installed: apt-get install ${missing.map(({ debianPackage }) => debianPackage).join(' ')}`)
+    return 1
+  }
+  const nodes = await Nodes.start(3)
+  let failed = 0
+  try {
+    const token = await nodes.token()
+    for (const kind of kinds) failed += await restartBehind(kind, nodes, token)
+  } finally {
+    await nodes.stop()
+  }
+  return failed === 0 ? 0 : 1
+}
+
+try {
+  const words = new Options(process.argv.slice(2)).words()
+  const unknown = words.find((word) => !PAGE_PROXIES.some(({ name }) => name === word))
+  if (unknown !== undefined) throw new UsageError(`there is no ${unknown} on the page, but ${PAGE_PROXIES.map(({ name }) => name).join(', ')}`)
+  process.exit(await main(PAGE_PROXIES.filter(({ name }) => words.length === 0 || words.includes(name))))
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n\n${USAGE}`)
+  process.exit(2)
+}

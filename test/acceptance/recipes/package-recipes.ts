@@ -1,0 +1,46 @@
+import { copyFileSync, cpSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../../harness.js'
+import { temporaryDirectory } from '../../process/processes.js'
+import { copyOfCheckout, installed } from './archive.js'
+import type { Recipe } from './recipe.js'
+import type { Site } from './site.js'
+import { configuredThree, isWhole, restart, startThree, stepsOf, whileWriting } from './three.js'
+
+const installNew = stepsOf('upgrade', 'On each machine in turn')
+const isUpgraded = stepsOf('upgrade', 'Check')
+const develop = [...stepsOf('change-the-code', 'While you work'), ...stepsOf('change-the-code', 'Before you commit')]
+
+/** The machines share one installation, so the new version is installed once, while all three nodes run. */
+async function installAndUpgrade (site: Site): Promise<string> {
+  const { archives, prefix: original, cache, offline } = await installed()
+  const prefix = temporaryDirectory()
+  cpSync(original, prefix, { recursive: true, verbatimSymlinks: true })
+  const three = await startThree(await configuredThree(site, { ...offline, npm_config_cache: cache, npm_config_prefix: prefix, PATH: `${prefix}/bin:${process.env['PATH'] ?? ''}` }))
+  const [alpha] = three
+  expect.match(await alpha.paste(isWhole.commands), /^gamma .* 0\.1\.0 /m)
+  copyFileSync(join(archives, 'gokeydb-0.2.0.tgz'), join(alpha.directory, 'gokeydb-0.2.0.tgz'))
+  return await whileWriting(site, alpha, async () => {
+    await alpha.follow(...installNew)
+    for (const machine of three) await machine.follow(restart)
+    await alpha.follow(...isUpgraded)
+  })
+}
+
+async function changeTheCode (): Promise<string> {
+  const rows = readFileSync('docs/change-the-code.md', 'utf8').split('\n').filter((line) => line.startsWith('|')).join('\n')
+  for (const [, command = ''] of rows.matchAll(/`(npm .*?)`/g)) expect.ok(readFileSync('.ci/run', 'utf8').includes(command), `.ci/run runs ${command}`)
+  const shell = copyOfCheckout()
+  try {
+    await shell.follow(...develop)
+  } finally {
+    await shell.end()
+  }
+  return ''
+}
+
+/** Tests of the recipes (how-to guides in `docs`) that run npm. */
+export const PACKAGE_RECIPES: readonly Recipe[] = [
+  { name: 'three machines, from the archive, and an upgrade', follow: installAndUpgrade },
+  { name: 'change the code', follow: changeTheCode }
+]

@@ -1,0 +1,85 @@
+import { copyFileSync, cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../../harness.js'
+import { Page } from '../../process/followed-page.js'
+import type { Step } from '../../process/followed-page.js'
+import { eventually } from '../../process/processes.js'
+import { firstFailure } from './recipe.js'
+import type { Recipe } from './recipe.js'
+import type { Machine, Site } from './site.js'
+import { isWhole } from './three.js'
+import { startedLaptop } from './tour.js'
+
+const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [Step, Step, Step, Step, Step]
+
+const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
+
+/** The status of a GET. */
+const statusOf = async (machine: Machine, url: string, flags = ''): Promise<string> =>
+  (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
+
+async function untilAllAnswer (client: Machine, status: string, hosts = HOSTS): Promise<void> {
+  const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
+  for (const host of hosts) await eventually(`${host} answers ${status}`, async () => await statusOf(client, `https://${host}:8080/status`, flags) === status)
+}
+
+async function expectRefused (outsider: Machine): Promise<void> {
+  for (const host of HOSTS) {
+    expect.is(await statusOf(outsider, `https://${host}:8080/v1/kv/session:7`, '--insecure'), '401')
+    expect.match((await outsider.attempt(`redis-cli --tls --insecure -h ${host} -p 8080 get session:7`)).output, /^NOAUTH /)
+  }
+  const { status, output } = await outsider.attempt('NODE_TLS_REJECT_UNAUTHORIZED=0 gokeydb token create mine --admin https://10.0.0.1:8080')
+  expect.is(status, 1)
+  expect.match(output, 'need a token')
+  await outsider.paste('gokeydb --name outsider --join /ip4/10.0.0.1/tcp/9080 >> gokeydb.log 2>&1 &')
+  await eventually('a node without the secret is refused', () => outsider.log.includes('refused the handshake'))
+}
+
+/** A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is revoked. */
+async function inviteAndRevoke (site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
+  const delta = await site.machine('delta', 4, { GOKEYDB_NETWORK_DRAIN: '0' })
+  const isListed = (line: RegExp): Promise<unknown> => eventually(`the members have ${line}`, async () => line.test(await alpha.paste('gokeydb members')), 60_000, 500)
+  await delta.paste(`gokeydb join ${(await alpha.paste('gokeydb invite 2> /dev/null')).trim()} --name delta >> gokeydb.log 2>&1 &`)
+  await isListed(/^delta +alive .* yes .* 1\.\d+ .* 10\.0\.0\.4:8080 +\/ip4\/10\.0\.0\.4\//m)
+  await delta.paste('kill $!; wait $!; gokeydb >> gokeydb.log 2>&1 &')
+  await isListed(/^delta +alive .* yes .* 2\.\d+ .* 10\.0\.0\.4:8080 /m)
+  await eventually('gamma is revoked', () => alpha.paste('gokeydb revoke gamma').then(() => true), 60_000, 500)
+  await eventually('gamma ends', () => gamma.log.includes('this node was revoked'))
+  await isListed(/^gamma +revoked [^]*any one node may be lost/m)
+  expect.is((await client.paste('curl -sS -H "Authorization: Bearer $(cat web.token)" http://10.0.0.4:8080/v1/kv/session:7')).trim(), 'alice')
+}
+
+async function followReadme (site: Site): Promise<string> {
+  const laptop = await startedLaptop(site)
+  await laptop.follow(tryToken)
+  await laptop.end()
+
+  const three = [await site.machine('alpha', 1), await site.machine('beta', 2), await site.machine('gamma', 3)] as const
+  const [alpha, ...others] = three
+  await alpha.follow(configure)
+  for (const { directory } of others) cpSync(alpha.directory, directory, { recursive: true })
+  for (const machine of three) await machine.paste(startNode.commands.replace('alpha', machine.name))
+  await alpha.follow(isWhole, makeToken)
+
+  const client = await site.machine('client', 60)
+  copyFileSync(join(alpha.directory, 'web.token'), join(client.directory, 'web.token'))
+  copyFileSync(join(alpha.directory, 'tls/cert.pem'), join(client.directory, 'cert.pem'))
+  await untilAllAnswer(client, '200')
+  await client.follow(use)
+  await expectRefused(await site.machine('outsider', 66))
+
+  // A client that uses its own machine's address in the network is local. For the other members it is not.
+  expect.is(await statusOf(alpha, 'https://10.0.0.1:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '200')
+  expect.match(await alpha.paste('redis-cli --tls --cacert tls/cert.pem -h 10.0.0.1 -p 8080 get session:7'), /^alice$/m)
+  expect.is(await statusOf(alpha, 'https://10.0.0.2:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '401')
+
+  await inviteAndRevoke(site, alpha, others[1], client)
+
+  await alpha.paste('gokeydb token revoke web')
+  await untilAllAnswer(client, '401', HOSTS.slice(0, 2))
+  return ''
+}
+
+export const SECURITY_RECIPES: readonly Recipe[] = [
+  { name: 'the security section of the README', lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'), follow: followReadme }
+]

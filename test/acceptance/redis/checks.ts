@@ -1,0 +1,34 @@
+import type { Cluster } from '../store/cluster.js'
+
+/** Where the clients connect. */
+export interface Target {
+  /** `HOST:PORT` of three nodes, of which the second is the master of everything; or three times that of another server. */
+  readonly addresses: readonly [string, string, string]
+  /** Undefined if the server is not ours. */
+  readonly cluster: Cluster | undefined
+}
+
+/** Checks run one after another, and each may empty the server. */
+export interface Check {
+  readonly claim: string
+  /** Returns what it has seen, in a few words. @throws {Error} if the claim does not hold */
+  run: (target: Target) => Promise<string>
+}
+
+/** The addresses in turn. */
+export const addressAt = ({ addresses }: Target, index: number): string => addresses[index % addresses.length] as string
+
+export function hostAndPort (address: string): [host: string, port: string] {
+  const colon = address.lastIndexOf(':')
+  return [address.slice(0, colon), address.slice(colon + 1)]
+}
+
+export function clusterOf ({ cluster }: Target): Cluster {
+  if (cluster === undefined) throw new Error('this check needs a cluster of its own: leave out --address')
+  return cluster
+}
+
+/** 1, 2, … `count`. */
+export const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
+
+export const ascending = (numbers: readonly number[]): number[] => numbers.toSorted((a, b) => a - b)

@@ -1,0 +1,86 @@
+/**
+ * `npm run test:redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP ports of three real nodes.
+ * All parts share one cluster. The last line is `N passed, N failed`.
+ */
+import { Options, UsageError } from '../../bench/options.js'
+import { Cluster } from '../store/cluster.js'
+import type { Check, Target } from './checks.js'
+import { CLIENT_CHECKS } from './clients.js'
+import { failoverCheck, SCALING_CHECK } from './demonstrations.js'
+import { GUIDE_CHECKS } from './guide.js'
+import { LIMITER_CHECKS } from './limiters.js'
+import { LOCK_CHECKS } from './locks.js'
+import { REDIS_TESTS } from './redis-tests.js'
+import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
+import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
+
+const USAGE = `npm run test:redis -- [redis-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
+  Without a name: all. It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
+  --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
+  --kills 3             of masters, in the part "failover"
+  --address HOST:PORT   uses this server, such as a Redis, and EMPTIES it; not for "scaling" and "failover"`
+
+const PARTITION_COUNT = 4
+const CHECK_LIMIT_MS = 600_000
+
+function readChecks (options: Options, hasCluster: boolean): Check[] {
+  const parts = new Map<string, readonly Check[]>([
+    ['redis-tests', REDIS_TESTS],
+    ['keyv', [KEYV_CHECK]],
+    ['sessions', [SESSION_CHECK]],
+    ['clients', CLIENT_CHECKS],
+    ['cli', CLI_CHECKS],
+    ['benchmark', [benchmarkCheck(options.number('--requests', 10_000))]],
+    ['limiters', LIMITER_CHECKS],
+    ['locks', LOCK_CHECKS],
+    ['guide', GUIDE_CHECKS],
+    ['scaling', [SCALING_CHECK]],
+    ['failover', [failoverCheck(options.number('--kills', 3))]]
+  ])
+  const names = options.words()
+  const all = [...parts.keys()].filter((name) => hasCluster || !['scaling', 'failover'].includes(name))
+  return (names.length > 0 ? names : all).flatMap((name) => {
+    const checks = parts.get(name)
+    if (checks === undefined) throw new UsageError(`there is no part "${name}"`)
+    return checks
+  })
+}
+
+/** The master is node2, so that node1, which most clients use, has to forward, and survives the kills. */
+async function startCluster (): Promise<Target> {
+  const cluster = await Cluster.start(3, PARTITION_COUNT, 1)
+  return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }
+}
+
+/** Runs a check and prints its verdict. Redis clients wait for ever, so it has a time limit. */
+async function passes ({ claim, run }: Check, target: Target): Promise<boolean> {
+  const startMs = performance.now()
+  const late = new Promise<never>((_, reject) => { setTimeout(() => { reject(new Error(`not over after ${CHECK_LIMIT_MS} ms`)) }, CHECK_LIMIT_MS) })
+  try {
+    const seen = await Promise.race([run(target), late])
+    console.log(`ok      ${claim}: ${seen}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
+    return true
+  } catch (error) {
+    const { stack, details = '' } = error as Error & { details?: string }
+    console.log(`FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${details.split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
+    if (target.cluster !== undefined) console.log(target.cluster.describe())
+    return false
+  }
+}
+
+try {
+  const options = new Options(process.argv.slice(2))
+  const address = options.text('--address')
+  const checks = readChecks(options, address === undefined)
+  const target: Target = address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
+  const { cluster } = target
+  if (cluster !== undefined) checks.push({ claim: 'no node has ended by itself', run: () => cluster.stop().then(() => 'all three ran to the end') })
+  let failed = 0
+  for (const check of checks) if (!await passes(check, target)) failed++
+  console.log(`${checks.length - failed} passed, ${failed} failed`)
+  process.exit(failed === 0 ? 0 : 1)
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n\n${USAGE}`)
+  process.exit(2)
+}

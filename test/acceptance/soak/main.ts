@@ -1,0 +1,23 @@
+import { Options, UsageError } from '../../bench/options.js'
+import { restart } from './restarts.js'
+import { soak } from './soak.js'
+
+const USAGE = `npm run soak -- [--minutes 10]    real nodes under load, of which every few minutes one is lost for good and replaced
+npm run soak -- --restarts 150    two nodes, of which one is killed and restarted that often
+  ends with the totals, and with 1 where a request failed twice, a write was lost or something grows`
+
+try {
+  const options = new Options(process.argv.slice(2))
+  const minutes = options.number('--minutes', 10)
+  const restarts = options.number('--restarts', 0)
+  options.end()
+  const say = (line: string): void => { console.log(line) }
+  const problems = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
+  for (const problem of problems) console.log(`not as it should be: ${problem}`)
+  console.log(problems.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
+  process.exit(problems.length === 0 ? 0 : 1)
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n\n${USAGE}`)
+  process.exit(2)
+}
