@@ -6,7 +6,17 @@
  *   --packed      after `npm pack`: only mends the archive
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 
@@ -18,15 +28,16 @@ const has = (flag) => process.argv.includes(flag)
 const say = (text) => process.stderr.write(`${text}\n`)
 const readJson = (path) => JSON.parse(readFileSync(path, 'utf8'))
 const remove = (path) => rmSync(path, { recursive: true, force: true })
-const filesIn = (folder) => readdirSync(folder, { recursive: true }).map((path) => `${folder}/${path.replaceAll('\\', '/')}`)
+const filesIn = (folder) =>
+  readdirSync(folder, { recursive: true }).map((path) => `${folder}/${path.replaceAll('\\', '/')}`)
 const compiledOf = (source) => `dist/${source.replace(/\.tsx?$/, '.js')}`
 
-function stampOf (path) {
+function stampOf(path) {
   const { size, mtimeMs } = statSync(path)
   return `${size} ${mtimeMs}`
 }
 
-function compile (folders) {
+function compile(folders) {
   const isCurrent = existsSync(STAMPS) && SETTINGS.every((path) => readJson(STAMPS)[path] === stampOf(path))
   if (!isCurrent) remove('dist')
   const before = isCurrent ? readJson(STAMPS) : {}
@@ -48,52 +59,81 @@ function compile (folders) {
   if (modules.length > 0) {
     say(`compiling ${modules.length === 1 ? modules[0] : `${modules.length} files`}`)
     // Each file by itself. That is enough, because the sources have only syntax that can be erased.
-    const compilerOptions = { noEmit: false, noCheck: true, noResolve: true, incremental: false, tsBuildInfoFile: null, lib: ['es5'], types: [], sourceMap: true }
-    writeFileSync('dist/changed.json', JSON.stringify({ extends: '../tsconfig.json', compilerOptions, include: [], files: modules.map((path) => `../${path}`) }))
+    const compilerOptions = {
+      noEmit: false,
+      noCheck: true,
+      noResolve: true,
+      incremental: false,
+      tsBuildInfoFile: null,
+      lib: ['es5'],
+      types: [],
+      sourceMap: true
+    }
+    writeFileSync(
+      'dist/changed.json',
+      JSON.stringify({
+        extends: '../tsconfig.json',
+        compilerOptions,
+        include: [],
+        files: modules.map((path) => `../${path}`)
+      })
+    )
     execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'dist/changed.json'], { stdio: 'inherit' })
   }
   writeFileSync(STAMPS, JSON.stringify({ ...before, ...stamps }))
 }
 
 /** Makes a folder of `dist` unless it is there. It gets its name only when it is complete. */
-async function bundle (name, what, optionsList) {
+async function bundle(name, what, optionsList) {
   if (existsSync(`dist/${name}`)) return
   say(`bundling ${what}`)
   const { build } = await import('esbuild')
   const outdir = `dist/${name}.new`
   remove(outdir)
-  await Promise.all(optionsList().map((options) => build({ bundle: true, format: 'esm', logLevel: 'warning', outdir, ...options })))
+  await Promise.all(
+    optionsList().map((options) => build({ bundle: true, format: 'esm', logLevel: 'warning', outdir, ...options }))
+  )
   renameSync(outdir, `dist/${name}`)
 }
 
-const programOptions = () => [{
-  entryPoints: ['dist/src/program.js'],
-  platform: 'node',
-  target: 'node20.19',
-  // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a fifth longer.
-  splitting: true,
-  // Every process keeps the text in memory. Names stay, for stack traces.
-  minifyWhitespace: true,
-  lineLimit: 160,
-  external: ['classic-level'], // loads its native addon from its own folder
-  // These globals are getters in Node.js, which V8 would call at each use.
-  define: { Buffer: '$Buffer', performance: '$performance', process: '$process' },
-  banner: {
-    js: `const { Buffer: $Buffer, performance: $performance, process: $process } = globalThis;
+const programOptions = () => [
+  {
+    entryPoints: ['dist/src/program.js'],
+    platform: 'node',
+    target: 'node20.19',
+    // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a fifth longer.
+    splitting: true,
+    // Every process keeps the text in memory. Names stay, for stack traces.
+    minifyWhitespace: true,
+    lineLimit: 160,
+    external: ['classic-level'], // loads its native addon from its own folder
+    // These globals are getters in Node.js, which V8 would call at each use.
+    define: { Buffer: '$Buffer', performance: '$performance', process: '$process' },
+    banner: {
+      js: `const { Buffer: $Buffer, performance: $performance, process: $process } = globalThis;
       const require = $process.getBuiltinModule('node:module').createRequire(import.meta.url);` // for the dependencies that are CommonJS
+    }
   }
-}]
+]
 
-function pageOptions () {
+function pageOptions() {
   const common = { minify: true, target: ['chrome116', 'firefox124', 'safari17.4'] }
   // The shared styles come first, so that those of a view override them.
   const isShared = (path) => Number(path.startsWith('src/page/parts'))
-  const styles = filesIn('src/page').filter((path) => path.endsWith('.css')).sort().sort((a, b) => isShared(b) - isShared(a))
+  const styles = filesIn('src/page')
+    .filter((path) => path.endsWith('.css'))
+    .sort()
+    .sort((a, b) => isShared(b) - isShared(a))
   const contents = styles.map((path) => `@import "./${path}";`).join('\n')
   // preact is not installed with GoKeyDB, so its licence has to travel with the copy.
   const banner = { js: `/*! Includes preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/` }
   return [
-    { ...common, entryPoints: { page: 'src/page/main.tsx', index: 'src/page/index.html' }, banner, loader: { '.html': 'copy' } },
+    {
+      ...common,
+      entryPoints: { page: 'src/page/main.tsx', index: 'src/page/index.html' },
+      banner,
+      loader: { '.html': 'copy' }
+    },
     { ...common, stdin: { contents, loader: 'css', resolveDir: '.' }, entryNames: 'page' }
   ]
 }
@@ -102,11 +142,16 @@ function pageOptions () {
  * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs, and `npm ls` would then fail in every project
  * that uses it. So they are written into the manifests inside the archive.
  */
-function mendArchive () {
+function mendArchive() {
   const { name, version, overrides } = readJson('package.json')
-  const archive = resolve(process.env.npm_config_local_prefix ?? '.', process.env.npm_config_pack_destination ?? '.', `${name}-${version}.tgz`)
+  const archive = resolve(
+    process.env.npm_config_local_prefix ?? '.',
+    process.env.npm_config_pack_destination ?? '.',
+    `${name}-${version}.tgz`
+  )
   if (process.env.npm_config_dry_run === 'true') return
-  if (!existsSync(archive)) throw new Error(`${archive} is missing. To publish, run "npm pack" and then "npm publish ARCHIVE"`)
+  if (!existsSync(archive))
+    throw new Error(`${archive} is missing. To publish, run "npm pack" and then "npm publish ARCHIVE"`)
   const copy = mkdtempSync(join(tmpdir(), 'gokeydb-pack-'))
   execFileSync('tar', ['-xzf', archive, '-C', copy])
   for (const [folder, { dev, dependencies = {} }] of Object.entries(readJson('package-lock.json').packages)) {
@@ -124,7 +169,7 @@ function mendArchive () {
 if (has('--packed')) mendArchive()
 else {
   try {
-    compile(['src', 'protocols', 'sim', ...has('--no-tests') ? [] : ['test']])
+    compile(['src', 'protocols', 'sim', ...(has('--no-tests') ? [] : ['test'])])
     await bundle('page', 'the web page', pageOptions)
     if (!has('--no-bundle')) await bundle('bundle', 'the program', programOptions)
   } catch (error) {

@@ -14,7 +14,7 @@ export interface ClockReading {
   readonly estimateMs?: number
 }
 
-export function writeClockReading (writer: Writer, field: number, { askedMs, clockMs, estimateMs }: ClockReading): void {
+export function writeClockReading(writer: Writer, field: number, { askedMs, clockMs, estimateMs }: ClockReading): void {
   const begun = writer.begin(field)
   writer.uint(1, askedMs).uint(2, clockMs)
   if (estimateMs !== undefined) writer.uint(3, estimateMs)
@@ -22,7 +22,7 @@ export function writeClockReading (writer: Writer, field: number, { askedMs, clo
 }
 
 /** @throws {DecodeError} */
-export function readClockReading (reader: Reader): ClockReading {
+export function readClockReading(reader: Reader): ClockReading {
   const [askedMs, clockMs, estimateMs] = readUints('clock reading', reader, 3, 2)
   return { askedMs, clockMs, ...(estimateMs === 0 ? {} : { estimateMs }) }
 }

@@ -3,10 +3,41 @@
  * receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They check with assertions, so invalid input from
  * a peer would crash this process.
  */
-import { assert, BUCKET_COUNT, DecodeError, decodeUtf8, isClusterId, isNodeName, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
-import type { BatchNumber, Bucket, ClusterId, Epoch, Generation, Incarnation, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Reader, Revision, Term, Writer } from './types/index.js'
 import {
-  CLUSTER_ID_SIZE_BYTES, HTTP_SIZE_BYTES_MAX, MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX, NODE_NAME_SIZE_BYTES_MAX,
+  assert,
+  BUCKET_COUNT,
+  DecodeError,
+  decodeUtf8,
+  isClusterId,
+  isNodeName,
+  isPeerId,
+  PARTITION_ID_MAX,
+  toBucket
+} from './types/index.js'
+import type {
+  BatchNumber,
+  Bucket,
+  ClusterId,
+  Epoch,
+  Generation,
+  Incarnation,
+  LogIndex,
+  MemberId,
+  Multiaddr,
+  NodeName,
+  PartitionId,
+  PeerId,
+  Reader,
+  Revision,
+  Term,
+  Writer
+} from './types/index.js'
+import {
+  CLUSTER_ID_SIZE_BYTES,
+  HTTP_SIZE_BYTES_MAX,
+  MULTIADDR_COUNT_MAX,
+  MULTIADDR_SIZE_BYTES_MAX,
+  NODE_NAME_SIZE_BYTES_MAX,
   PEER_ID_SIZE_BYTES_MAX
 } from './limits.js'
 
@@ -14,31 +45,38 @@ import {
  * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated` fields in such a set.
  * @throws {DecodeError} if the field is already in the set (other protobuf readers use the last occurrence)
  */
-export function markSeen (seen: number, field: number): number {
+export function markSeen(seen: number, field: number): number {
   const bit = 1 << field
   if ((seen & bit) !== 0) throw new DecodeError(`field ${field} twice`)
   return seen | bit
 }
 
 /** A set of field numbers (1 to 30) as a bit mask, for `requireFields`. */
-export function fieldSet (...fields: readonly number[]): number {
+export function fieldSet(...fields: readonly number[]): number {
   return fields.reduce((set, field) => set | (1 << field), 0)
 }
 
 /** @throws {DecodeError} if a field of `required` was not seen */
-export function requireFields (message: string, seen: number, required: number): void {
+export function requireFields(message: string, seen: number, required: number): void {
   const missing = required & ~seen
   if (missing !== 0) throw new DecodeError(`${message} lacks field ${31 - Math.clz32(missing)}`)
 }
 
 /** A tuple of `Count` numbers. */
-type Numbers<Count extends number, Held extends number[] = []> = Held['length'] extends Count ? Held : Numbers<Count, [...Held, number]>
+type Numbers<Count extends number, Held extends number[] = []> = Held['length'] extends Count
+  ? Held
+  : Numbers<Count, [...Held, number]>
 
 /**
  * Reads a message whose known fields are 1 to `count`, all varints. Fields numbered above `required` are optional and default to 0.
  * @throws {DecodeError}
  */
-export function readUints<const Count extends number> (message: string, reader: Reader, count: Count, required: number = count): Numbers<Count> {
+export function readUints<const Count extends number>(
+  message: string,
+  reader: Reader,
+  count: Count,
+  required: number = count
+): Numbers<Count> {
   const values: number[] = []
   for (let i = 0; i < count; i++) values.push(0)
   let seen = 0
@@ -63,31 +101,31 @@ export const generationFrom = (uint: number): Generation => uint as Generation
 export const incarnationFrom = (uint: number): Incarnation => uint as Incarnation
 export const batchNumberFrom = (uint: number): BatchNumber => uint as BatchNumber
 
-export function bucketFrom (uint: number): Bucket {
+export function bucketFrom(uint: number): Bucket {
   if (uint >= BUCKET_COUNT) throw new DecodeError(`bucket out of range: ${uint}`)
   return toBucket(uint)
 }
 
-export function partitionFrom (uint: number): PartitionId {
+export function partitionFrom(uint: number): PartitionId {
   if (uint > PARTITION_ID_MAX) throw new DecodeError(`partition id out of range: ${uint}`)
   return uint as PartitionId
 }
 
-export function memberFrom (uint: number): MemberId {
+export function memberFrom(uint: number): MemberId {
   if (uint === 0 || uint > 0xffffffff) throw new DecodeError(`member id out of range: ${uint}`)
   return uint as MemberId
 }
 
 /** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
-export const optionalMemberFrom = (uint: number): MemberId | undefined => uint === 0 ? undefined : memberFrom(uint)
+export const optionalMemberFrom = (uint: number): MemberId | undefined => (uint === 0 ? undefined : memberFrom(uint))
 
 /** Like `epochFrom`, but returns undefined for 0, which stands for no epoch. */
-export const optionalEpochFrom = (uint: number): Epoch | undefined => uint === 0 ? undefined : epochFrom(uint)
+export const optionalEpochFrom = (uint: number): Epoch | undefined => (uint === 0 ? undefined : epochFrom(uint))
 
 /** Nearly every log entry and forwarded request names a peer, and most name the same one as the one before. */
 let lastPeer: PeerId | undefined
 
-export function readPeerId (reader: Reader): PeerId {
+export function readPeerId(reader: Reader): PeerId {
   const bytes = reader.bytes(PEER_ID_SIZE_BYTES_MAX)
   if (lastPeer !== undefined && spells(bytes, lastPeer)) return lastPeer
   const text = decodeUtf8(bytes)
@@ -96,37 +134,38 @@ export function readPeerId (reader: Reader): PeerId {
   return lastPeer
 }
 
-function spells (bytes: Uint8Array, ascii: string): boolean {
+function spells(bytes: Uint8Array, ascii: string): boolean {
   if (bytes.length !== ascii.length) return false
   for (let at = bytes.length - 1; at >= 0; at--) if (bytes[at] !== ascii.charCodeAt(at)) return false
   return true
 }
 
-export function readNodeName (reader: Reader): NodeName {
+export function readNodeName(reader: Reader): NodeName {
   const text = reader.string(NODE_NAME_SIZE_BYTES_MAX)
   if (!isNodeName(text)) throw new DecodeError('malformed node name')
   return text as NodeName
 }
 
-export function readClusterId (reader: Reader): ClusterId {
+export function readClusterId(reader: Reader): ClusterId {
   const text = reader.string(CLUSTER_ID_SIZE_BYTES)
   if (!isClusterId(text)) throw new DecodeError('malformed cluster id')
   return text as ClusterId
 }
 
 /** Whether a text is printable ASCII that begins with `/`. Only the transport can tell whether it is an address that can be dialled. */
-const isMultiaddrText = (text: string): boolean => text.length <= MULTIADDR_SIZE_BYTES_MAX && /^\/[\x21-\x7e]+$/.test(text)
+const isMultiaddrText = (text: string): boolean =>
+  text.length <= MULTIADDR_SIZE_BYTES_MAX && /^\/[\x21-\x7e]+$/.test(text)
 const isHttpText = (text: string): boolean => text.length <= HTTP_SIZE_BYTES_MAX && /^[\x21-\x7e]*$/.test(text)
 
 /** Reads an address and adds it to `into`. */
-export function readMultiaddr (reader: Reader, into: Multiaddr[]): void {
+export function readMultiaddr(reader: Reader, into: Multiaddr[]): void {
   if (into.length === MULTIADDR_COUNT_MAX) throw new DecodeError(`more than ${MULTIADDR_COUNT_MAX} multiaddrs`)
   const text = reader.string(MULTIADDR_SIZE_BYTES_MAX)
   if (!isMultiaddrText(text)) throw new DecodeError('malformed multiaddr')
   into.push(text as Multiaddr)
 }
 
-export function writeMultiaddrs (writer: Writer, field: number, multiaddrs: readonly Multiaddr[]): void {
+export function writeMultiaddrs(writer: Writer, field: number, multiaddrs: readonly Multiaddr[]): void {
   assert(multiaddrs.length <= MULTIADDR_COUNT_MAX, 'a member announces more multiaddrs than a receiver accepts')
   for (const multiaddr of multiaddrs) {
     assert(isMultiaddrText(multiaddr), 'a member announces a multiaddr that a receiver refuses')
@@ -134,19 +173,19 @@ export function writeMultiaddrs (writer: Writer, field: number, multiaddrs: read
   }
 }
 
-export function readHttp (reader: Reader): string {
+export function readHttp(reader: Reader): string {
   const text = reader.string(HTTP_SIZE_BYTES_MAX)
   if (!isHttpText(text)) throw new DecodeError('malformed HTTP address')
   return text
 }
 
-export function writeHttp (writer: Writer, field: number, http: string): void {
+export function writeHttp(writer: Writer, field: number, http: string): void {
   assert(isHttpText(http), 'a member announces an HTTP address that a receiver refuses')
   writer.string(field, http)
 }
 
 /** Writes text of any length. If it has more than `sizeBytesMax` bytes, it is cut, but never within a character. */
-export function writeTruncatedString (writer: Writer, field: number, text: string, sizeBytesMax: number): void {
+export function writeTruncatedString(writer: Writer, field: number, text: string, sizeBytesMax: number): void {
   if (text.length * 3 <= sizeBytesMax || Buffer.byteLength(text) <= sizeBytesMax) {
     writer.string(field, text)
     return
@@ -158,7 +197,9 @@ export function writeTruncatedString (writer: Writer, field: number, text: strin
 }
 
 /** Inverts a name-to-number table: `result[number]` is the name. It is undefined for a number that only a newer version of the program knows. */
-export function namesByNumber<Name extends string> (numbers: Readonly<Record<Name, number>>): ReadonlyArray<Name | undefined> {
+export function namesByNumber<Name extends string>(
+  numbers: Readonly<Record<Name, number>>
+): ReadonlyArray<Name | undefined> {
   const names: Array<Name | undefined> = []
   for (const name of Object.keys(numbers) as Name[]) names[numbers[name]] = name
   return names

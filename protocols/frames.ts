@@ -9,11 +9,11 @@ export interface FrameCodec<Message> {
   /** `encodeFrames` begins another frame when this size would be exceeded. Only a frame with a single message may be larger. */
   readonly frameSizeBytesTarget: number
   /** Estimates how many bytes `write` will write. A good estimate avoids copying bytes. */
-  sizeGuess (message: Message): number
+  sizeGuess(message: Message): number
   /** Writes the fields of the message's kind. The caller writes the frame and the `oneof` around them. */
-  write (writer: Writer, message: Message): void
+  write(writer: Writer, message: Message): void
   /** The field number of the message's kind in the `oneof`. */
-  kindField (message: Message): number
+  kindField(message: Message): number
   /** The decoder of each kind, by field number. A decoder returns undefined for a message that only a newer version understands. */
   readonly decoders: ReadonlyArray<((reader: Reader) => Message | undefined) | undefined>
 }
@@ -28,7 +28,7 @@ const REFERENCED_SIZE_BYTES_MIN = 2048
 /** A guess of the bytes that are copied for a message with such a value. */
 const AROUND_REFERENCE_SIZE_BYTES = 128
 
-function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, message: Message): void {
+function writeMessage<Message>(codec: FrameCodec<Message>, writer: Writer, message: Message): void {
   const sizeGuess = codec.sizeGuess(message)
   const envelope = writer.begin(MESSAGES, sizeGuess)
   const body = writer.begin(codec.kindField(message), sizeGuess)
@@ -37,7 +37,13 @@ function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, mess
   writer.end(envelope)
 }
 
-function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Message[], sizeBytesMax: number, revokedEpoch = 0, referencedBytesMin?: number): Writer {
+function writerFor<Message>(
+  codec: FrameCodec<Message>,
+  messages: readonly Message[],
+  sizeBytesMax: number,
+  revokedEpoch = 0,
+  referencedBytesMin?: number
+): Writer {
   let size = revokedEpoch === 0 ? 0 : ENVELOPE_SIZE_BYTES
   for (const message of messages) {
     const guess = codec.sizeGuess(message)
@@ -48,7 +54,7 @@ function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Mess
 }
 
 /** Encodes all messages as one frame, and asserts that they fit. If they may be too large for one frame, use `encodeFrames`. */
-export function encodeFrame<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Buffer {
+export function encodeFrame<Message>(codec: FrameCodec<Message>, messages: readonly Message[]): Buffer {
   assert(messages.length <= FRAME_MESSAGE_COUNT_MAX, 'more messages than a frame may hold')
   const writer = writerFor(codec, messages, codec.frameSizeBytesMax)
   for (const message of messages) writeMessage(codec, writer, message)
@@ -62,16 +68,29 @@ export function encodeFrame<Message> (codec: FrameCodec<Message>, messages: read
  * Returns no frame if there are no messages.
  * @param revokedEpoch see `revokedEpochOf`
  */
-export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch = 0): Buffer[] {
+export function encodeFrames<Message>(
+  codec: FrameCodec<Message>,
+  messages: readonly Message[],
+  revokedEpoch = 0
+): Buffer[] {
   return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[] // nothing is referred to, so there are no parts
 }
 
 /** Like `encodeFrames`, but the frames refer to large values and payloads instead of holding copies. Those must not be changed afterwards. */
-export function encodeFrameParts<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch = 0): Bytes[] {
+export function encodeFrameParts<Message>(
+  codec: FrameCodec<Message>,
+  messages: readonly Message[],
+  revokedEpoch = 0
+): Bytes[] {
   return splitIntoFrames(codec, messages, revokedEpoch, REFERENCED_SIZE_BYTES_MIN)
 }
 
-function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch: number, referencedBytesMin: number | undefined): Bytes[] {
+function splitIntoFrames<Message>(
+  codec: FrameCodec<Message>,
+  messages: readonly Message[],
+  revokedEpoch: number,
+  referencedBytesMin: number | undefined
+): Bytes[] {
   const frames: Bytes[] = []
   let writer = writerFor(codec, messages, codec.frameSizeBytesTarget, revokedEpoch, referencedBytesMin)
   let count = 0
@@ -92,7 +111,7 @@ function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonl
 }
 
 /** The epoch of the last revocation in the map of a frame's sender, or 0 if there was none. @throws {DecodeError} */
-export function revokedEpochOf (payload: Uint8Array): number {
+export function revokedEpochOf(payload: Uint8Array): number {
   if (payload[0] !== REVOKED_EPOCH << 3) return 0
   const reader = new Reader(payload)
   reader.field()
@@ -100,8 +119,9 @@ export function revokedEpochOf (payload: Uint8Array): number {
 }
 
 /** Decodes a frame's messages, in order, and skips those that only a newer version understands. @throws {DecodeError} */
-export function decodeFrame<Message> (codec: FrameCodec<Message>, payload: Uint8Array): Message[] {
-  if (payload.length > codec.frameSizeBytesMax) throw new DecodeError(`a frame of ${payload.length} bytes, at most ${codec.frameSizeBytesMax} allowed`)
+export function decodeFrame<Message>(codec: FrameCodec<Message>, payload: Uint8Array): Message[] {
+  if (payload.length > codec.frameSizeBytesMax)
+    throw new DecodeError(`a frame of ${payload.length} bytes, at most ${codec.frameSizeBytesMax} allowed`)
   const reader = new Reader(payload)
   const messages: Message[] = []
   let count = 0
@@ -111,7 +131,8 @@ export function decodeFrame<Message> (codec: FrameCodec<Message>, payload: Uint8
       continue
     }
     count++
-    if (count > FRAME_MESSAGE_COUNT_MAX) throw new DecodeError(`more than ${FRAME_MESSAGE_COUNT_MAX} messages in a frame`)
+    if (count > FRAME_MESSAGE_COUNT_MAX)
+      throw new DecodeError(`more than ${FRAME_MESSAGE_COUNT_MAX} messages in a frame`)
     const message = decodeOneof(codec.decoders, reader.message())
     if (message !== undefined) messages.push(message)
   }
@@ -122,7 +143,7 @@ export function decodeFrame<Message> (codec: FrameCodec<Message>, payload: Uint8
  * Decodes a `oneof`, in which at most one known field may be set. Returns undefined if only a newer version understands the message.
  * @throws {DecodeError} if there are two known fields
  */
-export function decodeOneof<Message> (
+export function decodeOneof<Message>(
   decoders: ReadonlyArray<((reader: Reader) => Message | undefined) | undefined>,
   reader: Reader
 ): Message | undefined {

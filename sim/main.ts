@@ -14,7 +14,14 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 
 // `npm run sim` simulates whole clusters; with `membership` only that protocol, and with `segment-log` only one node's disk.
 const args = process.argv.slice(2)
-const output = { out: (text: string) => { process.stdout.write(text) }, log: (text: string) => { process.stderr.write(text) } }
+const output = {
+  out: (text: string) => {
+    process.stdout.write(text)
+  },
+  log: (text: string) => {
+    process.stderr.write(text)
+  }
+}
 if (args[0] === 'membership') process.exitCode = runMembershipCommand(args.slice(1), output)
 else if (args[0] === 'segment-log') process.exitCode = runLogCommand(args.slice(1), output)
 else process.exitCode = await runCommand(args)

@@ -20,7 +20,11 @@ export const thisMachine = (present: Machine['present']): Machine => ({
     const found = statSync(path, { throwIfNoEntry: false })
     return process.platform !== 'win32' && found?.isFile() === true && isOpenToOthers(found)
   },
-  peerOf: (directory) => readIdentity(join(directory, IDENTITY_FILE)).then((identity) => identity?.peer, () => undefined),
+  peerOf: (directory) =>
+    readIdentity(join(directory, IDENTITY_FILE)).then(
+      (identity) => identity?.peer,
+      () => undefined
+    ),
   tryHandshakes,
   present,
   keyProofs

@@ -6,7 +6,25 @@ export { describeKvError, KvError, outcomeByCode, silentLogger } from './base/in
 export type { KvErrorCode, KvErrorDetail, LogFields, Logger, Outcome } from './base/index.js'
 export { parseCommandLine, resolveStart } from './cli/index.js'
 export type { StartSettings } from './cli/index.js'
-export type { KvAnswer, MapAnswer, MapChange, MapReport, MasterState, MemberReport, NodeApi, NodeCounts, PartitionReport, PlanAnswer, PlanReport, PlanStage, PlanStep, ReadinessReport, StatusReport, SurveyedMember, SurveyedPartition } from './ports/index.js'
+export type {
+  KvAnswer,
+  MapAnswer,
+  MapChange,
+  MapReport,
+  MasterState,
+  MemberReport,
+  NodeApi,
+  NodeCounts,
+  PartitionReport,
+  PlanAnswer,
+  PlanReport,
+  PlanStage,
+  PlanStep,
+  ReadinessReport,
+  StatusReport,
+  SurveyedMember,
+  SurveyedPartition
+} from './ports/index.js'
 export { createLogger, stderrStream } from './runtime/index.js'
 export { startNode } from './start-node.js'
 export type { RunningNode } from './start-node.js'

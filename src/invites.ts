@@ -25,7 +25,7 @@ interface Issuer {
   readonly secret: string | undefined
 }
 
-export function newInvite ({ api, signatures, secret }: Issuer): NewInvite {
+export function newInvite({ api, signatures, secret }: Issuer): NewInvite {
   const seed = randomBytes(INVITE_SEED_SIZE_BYTES)
   const key = identityOfSeed(seed).peer
   return {
@@ -35,20 +35,32 @@ export function newInvite ({ api, signatures, secret }: Issuer): NewInvite {
       const multiaddrs = addressesOf(api.members())
       if (status?.clusterId === undefined || multiaddrs.length === 0) return undefined
       const [clusterId, said] = [toClusterId(status.clusterId), { key, expiresAtMs, epoch: toEpoch(status.epoch) }]
-      const certificate = { ...said, issuer: toPeerId(status.peer), signature: signatures.sign(certificateStatement(clusterId, said)) }
+      const certificate = {
+        ...said,
+        issuer: toPeerId(status.peer),
+        signature: signatures.sign(certificateStatement(clusterId, said))
+      }
       return inviteText({ clusterId, multiaddrs, certificate, seed, secret })
     }
   }
 }
 
 /** Loopback addresses are left out if there are others: on the new node's machine they lead elsewhere. */
-function addressesOf (members: readonly MemberReport[]): Multiaddr[] {
-  const staying = members.filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving).sort((a, b) => Number(b.self) - Number(a.self))
+function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
+  const staying = members
+    .filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving)
+    .sort((a, b) => Number(b.self) - Number(a.self))
   const isLocal = staying.every(({ multiaddrs }) => multiaddrs.every(isLoopbackMultiaddr))
   return staying
-    .map(({ peer, multiaddrs, self }) => multiaddrs.filter((each) => isLocal || !isLoopbackMultiaddr(each)).slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
-      .map((each) => withPeer(each as Multiaddr, toPeerId(peer))))
-    .filter((addresses) => addresses.length > 0).slice(0, MEMBERS_MAX).flat()
+    .map(({ peer, multiaddrs, self }) =>
+      multiaddrs
+        .filter((each) => isLocal || !isLoopbackMultiaddr(each))
+        .slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
+        .map((each) => withPeer(each as Multiaddr, toPeerId(peer)))
+    )
+    .filter((addresses) => addresses.length > 0)
+    .slice(0, MEMBERS_MAX)
+    .flat()
 }
 
 /** The node that an invite is used for. `clusterId` is that of its disk. */
@@ -62,15 +74,22 @@ interface Invited {
  * Signs the invite over to this node, and keeps it in the data directory.
  * @throws {Error} if the invite is forged, or the directory belongs to another cluster
  */
-export async function takeInvite (invite: Invite, { directory, peer, clusterId: own }: Invited): Promise<OwnInvite> {
+export async function takeInvite(invite: Invite, { directory, peer, clusterId: own }: Invited): Promise<OwnInvite> {
   const { clusterId, certificate, multiaddrs } = invite
   const key = identityOfSeed(invite.seed)
   const { sign, verify } = createSignatures(key.privateKey)
-  if (key.peer !== certificate.key || !verify(certificate.issuer, certificateStatement(clusterId, certificate), certificate.signature)) {
-    throw new Error('the invite is forged: its signature does not fit its content; run "gokeydb invite" on a member to get a real one')
+  if (
+    key.peer !== certificate.key ||
+    !verify(certificate.issuer, certificateStatement(clusterId, certificate), certificate.signature)
+  ) {
+    throw new Error(
+      'the invite is forged: its signature does not fit its content; run "gokeydb invite" on a member to get a real one'
+    )
   }
   if (own !== undefined && own !== clusterId) {
-    throw new Error(`${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`)
+    throw new Error(
+      `${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`
+    )
   }
   await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
   const members = multiaddrs.flatMap((multiaddr) => multiaddr.split('/p2p/').slice(1)) as PeerId[]

@@ -7,7 +7,10 @@ import type { RunningNode } from './start-node.js'
 const SILENCE_MS_MAX = 3000
 
 /** Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node leave. */
-export function leavingCheck ({ api, peer }: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
+export function leavingCheck({
+  api,
+  peer
+}: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
   /**
    * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the node as staying may simply be
    * older than the decision to let the node leave.

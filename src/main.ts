@@ -6,5 +6,7 @@ import { fileURLToPath } from 'node:url'
 // The bundle saves a start 0.7 s of processor time for loading modules one by one. `build.js` deletes it when a source changes.
 const bundle = new URL('../bundle/program.js', import.meta.url)
 const usesBundle = existsSync(bundle) && !process.sourceMapsEnabled
-const { run } = usesBundle ? await import(bundle.href) as typeof import('./program.js') : await import('./program.js')
+const { run } = usesBundle
+  ? ((await import(bundle.href)) as typeof import('./program.js'))
+  : await import('./program.js')
 await run(fileURLToPath(import.meta.url))

@@ -37,7 +37,7 @@ export interface DirectoryClaim {
    * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored configuration is kept.
    * @param before the stored configuration, or undefined on the first start
    */
-  configuration (before: string | undefined): string
+  configuration(before: string | undefined): string
   readonly tuning: NodeTuning
   /** Undefined if the node has no memory limit. */
   readonly budgets?: MemoryBudgets | undefined
@@ -50,16 +50,22 @@ export interface DirectoryClaim {
  * an empty database means that the data were lost. Such a directory is refused.
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
-export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
+export async function openDataDirectory(directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
   const disk = await openNodeDisk(directory, { budgets: claim.budgets, log })
   try {
     const loaded = await readBoot(disk, directory)
     const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
     if (!identity.created && loaded.node === undefined) throw lost(directory)
-    if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer) throw withoutIdentity(directory)
+    if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer)
+      throw withoutIdentity(directory)
     const name = nameOf(claim, loaded, identity)
     const configurationBefore = loaded.node?.configuration
-    const { boot, operations } = claimDisk(loaded, { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) }, randomMark(), claim.tuning)
+    const { boot, operations } = claimDisk(
+      loaded,
+      { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) },
+      randomMark(),
+      claim.tuning
+    )
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
     disk.reportMissingFiles() // in the background, because its time grows with the data
@@ -74,8 +80,10 @@ const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity):
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
 /** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft leader can resend them. */
-async function readBoot (disk: NodeDisk, directory: string): Promise<BootState> {
-  const refuse = (error: unknown): never => { throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error }
+async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
+  const refuse = (error: unknown): never => {
+    throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error
+  }
   const records: DiskEntry[][] = []
   for (const range of recordRanges()) records.push(await disk.scan(range).catch(refuse))
   const loader = beginBoot(records.flat())
@@ -87,21 +95,36 @@ async function readBoot (disk: NodeDisk, directory: string): Promise<BootState> 
   return loader.finish()
 }
 
-function lost (directory: string): DiskError {
-  return new DiskError('lost', `${directory} holds this node's identity but no data: the disk was lost, and this node must not return as itself. ${START_AS_NEW_NODE}`)
+function lost(directory: string): DiskError {
+  return new DiskError(
+    'lost',
+    `${directory} holds this node's identity but no data: the disk was lost, and this node must not return as itself. ${START_AS_NEW_NODE}`
+  )
 }
 
-function withoutIdentity (directory: string): DiskError {
-  return new DiskError('lost', `${directory} holds a node's data, but its identity.key is missing: restore that file from a backup. ${START_AS_NEW_NODE}`)
+function withoutIdentity(directory: string): DiskError {
+  return new DiskError(
+    'lost',
+    `${directory} holds a node's data, but its identity.key is missing: restore that file from a backup. ${START_AS_NEW_NODE}`
+  )
 }
 
 /**
  * Makes the first write of this process. LevelDB starts to compact as soon as it is open. If the compaction fails because the disk is nearly full,
  * LevelDB accepts no writes until it is reopened. So this write waits until there is free space and LevelDB has been reopened.
  */
-async function makeFirstWrite (disk: NodeDisk, operations: readonly DiskOperation[], directory: string, log: Logger): Promise<void> {
-  disk.reopenWhenFull((isAway) => { if (isAway) log.warn('there was no disk space for a write: the database is being reopened', { directory }) })
-  const giveUp = setTimeout(() => { disk.stopWaitingForSpace() }, SPACE_WAIT_MS_MAX)
+async function makeFirstWrite(
+  disk: NodeDisk,
+  operations: readonly DiskOperation[],
+  directory: string,
+  log: Logger
+): Promise<void> {
+  disk.reopenWhenFull((isAway) => {
+    if (isAway) log.warn('there was no disk space for a write: the database is being reopened', { directory })
+  })
+  const giveUp = setTimeout(() => {
+    disk.stopWaitingForSpace()
+  }, SPACE_WAIT_MS_MAX)
   try {
     await writeDurably(disk, operations)
   } finally {
@@ -109,7 +132,7 @@ async function makeFirstWrite (disk: NodeDisk, operations: readonly DiskOperatio
   }
 }
 
-function writeDurably (disk: Disk, operations: readonly DiskOperation[]): Promise<void> {
+function writeDurably(disk: Disk, operations: readonly DiskOperation[]): Promise<void> {
   return new Promise((resolve, reject) => {
     disk.write(operations, (error) => {
       if (error === undefined) resolve()

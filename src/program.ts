@@ -3,14 +3,63 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { checkCluster, completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runBackupCommand, runDataCommand, runDoctor, runLocal, runTop, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
-import type { Access, Command, Options, Outcome, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
+import {
+  checkCluster,
+  completionScript,
+  configText,
+  DECISION_MS_MAX,
+  drainMsOf,
+  firstWords,
+  STOP_SIGNALS,
+  StopSignals,
+  helpText,
+  inviteOutput,
+  leaveCluster,
+  membersText,
+  onSupervisorGone,
+  parseCommandLine,
+  partitionsText,
+  printStartLines,
+  readClientCertificate,
+  recoverCluster,
+  resolveStart,
+  revokeOutput,
+  runBackupCommand,
+  runDataCommand,
+  runDoctor,
+  runLocal,
+  runTop,
+  scaleCluster,
+  surviveClosedOutput,
+  Terminal,
+  tokenText,
+  writeSelfSigned
+} from './cli/index.js'
+import type {
+  Access,
+  Command,
+  Options,
+  Outcome,
+  ScaleAction,
+  StartSettings,
+  StopSignal,
+  WithToken
+} from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
+import {
+  adaptHeapGrowth,
+  containerMemoryBytes,
+  createLogger,
+  guardMemory,
+  limitYoungGeneration,
+  nowMs,
+  setHeapGrowth,
+  stderrStream
+} from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -19,13 +68,16 @@ const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
 
-type ClientCommand = Exclude<Extract<Command, { readonly url: string } | { readonly kind: 'data' | 'backup' }>, { readonly kind: 'check' }> & { readonly access?: Access }
+type ClientCommand = Exclude<
+  Extract<Command, { readonly url: string } | { readonly kind: 'data' | 'backup' }>,
+  { readonly kind: 'check' }
+> & { readonly access?: Access }
 
 /**
  * The whole `gokeydb` command, from its arguments to its exit code.
  * @param main the file that Node.js runs, `dist/src/main.js`. The command `local` starts its nodes with this file
  */
-export async function run (main: string): Promise<void> {
+export async function run(main: string): Promise<void> {
   setHeapGrowth()
   const command = parseCommandLine(process.argv.slice(2), process.env)
   switch (command.kind) {
@@ -44,7 +96,9 @@ export async function run (main: string): Promise<void> {
       process.stdout.write(`gokeydb ${VERSION}\n`)
       return
     case 'local':
-      process.exit(await runLocal(command.options, main, { containerBytes: containerMemoryBytes(), nowMs, keyProofs: keyProofsOf }))
+      process.exit(
+        await runLocal(command.options, main, { containerBytes: containerMemoryBytes(), nowMs, keyProofs: keyProofsOf })
+      )
       return
     case 'tls':
       process.exitCode = await runCommand(async () => {
@@ -61,7 +115,12 @@ export async function run (main: string): Promise<void> {
     case 'doctor': {
       const { thisMachine } = await import('./examined-machine.js') // loads libp2p and level
       const token = command.access !== undefined && 'token' in command.access ? command.access : undefined
-      finish(await runDoctor(command, thisMachine((withKey) => presentedBy(withKey ? command.access : token))))
+      finish(
+        await runDoctor(
+          command,
+          thisMachine((withKey) => presentedBy(withKey ? command.access : token))
+        )
+      )
       return
     }
     case 'start':
@@ -73,45 +132,84 @@ export async function run (main: string): Promise<void> {
 }
 
 /** Runs a command that asks running nodes, and returns its exit code. */
-async function askNodes (command: ClientCommand, terminal: Terminal): Promise<number> {
+async function askNodes(command: ClientCommand, terminal: Terminal): Promise<number> {
   const presented = await presentedBy(command.access)
   const io = Object.assign(terminal, presented)
   switch (command.kind) {
-    case 'data': return await runDataCommand(command, process, presented)
-    case 'backup': return await runBackupCommand(command, process, presented)
-    case 'top': await runTop(command.url, presented); finish({ text: '', code: STOPPED }); break
-    case 'members': process.stdout.write(await membersText(command.url, { ...command, ...presented })); break
-    case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, ...presented })); break
-    case 'config': process.stdout.write(await configText(command.url, { ...command, ...presented })); break
-    case 'token': process.stdout.write(await tokenText(command.url, command.action, { ...command, ...presented })); break
-    case 'invite': process.stdout.write(await inviteOutput(command.url, command.action, { ...command, ...presented, note: (line) => { process.stderr.write(`${line}\n`) } })); break
-    case 'revoke': process.stdout.write(await revokeOutput(command.url, command.member, { ...command, ...presented })); break
-    case 'leave': await leaveCluster(command.url, command.member, io); break
-    case 'recover': await recoverCluster(command.url, command.lost, io); break
-    case 'scale': await scale(command.url, command.action, io)
+    case 'data':
+      return await runDataCommand(command, process, presented)
+    case 'backup':
+      return await runBackupCommand(command, process, presented)
+    case 'top':
+      await runTop(command.url, presented)
+      finish({ text: '', code: STOPPED })
+      break
+    case 'members':
+      process.stdout.write(await membersText(command.url, { ...command, ...presented }))
+      break
+    case 'partitions':
+      process.stdout.write(await partitionsText(command.url, { ...command, ...presented }))
+      break
+    case 'config':
+      process.stdout.write(await configText(command.url, { ...command, ...presented }))
+      break
+    case 'token':
+      process.stdout.write(await tokenText(command.url, command.action, { ...command, ...presented }))
+      break
+    case 'invite':
+      process.stdout.write(
+        await inviteOutput(command.url, command.action, {
+          ...command,
+          ...presented,
+          note: (line) => {
+            process.stderr.write(`${line}\n`)
+          }
+        })
+      )
+      break
+    case 'revoke':
+      process.stdout.write(await revokeOutput(command.url, command.member, { ...command, ...presented }))
+      break
+    case 'leave':
+      await leaveCluster(command.url, command.member, io)
+      break
+    case 'recover':
+      await recoverCluster(command.url, command.lost, io)
+      break
+    case 'scale':
+      await scale(command.url, command.action, io)
   }
   return STOPPED
 }
 
 /** Prints an outcome and ends the process, which a name lookup or a request that is still open would keep running. */
-function finish ({ text, code }: Outcome): void {
-  process.stdout.on('error', () => { process.exit(code) }).write(text, () => { process.exit(code) })
+function finish({ text, code }: Outcome): void {
+  process.stdout
+    .on('error', () => {
+      process.exit(code)
+    })
+    .write(text, () => {
+      process.exit(code)
+    })
 }
 
-const presentedBy = async (access: Access | undefined): Promise<WithToken> => ({ token: await tokenOf(access), certificate: readClientCertificate(process.env) })
+const presentedBy = async (access: Access | undefined): Promise<WithToken> => ({
+  token: await tokenOf(access),
+  certificate: readClientCertificate(process.env)
+})
 
-async function tokenOf (access: Access | undefined): Promise<WithToken['token']> {
+async function tokenOf(access: Access | undefined): Promise<WithToken['token']> {
   if (access === undefined) return undefined
   return 'token' in access ? () => access.token : await keyProofsOf(access.directory)
 }
 
-async function keyProofsOf (directory: string): Promise<() => string> {
+async function keyProofsOf(directory: string): Promise<() => string> {
   const { keyProofs } = await import('./key-proof.js') // loads libp2p
   return await keyProofs(directory)
 }
 
 /** Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is printed. */
-async function runCommand (command: (terminal: Terminal) => Promise<number>): Promise<number> {
+async function runCommand(command: (terminal: Terminal) => Promise<number>): Promise<number> {
   const terminal = new Terminal(process.stdout)
   try {
     return await command(terminal)
@@ -122,22 +220,29 @@ async function runCommand (command: (terminal: Terminal) => Promise<number>): Pr
   }
 }
 
-async function scale (url: string, action: ScaleAction, terminal: Terminal): Promise<void> {
+async function scale(url: string, action: ScaleAction, terminal: Terminal): Promise<void> {
   process.once('SIGINT', () => {
     terminal.end()
-    terminal.say('no longer watching; a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it')
+    terminal.say(
+      'no longer watching; a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it'
+    )
     process.exit(FAILED)
   })
   await scaleCluster(url, action, terminal)
 }
 
 /** Runs the simulator as a separate process, since nothing in `src` may depend on it. */
-async function runSimulator (program: string, args: readonly string[]): Promise<number> {
+async function runSimulator(program: string, args: readonly string[]): Promise<number> {
   const child = spawn(process.execPath, [program, ...args], { stdio: 'inherit' })
-  for (const signal of STOP_SIGNALS) process.on(signal, () => { child.kill(signal) })
+  for (const signal of STOP_SIGNALS)
+    process.on(signal, () => {
+      child.kill(signal)
+    })
   return await new Promise((resolve, reject) => {
     child.on('error', reject)
-    child.on('exit', (code) => { resolve(code ?? FAILED) })
+    child.on('exit', (code) => {
+      resolve(code ?? FAILED)
+    })
   })
 }
 
@@ -145,10 +250,12 @@ async function runSimulator (program: string, args: readonly string[]): Promise<
 const isAtTerminal = (): boolean => [0, 1, 2].some((descriptor) => isatty(descriptor))
 
 /** Sets a timer that does not keep the process running. */
-const after = (ms: number, body: () => void): void => { setTimeout(body, ms).unref() }
+const after = (ms: number, body: () => void): void => {
+  setTimeout(body, ms).unref()
+}
 
 /** Writes sentences to stderr: as plain text if it is a terminal, and otherwise as one log line, because log parsers expect nothing but JSON. */
-function tell (sentences: readonly string[], log: Logger): void {
+function tell(sentences: readonly string[], log: Logger): void {
   if (isatty(2)) stderrStream.write(`${sentences.join('\n')}\n`)
   else log.info(sentences.join(' '))
 }
@@ -156,7 +263,10 @@ function tell (sentences: readonly string[], log: Logger): void {
 /**
  * Applies the memory limit to this process, and returns the settings with that limit. If the limit is too low, prints an error and returns undefined.
  */
-function limitMemory (settings: StartSettings, log: Logger): StartSettings & { readonly memory?: MemoryGauge } | undefined {
+function limitMemory(
+  settings: StartSettings,
+  log: Logger
+): (StartSettings & { readonly memory?: MemoryGauge }) | undefined {
   const memory = chooseMemory(settings.memoryBytes, containerMemoryBytes())
   if (!memory.ok) {
     process.stderr.write(`${formatProblem(memory.problem)}\n`)
@@ -168,11 +278,18 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   if (isAmple) adaptHeapGrowth()
   limitYoungGeneration(budgets?.heapBytesMax ?? Infinity, isAmple)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
-  log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
-  return { ...settings, memoryBytes: memory.bytes, memory: guardMemory({ budgetBytes: budgets.heapBytesMax, liveBytesMax: liveBytesMaxOf(memory.bytes) }) }
+  log.info('caches, buffers and queues are sized for a memory limit', {
+    limitBytes: memory.bytes,
+    setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory'
+  })
+  return {
+    ...settings,
+    memoryBytes: memory.bytes,
+    memory: guardMemory({ budgetBytes: budgets.heapBytesMax, liveBytesMax: liveBytesMaxOf(memory.bytes) })
+  }
 }
 
-async function start (options: Options): Promise<void> {
+async function start(options: Options): Promise<void> {
   if (options.invite !== undefined) process.title = 'gokeydb join' // overwrites the command line, where other users of the machine could read the invite
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
@@ -195,23 +312,53 @@ async function start (options: Options): Promise<void> {
     log.info('stopped before the start was complete', { reason: signal })
     process.exit(STOPPED)
   }
-  for (const signal of STOP_SIGNALS) process.on(signal, () => { onSignal(signal) })
-  process.on('uncaughtException', (error) => { fail(error.stack ?? String(error)) })
-  process.on('unhandledRejection', (reason) => { fail(reason instanceof Error ? reason.stack ?? reason.message : String(reason)) })
+  for (const signal of STOP_SIGNALS)
+    process.on(signal, () => {
+      onSignal(signal)
+    })
+  process.on('uncaughtException', (error) => {
+    fail(error.stack ?? String(error))
+  })
+  process.on('unhandledRejection', (reason) => {
+    fail(reason instanceof Error ? (reason.stack ?? reason.message) : String(reason))
+  })
   surviveClosedOutput([process.stdout])
   try {
     const { startNode } = await import('./start-node.js') // loaded only here, because libp2p and level take long to load and no other command needs them
-    const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => { stopSignals.departed() })
-    const stopSignals = new StopSignals({
-      leave: (decided) => { node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided) },
-      checkLeaving: leavingCheck(node),
-      drain: () => { node.drain() },
-      stop: () => node.stop()
-    }, { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS }, { log, after, exit: () => process.exit(STOPPED), fail })
-    onSignal = (signal) => { stopSignals.signal(signal) }
-    onSupervisorGone(() => { stopSignals.stop('"gokeydb local", which started this node, has ended') })
-    if (process.argv.length === 2) tell(firstWords({ ...node, dataDirectory: settings.dataDirectory, joins: settings.join.length > 0 }), log)
-    printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after })
+    const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => {
+      stopSignals.departed()
+    })
+    const stopSignals = new StopSignals(
+      {
+        leave: (decided) => {
+          node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided)
+        },
+        checkLeaving: leavingCheck(node),
+        drain: () => {
+          node.drain()
+        },
+        stop: () => node.stop()
+      },
+      { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS },
+      { log, after, exit: () => process.exit(STOPPED), fail }
+    )
+    onSignal = (signal) => {
+      stopSignals.signal(signal)
+    }
+    onSupervisorGone(() => {
+      stopSignals.stop('"gokeydb local", which started this node, has ended')
+    })
+    if (process.argv.length === 2)
+      tell(firstWords({ ...node, dataDirectory: settings.dataDirectory, joins: settings.join.length > 0 }), log)
+    printStartLines(
+      { ...node, isReady: () => node.api.readiness().ready },
+      {
+        say: (line) => {
+          process.stdout.write(`${line}\n`)
+        },
+        after
+      }
+    )
   } catch (error) {
     fail(error instanceof Error ? error.message : String(error))
   }

@@ -13,15 +13,15 @@ type Body = () => void | Promise<void>
 /** The functions that define a suite. */
 export interface Suite {
   /** One behaviour, named as a sentence. */
-  test (name: string, body: Body, options?: { readonly limitMs?: number }): void
+  test(name: string, body: Body, options?: { readonly limitMs?: number }): void
   /** Runs once before the first case. If it fails, the suite fails, but the cases still run. */
-  before (body: Body): void
+  before(body: Body): void
   /** Runs once after the last case, even if cases failed. */
-  after (body: Body): void
+  after(body: Body): void
   /** Runs at the beginning of every case. If it throws an error, the case fails. */
-  beforeEach (body: Body): void
+  beforeEach(body: Body): void
   /** Runs at the end of every case, even if the case failed or hung. All failures are reported. */
-  afterEach (body: Body): void
+  afterEach(body: Body): void
 }
 
 /** Long enough for any machine: the limit only ends cases that hang. */
@@ -44,7 +44,7 @@ interface Case {
 }
 
 /** Defines and runs one suite. A suite without a case fails, and adding a case after `define` has returned throws an error. */
-export function suite (name: string, define: (suite: Suite) => void): void {
+export function suite(name: string, define: (suite: Suite) => void): void {
   const cases: Case[] = []
   const hooks = { before: [] as Body[], after: [] as Body[], beforeEach: [] as Body[], afterEach: [] as Body[] }
   let open = true
@@ -53,11 +53,21 @@ export function suite (name: string, define: (suite: Suite) => void): void {
     list.push(item)
   }
   define({
-    test: (caseName, body, options) => { add(cases, { name: caseName, body, limitMs: Math.max(options?.limitMs ?? CASE_LIMIT_MS, LIMIT_MS_MIN) }) },
-    before: (body) => { add(hooks.before, body) },
-    after: (body) => { add(hooks.after, body) },
-    beforeEach: (body) => { add(hooks.beforeEach, body) },
-    afterEach: (body) => { add(hooks.afterEach, body) }
+    test: (caseName, body, options) => {
+      add(cases, { name: caseName, body, limitMs: Math.max(options?.limitMs ?? CASE_LIMIT_MS, LIMIT_MS_MIN) })
+    },
+    before: (body) => {
+      add(hooks.before, body)
+    },
+    after: (body) => {
+      add(hooks.after, body)
+    },
+    beforeEach: (body) => {
+      add(hooks.beforeEach, body)
+    },
+    afterEach: (body) => {
+      add(hooks.afterEach, body)
+    }
   })
   open = false
   const run = uvuSuite(name)
@@ -65,14 +75,22 @@ export function suite (name: string, define: (suite: Suite) => void): void {
   clearTimeout(exitTimer)
   run.after(suiteEnded)
   const runCase = (caseName: string, steps: readonly Step[], cleaning: readonly Step[] = []): void => {
-    run(caseName, async () => { await runSteps(steps, cleaning) })
+    run(caseName, async () => {
+      await runSteps(steps, cleaning)
+    })
   }
   for (const body of hooks.before) runCase('(before)', [{ what: 'before', body, limitMs: HOOK_LIMIT_MS }])
-  if (cases.length === 0) run('(empty)', () => { fail([new Error(`suite "${name}" has no case`)]) })
+  if (cases.length === 0)
+    run('(empty)', () => {
+      fail([new Error(`suite "${name}" has no case`)])
+    })
   for (const each of cases) {
     runCase(
       each.name,
-      [...hooks.beforeEach.map((body) => ({ what: 'beforeEach', body, limitMs: HOOK_LIMIT_MS })), { what: each.name, body: each.body, limitMs: each.limitMs }],
+      [
+        ...hooks.beforeEach.map((body) => ({ what: 'beforeEach', body, limitMs: HOOK_LIMIT_MS })),
+        { what: each.name, body: each.body, limitMs: each.limitMs }
+      ],
       hooks.afterEach.map((body) => ({ what: 'afterEach', body, limitMs: HOOK_LIMIT_MS }))
     )
   }
@@ -81,7 +99,7 @@ export function suite (name: string, define: (suite: Suite) => void): void {
 }
 
 /** Prints why a case is skipped on this machine. `run.ts` shows this even if the file passes. */
-export function skipped (why: string): void {
+export function skipped(why: string): void {
   process.stdout.write(`\nskipped: ${why}\n`)
 }
 
@@ -90,11 +108,13 @@ let suitesLeft = 0
 let exitTimer: NodeJS.Timeout | undefined
 
 /** Ends the process some time after its last suite. Otherwise a server or connection that a case left open would keep it alive for ever. */
-function suiteEnded (): void {
+function suiteEnded(): void {
   if (--suitesLeft > 0) return
   const limitMs = Number(process.env['TEST_EXIT_LIMIT_MS'] ?? EXIT_LIMIT_MS) * (hasHung ? PART_AFTER_HANG : 1)
   exitTimer = setTimeout(() => {
-    process.stderr.write(`the process was not over ${limitMs} ms after its last case; still open: ${process.getActiveResourcesInfo().join(', ')}\n`)
+    process.stderr.write(
+      `the process was not over ${limitMs} ms after its last case; still open: ${process.getActiveResourcesInfo().join(', ')}\n`
+    )
     process.exit(1)
   }, limitMs).unref()
 }
@@ -106,7 +126,7 @@ interface Step {
 }
 
 /** Runs steps up to the first failure, and then all cleaning steps. */
-async function runSteps (steps: readonly Step[], cleaning: readonly Step[]): Promise<void> {
+async function runSteps(steps: readonly Step[], cleaning: readonly Step[]): Promise<void> {
   const failures: Error[] = []
   for (const step of steps) {
     if (failures.length === 0) await runStep(step, failures)
@@ -115,7 +135,7 @@ async function runSteps (steps: readonly Step[], cleaning: readonly Step[]): Pro
   if (failures.length > 0) fail(failures)
 }
 
-async function runStep ({ what, body, limitMs: fullLimitMs }: Step, failures: Error[]): Promise<void> {
+async function runStep({ what, body, limitMs: fullLimitMs }: Step, failures: Error[]): Promise<void> {
   const limitMs = hasHung ? fullLimitMs * PART_AFTER_HANG : fullLimitMs
   let timer: NodeJS.Timeout | undefined
   const limit = new Promise<never>((_resolve, reject) => {
@@ -137,9 +157,11 @@ async function runStep ({ what, body, limitMs: fullLimitMs }: Step, failures: Er
 
 let failed = false
 // uvu sets the exit code again after suites that are defined late, and would hide an earlier failure
-process.on('exit', () => { if (failed) process.exitCode = 1 })
+process.on('exit', () => {
+  if (failed) process.exitCode = 1
+})
 
-function fail (failures: readonly Error[]): never {
+function fail(failures: readonly Error[]): never {
   failed = true
   const [first] = failures
   if (first !== undefined && failures.length === 1) throw first
@@ -152,7 +174,7 @@ function fail (failures: readonly Error[]): never {
  * uvu reads name, message, stack, operator and details of a thrown value, and shows a diff for errors of node:assert. If reading
  * them throws an error, uvu ends the suite as if it had passed. So uvu gets a plain error with the same text.
  */
-function toError (thrown: unknown): Error {
+function toError(thrown: unknown): Error {
   if (!(thrown instanceof Error)) return new Error(`thrown: ${describe(thrown)}`)
   const safe = new Error(typeof thrown.message === 'string' ? thrown.message : describe(thrown.message))
   safe.name = typeof thrown.name === 'string' ? thrown.name.replace(/^AssertionError/, 'Failure') : 'Error'
@@ -162,7 +184,7 @@ function toError (thrown: unknown): Error {
   return safe
 }
 
-function describe (value: unknown): string {
+function describe(value: unknown): string {
   try {
     return String(value)
   } catch {

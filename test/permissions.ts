@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Runs `body` under umask 000, so that only the modes that the code names keep anything private. Processes that it starts inherit that. */
-export async function withoutUmask<Result> (body: () => Result | Promise<Result>): Promise<Result> {
+export async function withoutUmask<Result>(body: () => Result | Promise<Result>): Promise<Result> {
   const before = process.umask(0)
   try {
     return await body()
@@ -13,4 +13,6 @@ export async function withoutUmask<Result> (body: () => Result | Promise<Result>
 
 /** The paths below a directory that give other users any permission, sorted. */
 export const openPathsIn = (directory: string): string[] =>
-  readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) => (statSync(join(directory, path)).mode & 0o077) !== 0).sort()
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .filter((path) => (statSync(join(directory, path)).mode & 0o077) !== 0)
+    .sort()

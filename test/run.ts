@@ -52,15 +52,20 @@ interface Ended {
 /** The files that are running, as `process.kill` names them: negative for a process group. */
 const running = new Set<number>()
 
-async function main (filters: readonly string[]): Promise<number> {
+async function main(filters: readonly string[]): Promise<number> {
   const all = findTests()
-  const matches = (file: string, filter: string): boolean => filter === '--long' ? isLong(file) : file.includes(filter)
-  const files = all.filter((file) => filters.length === 0 ? !isLong(file) : filters.some((filter) => matches(file, filter)))
+  const matches = (file: string, filter: string): boolean =>
+    filter === '--long' ? isLong(file) : file.includes(filter)
+  const files = all.filter((file) =>
+    filters.length === 0 ? !isLong(file) : filters.some((filter) => matches(file, filter))
+  )
   const unmatched = filters.filter((filter) => !all.some((file) => matches(file, filter)))
   if (unmatched.length > 0 || (filters.length === 0 && files.length < FILES_MIN)) {
-    console.log(unmatched.length > 0
-      ? `no test file under ${SOURCE_DIRECTORY}/ has ${unmatched.join(' or ')} in its path`
-      : `found ${files.length} test files under ${SOURCE_DIRECTORY}/, expected at least ${FILES_MIN}`)
+    console.log(
+      unmatched.length > 0
+        ? `no test file under ${SOURCE_DIRECTORY}/ has ${unmatched.join(' or ')} in its path`
+        : `found ${files.length} test files under ${SOURCE_DIRECTORY}/, expected at least ${FILES_MIN}`
+    )
     console.log('0 passed, 1 failed')
     return 1
   }
@@ -68,9 +73,12 @@ async function main (filters: readonly string[]): Promise<number> {
   const together = files.filter((file) => !alone.includes(file))
   const outcomes: Outcome[] = []
   const queue = [...together]
-  await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
-    for (let file = queue.shift(); file !== undefined; file = queue.shift()) outcomes.push(await runAndTell(file, isLong(file) ? LONG_LIMIT_MS : FILE_LIMIT_MS))
-  }))
+  await Promise.all(
+    Array.from({ length: CONCURRENCY }, async () => {
+      for (let file = queue.shift(); file !== undefined; file = queue.shift())
+        outcomes.push(await runAndTell(file, isLong(file) ? LONG_LIMIT_MS : FILE_LIMIT_MS))
+    })
+  )
   for (const file of alone) outcomes.push(await runAndTell(file, PROCESS_FILE_LIMIT_MS))
   const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0)
   const failed = outcomes.reduce((sum, outcome) => sum + outcome.failed, 0)
@@ -79,7 +87,7 @@ async function main (filters: readonly string[]): Promise<number> {
 }
 
 /** Paths such as `test/kv/state.test.ts`, sorted. */
-function findTests (): string[] {
+function findTests(): string[] {
   if (!existsSync(SOURCE_DIRECTORY)) return []
   return readdirSync(SOURCE_DIRECTORY, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
@@ -87,14 +95,16 @@ function findTests (): string[] {
     .sort()
 }
 
-async function runAndTell (file: string, limitMs: number): Promise<Outcome> {
+async function runAndTell(file: string, limitMs: number): Promise<Outcome> {
   const startMs = performance.now()
   const compiled = join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
   const outcome = existsSync(compiled)
     ? judge(await runFile(compiled, limitMs, isLong(file)), limitMs)
     : { passed: 0, failed: 1, problems: [`${compiled} is not there: run npm run build`], output: '' }
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
-  console.log(`${outcome.failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${outcome.passed}/${outcome.passed + outcome.failed}  ${seconds} s`)
+  console.log(
+    `${outcome.failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${outcome.passed}/${outcome.passed + outcome.failed}  ${seconds} s`
+  )
   for (const [line] of outcome.output.matchAll(/^skipped: .*$/gm)) console.log(`     ${line}`)
   if (outcome.failed > 0) {
     for (const problem of outcome.problems) console.log(`     ${problem}`)
@@ -103,7 +113,7 @@ async function runAndTell (file: string, limitMs: number): Promise<Outcome> {
   return outcome
 }
 
-function judge ({ code, signal, timedOut, output }: Ended, limitMs: number): Outcome {
+function judge({ code, signal, timedOut, output }: Ended, limitMs: number): Outcome {
   let total = 0
   let passed = 0
   let skipped = 0
@@ -126,28 +136,40 @@ function judge ({ code, signal, timedOut, output }: Ended, limitMs: number): Out
  * Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. A long file stays in this session, because
  * Linux may share the processors equally between sessions, whatever their priorities.
  */
-async function runFile (compiled: string, limitMs: number, isLongFile: boolean): Promise<Ended> {
-  const environment: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1', ...isLongFile && { TEST_CASE_LIMIT_MS: String(limitMs) } }
+async function runFile(compiled: string, limitMs: number, isLongFile: boolean): Promise<Ended> {
+  const environment: NodeJS.ProcessEnv = {
+    ...process.env,
+    NO_COLOR: '1',
+    ...(isLongFile && { TEST_CASE_LIMIT_MS: String(limitMs) })
+  }
   delete environment['FORCE_COLOR']
-  const child = spawn(process.execPath, [compiled], { detached: !isLongFile, stdio: ['ignore', 'pipe', 'pipe'], env: environment })
+  const child = spawn(process.execPath, [compiled], {
+    detached: !isLongFile,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: environment
+  })
   if (child.pid === undefined) return { code: null, signal: null, timedOut: false, output: 'could not be started' }
   const pid = isLongFile ? child.pid : -child.pid
   running.add(pid)
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8')
-    stream.on('data', (chunk: string) => { output = `${output}${chunk}`.slice(-OUTPUT_SIZE_MAX) })
+    stream.on('data', (chunk: string) => {
+      output = `${output}${chunk}`.slice(-OUTPUT_SIZE_MAX)
+    })
   }
   let timedOut = false
   const timer = setTimeout(() => {
     timedOut = true
     kill(pid)
   }, limitMs)
-  const { code, signal } = await new Promise<{ code: number | null, signal: NodeJS.Signals | null }>((resolve) => {
+  const { code, signal } = await new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve) => {
     child.on('exit', (exitCode, exitSignal) => {
       if (!isLongFile) kill(pid)
       // the rest of the output comes before `close`, unless a process outside the group keeps the pipes open
-      const patience = setTimeout(() => { resolve({ code: exitCode, signal: exitSignal }) }, 2000)
+      const patience = setTimeout(() => {
+        resolve({ code: exitCode, signal: exitSignal })
+      }, 2000)
       child.on('close', () => {
         clearTimeout(patience)
         resolve({ code: exitCode, signal: exitSignal })
@@ -161,7 +183,7 @@ async function runFile (compiled: string, limitMs: number, isLongFile: boolean):
   return { code, signal, timedOut, output }
 }
 
-function kill (pid: number): void {
+function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {

@@ -2,13 +2,18 @@
 
 const CHECK_EVERY_MS = 5
 
-export const pause = async (ms: number): Promise<void> => { await new Promise((resolve) => { setTimeout(resolve, Math.max(0, ms)) }) }
+export const pause = async (ms: number): Promise<void> => {
+  await new Promise((resolve) => {
+    setTimeout(resolve, Math.max(0, ms))
+  })
+}
 
 /** Waits until a condition holds. @throws {Error} with `what` if that takes longer than `limitMs` */
-export async function until (what: string | (() => string), condition: () => boolean, limitMs = 60_000): Promise<void> {
+export async function until(what: string | (() => string), condition: () => boolean, limitMs = 60_000): Promise<void> {
   const endMs = performance.now() + limitMs
   while (!condition()) {
-    if (performance.now() > endMs) throw new Error(`not within ${limitMs} ms: ${typeof what === 'string' ? what : what()}`)
+    if (performance.now() > endMs)
+      throw new Error(`not within ${limitMs} ms: ${typeof what === 'string' ? what : what()}`)
     await pause(CHECK_EVERY_MS)
   }
 }

@@ -21,17 +21,17 @@ export interface MapInvite {
 
 export type AdmissionCommand =
   /** Adds an invite and closes the cluster. Invites that had expired at `createdAtMs` are dropped. */
-  | { readonly kind: 'add-invite', readonly key: PeerId, readonly expiresAtMs: number, readonly createdAtMs: number }
+  | { readonly kind: 'add-invite'; readonly key: PeerId; readonly expiresAtMs: number; readonly createdAtMs: number }
   /**
    * Cancels all unused invites. With `reopens`, nodes need no invite from now on. `epoch` is that of the asking node's map: a late copy of the
    * command must not undo a newer invite or revocation.
    */
-  | { readonly kind: 'cancel-invites', readonly epoch: Epoch, readonly reopens: boolean }
+  | { readonly kind: 'cancel-invites'; readonly epoch: Epoch; readonly reopens: boolean }
   /**
    * Shuts a peer out for good, declares its member lost, cancels all unused invites, and closes the cluster. In a request, `force` allows that groups
    * lose their quorum. In the log it says that they do: the member is then not declared lost, so that a `recover` command can still name it.
    */
-  | { readonly kind: 'revoke-node', readonly peer: PeerId, readonly force: boolean }
+  | { readonly kind: 'revoke-node'; readonly peer: PeerId; readonly force: boolean }
 
 /** A member's statement that it has made an invite. A node whose map is too old to have the invite can still verify this. */
 export interface InviteCertificate extends Pick<MapInvite, 'key' | 'expiresAtMs'> {

@@ -1,13 +1,30 @@
 import { assert, BUCKET_COUNT, DecodeError, isPartitionCount, toBucket } from '../types/index.js'
 import type { MemberId, Reader, Writer } from '../types/index.js'
-import { epochFrom, fieldSet, indexFrom, markSeen, partitionFrom, readUints, requireFields, termFrom } from '../fields.js'
+import {
+  epochFrom,
+  fieldSet,
+  indexFrom,
+  markSeen,
+  partitionFrom,
+  readUints,
+  requireFields,
+  termFrom
+} from '../fields.js'
 import { GROUP_VOTER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from './limits.js'
 import { readMapCommand, writeMapCommand } from './map-command.js'
 import { readSealPosition, writeSealPosition } from './map.js'
 import { readMembers, writeMembers } from './members.js'
 import { readRefuse, writeRefuse } from './refuse.js'
 import { readPlanView, writePlanView } from './plan.js'
-import type { ChangeOutcome, ClusterMessage, GroupPlacement, MapCommand, PlanView, SealPosition, SliceReport } from './messages.js'
+import type {
+  ChangeOutcome,
+  ClusterMessage,
+  GroupPlacement,
+  MapCommand,
+  PlanView,
+  SealPosition,
+  SliceReport
+} from './messages.js'
 
 /**
  * This file encodes and decodes the messages for placement reports (which members hold a Raft group's replicas), for changes of the cluster map, and
@@ -28,9 +45,22 @@ const GROUP_MEMBER_COUNT_MAX = GROUP_VOTER_COUNT_MAX + PARTITION_REPLICA_COUNT_M
 /** Approximate bytes of one group's placement in a report. */
 export const PLACEMENT_SIZE_GUESS = 96
 
-export function writePlacementReport (writer: Writer, { placements, diskHangsMs = 0 }: PlacementReport): void {
+export function writePlacementReport(writer: Writer, { placements, diskHangsMs = 0 }: PlacementReport): void {
   assert(placements.length <= PLACEMENTS_PER_REPORT_MAX, 'a report with more placements than a receiver accepts')
-  for (const { partition, term, index, voters, learners, slice, mapEpoch, full = [], silent = [], unavailable = [], unusable = [], incomplete = [] } of placements) {
+  for (const {
+    partition,
+    term,
+    index,
+    voters,
+    learners,
+    slice,
+    mapEpoch,
+    full = [],
+    silent = [],
+    unavailable = [],
+    unusable = [],
+    incomplete = []
+  } of placements) {
     const begun = writer.begin(1)
     writer.uint(1, partition).uint(2, term).uint(3, index)
     writeMembers(writer, 4, voters)
@@ -47,7 +77,7 @@ export function writePlacementReport (writer: Writer, { placements, diskHangsMs 
   if (diskHangsMs > 0) writer.uint(2, diskHangsMs)
 }
 
-function writeSliceReport (writer: Writer, field: number, { range, keyCount, sizeBytes, seal }: SliceReport): void {
+function writeSliceReport(writer: Writer, field: number, { range, keyCount, sizeBytes, seal }: SliceReport): void {
   const begun = writer.begin(field)
   writer.uint(1, range.first).uint(2, range.last).uint(3, keyCount).uint(4, sizeBytes)
   if (seal !== undefined) {
@@ -66,7 +96,7 @@ const SLICE_REQUIRED = fieldSet(1, 2, 3, 4)
  */
 const SLICE_SEALED = fieldSet(5, 6)
 
-function readSliceReport (reader: Reader): SliceReport {
+function readSliceReport(reader: Reader): SliceReport {
   const [first, last, keyCount, sizeBytes, epoch] = [1, 2, 3, 4, 5]
   const numbers = [0, 0, 0, 0, 0, 0]
   let at: SealPosition | undefined
@@ -84,28 +114,37 @@ function readSliceReport (reader: Reader): SliceReport {
   }
   requireFields('slice report', seen, (seen & SLICE_SEALED) === 0 ? SLICE_REQUIRED : SLICE_REQUIRED | SLICE_SEALED)
   const numberOf = (field: number): number => numbers[field] ?? 0
-  if (numberOf(first) > numberOf(last) || numberOf(last) >= BUCKET_COUNT) throw new DecodeError('a slice report with an invalid bucket range')
-  if (at !== undefined && numberOf(epoch) === 0) throw new DecodeError('a sealed partition without the epoch of its merge')
+  if (numberOf(first) > numberOf(last) || numberOf(last) >= BUCKET_COUNT)
+    throw new DecodeError('a slice report with an invalid bucket range')
+  if (at !== undefined && numberOf(epoch) === 0)
+    throw new DecodeError('a sealed partition without the epoch of its merge')
   return {
-    range: { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) }, keyCount: numberOf(keyCount), sizeBytes: numberOf(sizeBytes),
+    range: { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) },
+    keyCount: numberOf(keyCount),
+    sizeBytes: numberOf(sizeBytes),
     seal: at === undefined ? undefined : { epoch: epochFrom(numberOf(epoch)), at, unconfirmed }
   }
 }
 
-export function readPlacementReport (reader: Reader): PlacementReport {
+export function readPlacementReport(reader: Reader): PlacementReport {
   const placements: GroupPlacement[] = []
   let seen = 0
   let diskHangsMs = 0
   for (;;) {
     const field = reader.field()
     switch (field) {
-      case 0: return { kind: 'placement-report', placements, ...(diskHangsMs === 0 ? {} : { diskHangsMs }) }
+      case 0:
+        return { kind: 'placement-report', placements, ...(diskHangsMs === 0 ? {} : { diskHangsMs }) }
       case 1:
         if (placements.length === PLACEMENTS_PER_REPORT_MAX) throw new DecodeError('too many placements in a report')
         placements.push(readPlacement(reader.message()))
         continue
-      case 2: diskHangsMs = reader.uint(); break
-      default: reader.skip(); continue
+      case 2:
+        diskHangsMs = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -113,7 +152,7 @@ export function readPlacementReport (reader: Reader): PlacementReport {
 
 const PLACEMENT_REQUIRED = fieldSet(1, 2, 3, 4)
 
-function readPlacement (reader: Reader): GroupPlacement {
+function readPlacement(reader: Reader): GroupPlacement {
   let seen = 0
   let partition = 0
   let term = 0
@@ -133,31 +172,67 @@ function readPlacement (reader: Reader): GroupPlacement {
       case 0:
         requireFields('group placement', seen, PLACEMENT_REQUIRED)
         if (voters.length === 0) throw new DecodeError('a group without voters')
-        if (new Set([...voters, ...learners]).size < voters.length + learners.length) throw new DecodeError('a group that lists a member twice')
+        if (new Set([...voters, ...learners]).size < voters.length + learners.length)
+          throw new DecodeError('a group that lists a member twice')
         return {
-          partition: partitionFrom(partition), term: termFrom(term), index: indexFrom(index), voters, learners, slice, mapEpoch: epochFrom(mapEpoch),
-          ...(full.length === 0 ? {} : { full }), ...(silent.length === 0 ? {} : { silent }), ...(unavailable.length === 0 ? {} : { unavailable }), ...(unusable.length === 0 ? {} : { unusable }),
+          partition: partitionFrom(partition),
+          term: termFrom(term),
+          index: indexFrom(index),
+          voters,
+          learners,
+          slice,
+          mapEpoch: epochFrom(mapEpoch),
+          ...(full.length === 0 ? {} : { full }),
+          ...(silent.length === 0 ? {} : { silent }),
+          ...(unavailable.length === 0 ? {} : { unavailable }),
+          ...(unusable.length === 0 ? {} : { unusable }),
           ...(incomplete.length === 0 ? {} : { incomplete })
         }
-      case 1: partition = reader.uint(); break
-      case 2: term = reader.uint(); break
-      case 3: index = reader.uint(); break
-      case 4: voters = readMembers(reader.message(), GROUP_VOTER_COUNT_MAX); break
-      case 5: learners = readMembers(reader.message(), PARTITION_REPLICA_COUNT_MAX); break
-      case 6: slice = readSliceReport(reader.message()); break
-      case 7: mapEpoch = reader.uint(); break
-      case 8: full = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX); break
-      case 9: silent = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX); break
-      case 10: unavailable = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX); break
-      case 11: unusable = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX); break
-      case 12: incomplete = readMembers(reader.message(), PARTITION_REPLICA_COUNT_MAX); break
-      default: reader.skip(); continue
+      case 1:
+        partition = reader.uint()
+        break
+      case 2:
+        term = reader.uint()
+        break
+      case 3:
+        index = reader.uint()
+        break
+      case 4:
+        voters = readMembers(reader.message(), GROUP_VOTER_COUNT_MAX)
+        break
+      case 5:
+        learners = readMembers(reader.message(), PARTITION_REPLICA_COUNT_MAX)
+        break
+      case 6:
+        slice = readSliceReport(reader.message())
+        break
+      case 7:
+        mapEpoch = reader.uint()
+        break
+      case 8:
+        full = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX)
+        break
+      case 9:
+        silent = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX)
+        break
+      case 10:
+        unavailable = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX)
+        break
+      case 11:
+        unusable = readMembers(reader.message(), GROUP_MEMBER_COUNT_MAX)
+        break
+      case 12:
+        incomplete = readMembers(reader.message(), PARTITION_REPLICA_COUNT_MAX)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
 }
 
-export function writeChangeRequest (writer: Writer, { id, command, revokedEpoch }: ChangeRequest): void {
+export function writeChangeRequest(writer: Writer, { id, command, revokedEpoch }: ChangeRequest): void {
   writer.uint(1, id)
   const begun = writer.begin(2)
   writeMapCommand(writer, command)
@@ -165,7 +240,7 @@ export function writeChangeRequest (writer: Writer, { id, command, revokedEpoch 
   if (revokedEpoch !== undefined) writer.uint(3, revokedEpoch)
 }
 
-export function readChangeRequest (reader: Reader): ChangeRequest {
+export function readChangeRequest(reader: Reader): ChangeRequest {
   let seen = 0
   let revoked = 0
   let id = 0
@@ -176,11 +251,19 @@ export function readChangeRequest (reader: Reader): ChangeRequest {
       case 0:
         requireFields('change request', seen, CHANGE_REQUIRED)
         if (command === undefined) throw new DecodeError('a change request without a command')
-        return { kind: 'change-request', id, command, ...revoked === 0 ? {} : { revokedEpoch: epochFrom(revoked) } }
-      case 1: id = reader.uint(); break
-      case 2: command = readMapCommand(reader.message()); break
-      case 3: revoked = reader.uint(); break
-      default: reader.skip(); continue
+        return { kind: 'change-request', id, command, ...(revoked === 0 ? {} : { revokedEpoch: epochFrom(revoked) }) }
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        command = readMapCommand(reader.message())
+        break
+      case 3:
+        revoked = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -188,9 +271,12 @@ export function readChangeRequest (reader: Reader): ChangeRequest {
 
 const CHANGE_REQUIRED = fieldSet(1, 2)
 
-const numberByOutcome = { 'done': 1, 'not-coordinator': 2, 'refused': 3 } as const satisfies Record<ChangeOutcome['kind'], number>
+const numberByOutcome = { done: 1, 'not-coordinator': 2, refused: 3 } as const satisfies Record<
+  ChangeOutcome['kind'],
+  number
+>
 
-export function writeChangeReply (writer: Writer, { id, outcome }: ChangeReply): void {
+export function writeChangeReply(writer: Writer, { id, outcome }: ChangeReply): void {
   writer.uint(1, id).uint(2, numberByOutcome[outcome.kind])
   if (outcome.kind !== 'refused') return
   const begun = writer.begin(3)
@@ -199,7 +285,7 @@ export function writeChangeReply (writer: Writer, { id, outcome }: ChangeReply):
 }
 
 /** Returns undefined for an outcome or a refusal code that only a newer version knows. */
-export function readChangeReply (reader: Reader): ChangeReply | undefined {
+export function readChangeReply(reader: Reader): ChangeReply | undefined {
   let seen = 0
   let id = 0
   let number = 0
@@ -212,31 +298,44 @@ export function readChangeReply (reader: Reader): ChangeReply | undefined {
         const outcome = outcomeOf(number, refusal)
         return outcome === undefined ? undefined : { kind: 'change-reply', id, outcome }
       }
-      case 1: id = reader.uint(); break
-      case 2: number = reader.uint(); break
-      case 3: refusal = readRefuse(reader.message()); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        number = reader.uint()
+        break
+      case 3:
+        refusal = readRefuse(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
 }
 
-function outcomeOf (number: number, refusal: ReturnType<typeof readRefuse>): ChangeOutcome | undefined {
+function outcomeOf(number: number, refusal: ReturnType<typeof readRefuse>): ChangeOutcome | undefined {
   switch (number) {
-    case numberByOutcome.done: return { kind: 'done' }
-    case numberByOutcome['not-coordinator']: return { kind: 'not-coordinator' }
-    case numberByOutcome.refused: return refusal === undefined ? undefined : { kind: 'refused', code: refusal.code, reason: refusal.reason }
-    default: return undefined
+    case numberByOutcome.done:
+      return { kind: 'done' }
+    case numberByOutcome['not-coordinator']:
+      return { kind: 'not-coordinator' }
+    case numberByOutcome.refused:
+      return refusal === undefined ? undefined : { kind: 'refused', code: refusal.code, reason: refusal.reason }
+    default:
+      return undefined
   }
 }
 
-export function readPlanRequest (reader: Reader): ClusterMessage {
+export function readPlanRequest(reader: Reader): ClusterMessage {
   const [id, partitionCount] = readUints('plan request', reader, 2)
-  if (partitionCount !== 0 && !isPartitionCount(partitionCount)) throw new DecodeError(`a plan request for ${partitionCount} partitions`)
+  if (partitionCount !== 0 && !isPartitionCount(partitionCount))
+    throw new DecodeError(`a plan request for ${partitionCount} partitions`)
   return { kind: 'plan-request', id, partitionCount: partitionCount === 0 ? undefined : partitionCount }
 }
 
-export function writePlanReply (writer: Writer, { id, plan, underReplicatedCount, tolerance }: PlanReply): void {
+export function writePlanReply(writer: Writer, { id, plan, underReplicatedCount, tolerance }: PlanReply): void {
   writer.uint(1, id)
   const begun = writer.begin(2)
   writePlanView(writer, plan)
@@ -246,7 +345,7 @@ export function writePlanReply (writer: Writer, { id, plan, underReplicatedCount
 }
 
 /** Returns undefined for a plan with a part that only a newer version knows. */
-export function readPlanReply (reader: Reader): PlanReply | undefined {
+export function readPlanReply(reader: Reader): PlanReply | undefined {
   let seen = 0
   let id = 0
   let plan: PlanView | undefined
@@ -265,5 +364,11 @@ export function readPlanReply (reader: Reader): PlanReply | undefined {
   }
   requireFields('plan reply', seen, CHANGE_REQUIRED)
   if (plan === undefined) return undefined
-  return { kind: 'plan-reply', id, plan, ...(underReplicatedCount === undefined ? {} : { underReplicatedCount }), ...(tolerance === undefined ? {} : { tolerance }) }
+  return {
+    kind: 'plan-reply',
+    id,
+    plan,
+    ...(underReplicatedCount === undefined ? {} : { underReplicatedCount }),
+    ...(tolerance === undefined ? {} : { tolerance })
+  }
 }

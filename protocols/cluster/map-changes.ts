@@ -11,14 +11,14 @@ type MapChanges = Extract<ClusterMessage, { kind: 'map-changes' }>
 /** Approximate size of one encoded change to the cluster map, in bytes. */
 export const CHANGE_SIZE_GUESS = 32
 
-export function writeMapRequest (writer: Writer, { epoch, changesOnly }: MapRequest): void {
+export function writeMapRequest(writer: Writer, { epoch, changesOnly }: MapRequest): void {
   writer.uint(1, epoch ?? 0)
   if (changesOnly) writer.bool(2, true)
 }
 
 const ONE_REQUIRED = fieldSet(1)
 
-export function readMapRequest (reader: Reader): MapRequest {
+export function readMapRequest(reader: Reader): MapRequest {
   let seen = 0
   let epoch = 0
   let changesOnly = false
@@ -35,7 +35,7 @@ export function readMapRequest (reader: Reader): MapRequest {
   return { kind: 'map-request', epoch: epoch === 0 ? undefined : epochFrom(epoch), changesOnly }
 }
 
-export function writeMapChanges (writer: Writer, { after, commands }: MapChanges): void {
+export function writeMapChanges(writer: Writer, { after, commands }: MapChanges): void {
   assert(commands.length <= MAP_CHANGE_COUNT_MAX, 'more changes of the map than a receiver accepts')
   writer.uint(1, after)
   for (const command of commands) {
@@ -46,7 +46,7 @@ export function writeMapChanges (writer: Writer, { after, commands }: MapChanges
 }
 
 /** If a change is unknown to this software version, drops that change and all later ones, because each change builds on the one before. */
-export function readMapChanges (reader: Reader): MapChanges {
+export function readMapChanges(reader: Reader): MapChanges {
   const commands: MapCommand[] = []
   let seen = 0
   let after = 0

@@ -1,8 +1,12 @@
 import { BUCKET_COUNT, isPartitionCount, SYSTEM_PARTITION } from '../types/index.js'
 import type { MemberId, PartitionId } from '../types/index.js'
 import {
-  CLUSTER_NAME_SIZE_BYTES_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
-  SYSTEM_VOTER_COUNT_MAX, TOKEN_COUNT_MAX
+  CLUSTER_NAME_SIZE_BYTES_MAX,
+  MAP_MEMBER_COUNT_MAX,
+  MAP_PARTITION_COUNT_MAX,
+  PARTITION_REPLICA_COUNT_MAX,
+  SYSTEM_VOTER_COUNT_MAX,
+  TOKEN_COUNT_MAX
 } from './limits.js'
 import { admissionProblem } from './admission.js'
 import { groupsProblem } from './map-command-problem.js'
@@ -22,24 +26,34 @@ import { tokenProblem } from './tokens.js'
  * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have the same size, and their
  *   replicas are on the same members.
  */
-export function clusterMapProblem (map: ClusterMap): string | undefined {
+export function clusterMapProblem(map: ClusterMap): string | undefined {
   const { members, memberIdMax, systemVoters, systemInitialVoters, replicaCount, partitions } = map
   if (map.epoch < 1) return 'the epoch of a cluster map is at least 1'
   if (map.level !== undefined && map.level < 2) return 'a cluster map names its level only from level 2 on'
   if (Buffer.byteLength(map.clusterName) > CLUSTER_NAME_SIZE_BYTES_MAX) return 'the name of the cluster is too long'
   if (members.length > MAP_MEMBER_COUNT_MAX) return 'the cluster map has too many members'
-  const misplaced = bucketRangesProblem(map) ?? mergesProblem(map) ?? planProblem(map) ?? tokensProblem(map) ?? (map.admission && admissionProblem(map.admission))
+  const misplaced =
+    bucketRangesProblem(map) ??
+    mergesProblem(map) ??
+    planProblem(map) ??
+    tokensProblem(map) ??
+    (map.admission && admissionProblem(map.admission))
   if (misplaced !== undefined) return misplaced
   const ids = new Set<MemberId>()
-  const problem = membersProblem(members, ids) ?? groupProblem(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
-    ?? initialVotersProblem(systemInitialVoters, memberIdMax, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
+  const problem =
+    membersProblem(members, ids) ??
+    groupProblem(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition') ??
+    initialVotersProblem(systemInitialVoters, memberIdMax, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
   if (problem !== undefined) return problem
-  for (const id of ids) if (id > memberIdMax) return `member ${id} is above ${memberIdMax}, the highest id assigned so far`
-  if (replicaCount > PARTITION_REPLICA_COUNT_MAX) return `${replicaCount} replicas per partition are more than ${PARTITION_REPLICA_COUNT_MAX}`
+  for (const id of ids)
+    if (id > memberIdMax) return `member ${id} is above ${memberIdMax}, the highest id assigned so far`
+  if (replicaCount > PARTITION_REPLICA_COUNT_MAX)
+    return `${replicaCount} replicas per partition are more than ${PARTITION_REPLICA_COUNT_MAX}`
   for (const { id, replicas, initialVoters } of partitions) {
     const subject = `partition ${id}`
-    const problem = groupProblem(replicas, ids, PARTITION_REPLICA_COUNT_MAX, subject)
-      ?? initialVotersProblem(initialVoters, memberIdMax, PARTITION_REPLICA_COUNT_MAX, subject)
+    const problem =
+      groupProblem(replicas, ids, PARTITION_REPLICA_COUNT_MAX, subject) ??
+      initialVotersProblem(initialVoters, memberIdMax, PARTITION_REPLICA_COUNT_MAX, subject)
     if (problem !== undefined) return problem
   }
   return undefined
@@ -48,17 +62,28 @@ export function clusterMapProblem (map: ClusterMap): string | undefined {
 /**
  * Checks that the partitions cover all buckets without a gap. The size of each must be a power of two, and its first bucket a multiple of its size.
  */
-function bucketRangesProblem ({ partitions, partitionIdMax, foundingPartitionCount, plan }: ClusterMap): string | undefined {
+function bucketRangesProblem({
+  partitions,
+  partitionIdMax,
+  foundingPartitionCount,
+  plan
+}: ClusterMap): string | undefined {
   const count = partitions.length
   if (count < 1 || count > MAP_PARTITION_COUNT_MAX) return `a cluster cannot have ${count} partitions`
-  if (!isPartitionCount(foundingPartitionCount)) return `a cluster cannot be founded with ${foundingPartitionCount} partitions`
-  if (partitionIdMax < foundingPartitionCount - 1) return `${foundingPartitionCount} partitions were founded, but ${partitionIdMax} is the highest id assigned so far`
+  if (!isPartitionCount(foundingPartitionCount))
+    return `a cluster cannot be founded with ${foundingPartitionCount} partitions`
+  if (partitionIdMax < foundingPartitionCount - 1)
+    return `${foundingPartitionCount} partitions were founded, but ${partitionIdMax} is the highest id assigned so far`
   if (partitionIdMax === SYSTEM_PARTITION) return 'another partition has the id of the system partition'
   const ids = new Set<PartitionId>()
   let next = 0
-  for (const { id, range: { first, last } } of partitions) {
+  for (const {
+    id,
+    range: { first, last }
+  } of partitions) {
     const size = last - first + 1
-    if (first !== next || !isPartitionCount(BUCKET_COUNT / size) || first % size !== 0) return `partition ${id} cannot hold buckets ${first} to ${last}`
+    if (first !== next || !isPartitionCount(BUCKET_COUNT / size) || first % size !== 0)
+      return `partition ${id} cannot hold buckets ${first} to ${last}`
     if (id > partitionIdMax || id === SYSTEM_PARTITION) return `partition id ${id} has not been assigned`
     if (ids.has(id)) return `two partitions have the id ${id}`
     ids.add(id)
@@ -69,17 +94,23 @@ function bucketRangesProblem ({ partitions, partitionIdMax, foundingPartitionCou
   return isUneven && !isUnderWay(plan) ? `${count} partitions of different sizes although no plan runs` : undefined
 }
 
-const isUnderWay = (plan: ClusterMap['plan']): boolean => plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
+const isUnderWay = (plan: ClusterMap['plan']): boolean =>
+  plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
 
-function mergesProblem ({ partitions, epoch, plan }: ClusterMap): string | undefined {
+function mergesProblem({ partitions, epoch, plan }: ClusterMap): string | undefined {
   for (const [place, partition] of partitions.entries()) {
     const { id, merge } = partition
     if (merge === undefined) continue
     if (!isUnderWay(plan)) return `partition ${id} is being merged although no plan runs`
-    if (merge.epoch < 1 || merge.epoch > epoch) return `partition ${id} is being merged since epoch ${merge.epoch}, which is not 1 to ${epoch}`
+    if (merge.epoch < 1 || merge.epoch > epoch)
+      return `partition ${id} is being merged since epoch ${merge.epoch}, which is not 1 to ${epoch}`
     const left = partitions[place - 1]
-    if (left === undefined || !isRightHalf(partition, left)) return `partition ${id} is being merged without a left neighbour of the same size`
-    if (left.replicas.length !== partition.replicas.length || partition.replicas.some((member) => !left.replicas.includes(member))) {
+    if (left === undefined || !isRightHalf(partition, left))
+      return `partition ${id} is being merged without a left neighbour of the same size`
+    if (
+      left.replicas.length !== partition.replicas.length ||
+      partition.replicas.some((member) => !left.replicas.includes(member))
+    ) {
       return `partition ${id} is being merged into partition ${left.id}, whose replicas are on other members`
     }
   }
@@ -87,26 +118,35 @@ function mergesProblem ({ partitions, epoch, plan }: ClusterMap): string | undef
 }
 
 /** Whether a partition and `left` are the two halves of a valid bucket range of twice their size. */
-function isRightHalf ({ range: { first, last } }: MapPartition, left: MapPartition): boolean {
+function isRightHalf({ range: { first, last } }: MapPartition, left: MapPartition): boolean {
   const size = last - first + 1
   return left.range.first === first - size && left.range.first % (2 * size) === 0
 }
 
-function planProblem ({ epoch, plan, memberIdMax }: ClusterMap): string | undefined {
+function planProblem({ epoch, plan, memberIdMax }: ClusterMap): string | undefined {
   if (plan === undefined) return undefined
   if (plan.epoch < 1 || plan.epoch > epoch) return `a plan began with epoch ${plan.epoch}, which is not 1 to ${epoch}`
   return shapeProblem(plan.from, memberIdMax) ?? shapeProblem(plan.to, memberIdMax)
 }
 
 /** Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or former member. */
-function shapeProblem ({ partitionCount, replicaCount, groups }: ClusterShape, memberIdMax: MemberId): string | undefined {
+function shapeProblem(
+  { partitionCount, replicaCount, groups }: ClusterShape,
+  memberIdMax: MemberId
+): string | undefined {
   if (!isPartitionCount(partitionCount)) return `a plan of ${partitionCount} partitions`
-  if (groups.some((group) => group.some((id) => id > memberIdMax))) return 'a plan with a group that contains an id never assigned to a member'
+  if (groups.some((group) => group.some((id) => id > memberIdMax)))
+    return 'a plan with a group that contains an id never assigned to a member'
   return groupsProblem(replicaCount, groups, 'a plan')
 }
 
 /** Checks the voters that a Raft group started with. Each must be a current or former member. */
-function initialVotersProblem (initial: readonly MemberId[], memberIdMax: MemberId, countMax: number, subject: string): string | undefined {
+function initialVotersProblem(
+  initial: readonly MemberId[],
+  memberIdMax: MemberId,
+  countMax: number,
+  subject: string
+): string | undefined {
   if (initial.length < 1 || initial.length > countMax) return `${subject} has ${initial.length} initial voters`
   if (initial.some((id) => id > memberIdMax)) return `${subject} has an initial voter that was never a member`
   if (initial.some((id, place) => initial.indexOf(id) !== place)) return `${subject} lists an initial voter twice`
@@ -114,7 +154,7 @@ function initialVotersProblem (initial: readonly MemberId[], memberIdMax: Member
 }
 
 /** Checks the members, and adds their ids to `ids`. */
-function membersProblem (members: readonly MapMember[], ids: Set<MemberId>): string | undefined {
+function membersProblem(members: readonly MapMember[], ids: Set<MemberId>): string | undefined {
   const names = new Set<string>()
   const peers = new Set<string>()
   for (const { id, name, peer } of members) {
@@ -128,7 +168,12 @@ function membersProblem (members: readonly MapMember[], ids: Set<MemberId>): str
   return undefined
 }
 
-function groupProblem (replicas: readonly MemberId[], ids: ReadonlySet<MemberId>, countMax: number, subject: string): string | undefined {
+function groupProblem(
+  replicas: readonly MemberId[],
+  ids: ReadonlySet<MemberId>,
+  countMax: number,
+  subject: string
+): string | undefined {
   if (replicas.length < 1 || replicas.length > countMax) return `${subject} has ${replicas.length} replicas`
   const unknown = replicas.find((replica) => !ids.has(replica))
   if (unknown !== undefined) return `${subject} has a replica on member ${unknown}, which is not in the map`
@@ -136,9 +181,13 @@ function groupProblem (replicas: readonly MemberId[], ids: ReadonlySet<MemberId>
   return twice === undefined ? undefined : `${subject} has two replicas on member ${twice}`
 }
 
-function tokensProblem ({ tokens = [] }: ClusterMap): string | undefined {
+function tokensProblem({ tokens = [] }: ClusterMap): string | undefined {
   if (tokens.length > TOKEN_COUNT_MAX) return 'the cluster map has too many tokens'
-  const isUnique = (field: 'name' | 'hash'): boolean => new Set(tokens.map((token) => token[field])).size === tokens.length
+  const isUnique = (field: 'name' | 'hash'): boolean =>
+    new Set(tokens.map((token) => token[field])).size === tokens.length
   if (!isUnique('name') || !isUnique('hash')) return 'two tokens have the same name or hash'
-  return tokens.map(tokenProblem).find((problem) => problem !== undefined)?.join(' ')
+  return tokens
+    .map(tokenProblem)
+    .find((problem) => problem !== undefined)
+    ?.join(' ')
 }

@@ -4,14 +4,14 @@ import { memberFrom, markSeen } from '../fields.js'
 import { PARTITION_REPLICA_COUNT_MAX } from './limits.js'
 
 /** Writes a packed list of members. */
-export function writeMembers (writer: Writer, field: number, members: readonly MemberId[]): void {
+export function writeMembers(writer: Writer, field: number, members: readonly MemberId[]): void {
   const begun = writer.begin(field)
   for (const member of members) writer.varint(member)
   writer.end(begun)
 }
 
 /** @throws {DecodeError} if there are more than `countMax` */
-export function readMembers (reader: Reader, countMax: number): MemberId[] {
+export function readMembers(reader: Reader, countMax: number): MemberId[] {
   const members: MemberId[] = []
   while (reader.remaining > 0) {
     if (members.length === countMax) throw new DecodeError(`more than ${countMax} replicas or voters`)
@@ -21,7 +21,7 @@ export function readMembers (reader: Reader, countMax: number): MemberId[] {
 }
 
 /** Writes the nodes of one replica group. Each group gets its own message, because a reader could not separate packed lists in the same field. */
-export function writeGroup (writer: Writer, field: number, group: readonly number[]): void {
+export function writeGroup(writer: Writer, field: number, group: readonly number[]): void {
   const begun = writer.begin(field)
   const list = writer.begin(1)
   for (const node of group) writer.varint(node)
@@ -29,7 +29,7 @@ export function writeGroup (writer: Writer, field: number, group: readonly numbe
 }
 
 /** Reads the nodes of one replica group, as member ids or as indexes into a list of node names. @throws {DecodeError} */
-export function readGroup (reader: Reader): number[] {
+export function readGroup(reader: Reader): number[] {
   const group: number[] = []
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -40,7 +40,8 @@ export function readGroup (reader: Reader): number[] {
     seen = markSeen(seen, field)
     const list = reader.message()
     while (list.remaining > 0) {
-      if (group.length === PARTITION_REPLICA_COUNT_MAX) throw new DecodeError(`more than ${PARTITION_REPLICA_COUNT_MAX} nodes in a group`)
+      if (group.length === PARTITION_REPLICA_COUNT_MAX)
+        throw new DecodeError(`more than ${PARTITION_REPLICA_COUNT_MAX} nodes in a group`)
       group.push(list.varint())
     }
   }

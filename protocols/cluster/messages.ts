@@ -1,4 +1,20 @@
-import type { BatchNumber, Bucket, BucketRange, ClusterId, Epoch, Generation, Lineage, LineageMark, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Term } from '../types/index.js'
+import type {
+  BatchNumber,
+  Bucket,
+  BucketRange,
+  ClusterId,
+  Epoch,
+  Generation,
+  Lineage,
+  LineageMark,
+  LogIndex,
+  MemberId,
+  Multiaddr,
+  NodeName,
+  PartitionId,
+  PeerId,
+  Term
+} from '../types/index.js'
 import type { ClockReading } from '../clock.js'
 import type { AdmissionCommand, InviteProof, MapAdmission } from './admission-messages.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
@@ -147,71 +163,81 @@ export interface MapToken {
 /** A change of the map, one log entry of the system partition. */
 export type MapCommand =
   /** Binds a name from the configuration file to the first peer that joins with this name. `invite` is the key of the invite that this uses up. */
-  | { readonly kind: 'bind', readonly name: NodeName, readonly peer: PeerId, readonly invite?: PeerId }
+  | { readonly kind: 'bind'; readonly name: NodeName; readonly peer: PeerId; readonly invite?: PeerId }
   /** Admits a peer as a new member. The name is new to the map, or belongs to a leaving member, which the peer then replaces. */
-  | { readonly kind: 'admit', readonly name: NodeName, readonly peer: PeerId, readonly invite?: PeerId }
+  | { readonly kind: 'admit'; readonly name: NodeName; readonly peer: PeerId; readonly invite?: PeerId }
   | AdmissionCommand
   /**
    * Changes the desired replicas of a partition, or the desired voters of the system partition, from `from` to `to`. Has no effect if the present
    * ones differ from `from`.
    */
-  | { readonly kind: 'place', readonly partition: PartitionId, readonly from: readonly MemberId[], readonly to: readonly MemberId[] }
+  | {
+      readonly kind: 'place'
+      readonly partition: PartitionId
+      readonly from: readonly MemberId[]
+      readonly to: readonly MemberId[]
+    }
   /**
    * The member is lost permanently, so it cannot hand over its data. If the configuration file places replicas on this member's name, the next node
    * that joins with the name gets them.
    */
-  | { readonly kind: 'lose', readonly member: MemberId }
+  | { readonly kind: 'lose'; readonly member: MemberId }
   /** The member starts to leave. `generation` becomes its `MapMember.leavingProcess`. */
-  | { readonly kind: 'leave', readonly member: MemberId, readonly generation?: Generation }
+  | { readonly kind: 'leave'; readonly member: MemberId; readonly generation?: Generation }
   /** Cancels a member's request to leave. */
-  | { readonly kind: 'stay', readonly member: MemberId }
+  | { readonly kind: 'stay'; readonly member: MemberId }
   /** Removes a member that has finished leaving: the map places no replicas on it any more. */
-  | { readonly kind: 'remove', readonly member: MemberId }
+  | { readonly kind: 'remove'; readonly member: MemberId }
   /** Begins a plan to change the number of partitions. Without `placement`, replicas are placed as before. */
   | {
-    readonly kind: 'scale'
-    /** A power of two. */
-    readonly partitionCount: number
-    readonly placement: ConfiguredPlacement | undefined
-    /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
-    readonly stepCount: number
-    readonly sizeBytes: number
-  }
+      readonly kind: 'scale'
+      /** A power of two. */
+      readonly partitionCount: number
+      readonly placement: ConfiguredPlacement | undefined
+      /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
+      readonly stepCount: number
+      readonly sizeBytes: number
+    }
   /**
    * Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. Without `byOperator`, it is the coordinator
    * that abandons the plan.
    */
-  | { readonly kind: 'cancel', readonly epoch: Epoch | undefined, readonly reason: string, readonly byOperator?: true }
+  | { readonly kind: 'cancel'; readonly epoch: Epoch | undefined; readonly reason: string; readonly byOperator?: true }
   /** The plan that began with `epoch` has been carried out, or reverted. */
-  | { readonly kind: 'finish', readonly epoch: Epoch }
+  | { readonly kind: 'finish'; readonly epoch: Epoch }
   /** Halves every partition that is too large for a cluster of `partitionCount` equal partitions. */
-  | { readonly kind: 'split', readonly partitionCount: number }
+  | { readonly kind: 'split'; readonly partitionCount: number }
   /** Begins a merge: the partition should be sealed, and then merged into its left neighbour. */
-  | { readonly kind: 'seal', readonly partition: PartitionId }
+  | { readonly kind: 'seal'; readonly partition: PartitionId }
   /**
    * Makes the merge with this `epoch` final, so that it can no longer be revoked: the seal is on the disks of all replicas that are expected to
    * return.
    */
-  | { readonly kind: 'commit-merge', readonly partition: PartitionId, readonly epoch: Epoch, readonly sealedAt: SealPosition }
+  | {
+      readonly kind: 'commit-merge'
+      readonly partition: PartitionId
+      readonly epoch: Epoch
+      readonly sealedAt: SealPosition
+    }
   /** Revokes the merge. */
-  | { readonly kind: 'unseal', readonly partition: PartitionId, readonly epoch: Epoch }
+  | { readonly kind: 'unseal'; readonly partition: PartitionId; readonly epoch: Epoch }
   /** Completes the merge: the left neighbour has absorbed the partition. */
-  | { readonly kind: 'merged', readonly partition: PartitionId, readonly epoch: Epoch }
+  | { readonly kind: 'merged'; readonly partition: PartitionId; readonly epoch: Epoch }
   /** Raises `ClusterMap.level`. All members of the map with this `epoch` have promised the level, so any other map refuses the command. */
-  | { readonly kind: 'raise', readonly level: number, readonly epoch: Epoch }
+  | { readonly kind: 'raise'; readonly level: number; readonly epoch: Epoch }
   /** `epoch` is that of the asking node's map. The command is refused if a token was revoked since, so that a late copy brings none back. */
-  | { readonly kind: 'add-token', readonly token: MapToken, readonly epoch: Epoch }
+  | { readonly kind: 'add-token'; readonly token: MapToken; readonly epoch: Epoch }
   /** The hash says which token, so that a late copy of the command spares a newer token of the same name. */
-  | { readonly kind: 'revoke-token', readonly name: string, readonly hash: string }
+  | { readonly kind: 'revoke-token'; readonly name: string; readonly hash: string }
   /**
    * Removes permanently lost members from the map. `groups` are the groups that have no quorum without these members, and continue from remaining
    * copies. In a request, `groups` is empty: only the coordinator can fill it in.
    */
   | {
-    readonly kind: 'recover'
-    readonly lost: readonly MemberId[]
-    readonly groups: ReadonlyArray<{ readonly partition: PartitionId, readonly recovery: GroupRecovery }>
-  }
+      readonly kind: 'recover'
+      readonly lost: readonly MemberId[]
+      readonly groups: ReadonlyArray<{ readonly partition: PartitionId; readonly recovery: GroupRecovery }>
+    }
 
 /** A master's report about its group: the members with replicas, and the partition's buckets, according to the group's log. */
 export interface GroupPlacement {
@@ -337,117 +363,127 @@ export type RefusalCode =
 export type ClusterMessage =
   /** The first message in each direction of every connection. */
   | {
-    readonly kind: 'hello'
-    /** The level of the sender's cluster, or 1 if it has none. A receiver that does not know this level refuses the sender. */
-    readonly version: number
-    /** The highest level of commands that the sender knows. Absent if that is 1. */
-    readonly level?: number
-    readonly clusterName: string
-    /** Undefined if the sender belongs to no cluster yet. */
-    readonly clusterId: ClusterId | undefined
-    readonly name: NodeName
-    readonly generation: Generation
-    readonly multiaddrs: readonly Multiaddr[]
-    readonly http: string
-    readonly epoch: Epoch
-    readonly durableBatch: BatchNumber
-    /**
-     * The highest `durableBatch` (number of the newest synced disk write) that the sender has ever heard from the receiver. If the receiver's current
-     * `durableBatch` is lower, its disk was rolled back.
-     */
-    readonly heardBatch: BatchNumber
-    /**
-     * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the disk from copies of it. Absent
-     * if the sender's version has no marks.
-     */
-    readonly lineage?: Lineage
-    /** Asks for the receiver's clock, which comes with its `welcome`. */
-    readonly askedMs?: number
-    /** Present if the sender has joined with an invite, or wants to. */
-    readonly invite?: InviteProof
-  }
+      readonly kind: 'hello'
+      /** The level of the sender's cluster, or 1 if it has none. A receiver that does not know this level refuses the sender. */
+      readonly version: number
+      /** The highest level of commands that the sender knows. Absent if that is 1. */
+      readonly level?: number
+      readonly clusterName: string
+      /** Undefined if the sender belongs to no cluster yet. */
+      readonly clusterId: ClusterId | undefined
+      readonly name: NodeName
+      readonly generation: Generation
+      readonly multiaddrs: readonly Multiaddr[]
+      readonly http: string
+      readonly epoch: Epoch
+      readonly durableBatch: BatchNumber
+      /**
+       * The highest `durableBatch` (number of the newest synced disk write) that the sender has ever heard from the receiver. If the receiver's current
+       * `durableBatch` is lower, its disk was rolled back.
+       */
+      readonly heardBatch: BatchNumber
+      /**
+       * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the disk from copies of it. Absent
+       * if the sender's version has no marks.
+       */
+      readonly lineage?: Lineage
+      /** Asks for the receiver's clock, which comes with its `welcome`. */
+      readonly askedMs?: number
+      /** Present if the sender has joined with an invite, or wants to. */
+      readonly invite?: InviteProof
+    }
   /** The sender has accepted the receiver's identity. */
-  | { readonly kind: 'welcome', readonly clock?: ClockReading }
+  | { readonly kind: 'welcome'; readonly clock?: ClockReading }
   /** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
-  | { readonly kind: 'doubled', readonly multiaddr: Multiaddr }
+  | { readonly kind: 'doubled'; readonly multiaddr: Multiaddr }
   /**
    * The newest known mark (see `lineage` in `hello`) of the disk of member `peer`. The receiver needs the mark to recognize a copy of that disk, and
    * may not have it yet if it has not been connected to `peer` since `peer` last started.
    */
-  | { readonly kind: 'mark', readonly peer: PeerId, readonly mark: LineageMark }
+  | { readonly kind: 'mark'; readonly peer: PeerId; readonly mark: LineageMark }
   | {
-    readonly kind: 'refuse'
-    readonly code: RefusalCode
-    readonly reason: string
-    readonly clusterId: ClusterId | undefined
-    /**
-     * Present only if the peer is refused because of its disk: the newest mark of that disk. When the refusal arrives, the connection may already
-     * lead to another process with the same identity. That process ignores the refusal if the newest mark of its own disk is different.
-     */
-    readonly mark?: number
-  }
+      readonly kind: 'refuse'
+      readonly code: RefusalCode
+      readonly reason: string
+      readonly clusterId: ClusterId | undefined
+      /**
+       * Present only if the peer is refused because of its disk: the newest mark of that disk. When the refusal arrives, the connection may already
+       * lead to another process with the same identity. That process ignores the refusal if the newest mark of its own disk is different.
+       */
+      readonly mark?: number
+    }
   /**
    * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept its new cluster id.
    * Normally, the sender founds the cluster once a majority of the other nodes has accepted. `supersedes` is an earlier cluster id that the receiver
    * accepted, and should now give up. If there is such an earlier id, all other nodes have to accept the new one first, because some may already
    * belong to a cluster with the earlier id.
    */
-  | { readonly kind: 'found-propose', readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
-  | { readonly kind: 'found-accept', readonly clusterId: ClusterId }
+  | {
+      readonly kind: 'found-propose'
+      readonly clusterId: ClusterId
+      readonly configuration: string
+      readonly supersedes: ClusterId | undefined
+    }
+  | { readonly kind: 'found-accept'; readonly clusterId: ClusterId }
   /**
    * Requests the changes of the cluster map after an epoch, or the whole map if `epoch` is undefined. There is no answer if the receiver's map is not
    * newer.
    */
   | {
-    readonly kind: 'map-request'
-    readonly epoch: Epoch | undefined
-    /** Applies if the receiver no longer has all of these changes. If true, it then does not answer. If false, it sends the whole map. */
-    readonly changesOnly: boolean
-  }
-  | { readonly kind: 'map', readonly map: ClusterMap }
+      readonly kind: 'map-request'
+      readonly epoch: Epoch | undefined
+      /** Applies if the receiver no longer has all of these changes. If true, it then does not answer. If false, it sends the whole map. */
+      readonly changesOnly: boolean
+    }
+  | { readonly kind: 'map'; readonly map: ClusterMap }
   /**
    * The changes of the map after epoch `after`, each of which led to the next epoch. Changes that only a newer version understands are not decoded.
    */
-  | { readonly kind: 'map-changes', readonly after: Epoch, readonly commands: readonly MapCommand[] }
+  | { readonly kind: 'map-changes'; readonly after: Epoch; readonly commands: readonly MapCommand[] }
   /** Asks the coordinator to make the sender a member with this name. */
-  | { readonly kind: 'admit-request', readonly name: NodeName }
+  | { readonly kind: 'admit-request'; readonly name: NodeName }
   /** Reports where the groups that the sender leads have their replicas. Sent to all members that may become the coordinator. */
   | {
-    readonly kind: 'placement-report'
-    readonly placements: readonly GroupPlacement[]
-    /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
-    readonly diskHangsMs?: number
-  }
+      readonly kind: 'placement-report'
+      readonly placements: readonly GroupPlacement[]
+      /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
+      readonly diskHangsMs?: number
+    }
   /** Asks the coordinator to make a change that was requested at the sender. */
-  | { readonly kind: 'change-request', readonly id: number, readonly command: MapCommand, readonly revokedEpoch?: Epoch }
+  | {
+      readonly kind: 'change-request'
+      readonly id: number
+      readonly command: MapCommand
+      readonly revokedEpoch?: Epoch
+    }
   /** The answer to the change request with this `id`. `done` means that the change is in effect, and on the disks of a majority. */
-  | { readonly kind: 'change-reply', readonly id: number, readonly outcome: ChangeOutcome }
+  | { readonly kind: 'change-reply'; readonly id: number; readonly outcome: ChangeOutcome }
   /** Asks the coordinator for a preview of a plan for `partitionCount` partitions or, if that is undefined, for the progress of the current plan. */
-  | { readonly kind: 'plan-request', readonly id: number, readonly partitionCount: number | undefined }
+  | { readonly kind: 'plan-request'; readonly id: number; readonly partitionCount: number | undefined }
   /** The coordinator's answer to a plan request. */
   | {
-    readonly kind: 'plan-reply'
-    readonly id: number
-    readonly plan: PlanView
-    /** How many partitions have fewer copies than desired although more could be made. Includes the system partition. Absent if there are none. */
-    readonly underReplicatedCount?: number
-    /**
-     * How many nodes may fail, no matter which ones, while everything can still be read and written. Absent if the sender's version does not report
-     * it.
-     */
-    readonly tolerance?: number
-  }
+      readonly kind: 'plan-reply'
+      readonly id: number
+      readonly plan: PlanView
+      /** How many partitions have fewer copies than desired although more could be made. Includes the system partition. Absent if there are none. */
+      readonly underReplicatedCount?: number
+      /**
+       * How many nodes may fail, no matter which ones, while everything can still be read and written. Absent if the sender's version does not report
+       * it.
+       */
+      readonly tolerance?: number
+    }
   /** Requests a list of the receiver's replicas, after quorums were lost. */
-  | { readonly kind: 'copies-request', readonly id: number }
+  | { readonly kind: 'copies-request'; readonly id: number }
   /** The answer to a copies request: all replicas that the sender has. `epoch` is that of the sender's copy of the cluster map. */
-  | { readonly kind: 'copies-reply', readonly id: number, readonly epoch: Epoch, readonly copies: readonly GroupCopy[] }
+  | { readonly kind: 'copies-reply'; readonly id: number; readonly epoch: Epoch; readonly copies: readonly GroupCopy[] }
   /**
    * The coordinator asks a member about its level of commands. If the member knows the level `promise`, it first records on its disk that no version
    * below that level may start there.
    */
-  | { readonly kind: 'level-request', readonly promise: number }
+  | { readonly kind: 'level-request'; readonly promise: number }
   /** `known`: the highest level that the sender's version knows. `promised`: no version that knows less can start on the sender's disk. */
-  | { readonly kind: 'level-reply', readonly known: number, readonly promised: number }
+  | { readonly kind: 'level-reply'; readonly known: number; readonly promised: number }
   | SurveyRequest
   | SurveyReply
   | ActivityRequest
@@ -455,17 +491,38 @@ export type ClusterMessage =
   | SettingsRequest
   | SettingsReply
   /** Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it on once to each of them. */
-  | { readonly kind: 'forward', readonly to: readonly MemberId[], readonly from: MemberId, readonly message: ForwardableMessage }
+  | {
+      readonly kind: 'forward'
+      readonly to: readonly MemberId[]
+      readonly from: MemberId
+      readonly message: ForwardableMessage
+    }
 
 /** Messages that another member may pass on. */
-export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: typeof FORWARDABLE_KINDS[number] }>
+export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: (typeof FORWARDABLE_KINDS)[number] }>
 
 /** Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators ask for. */
 export type RebalancingMessage = Extract<ClusterMessage, { readonly kind: ForwardableMessage['kind'] | 'forward' }>
 
-export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply', 'level-request', 'level-reply', 'activity-request', 'activity-reply'] as const
+export const FORWARDABLE_KINDS = [
+  'placement-report',
+  'change-request',
+  'change-reply',
+  'plan-request',
+  'plan-reply',
+  'copies-request',
+  'copies-reply',
+  'survey-request',
+  'survey-reply',
+  'settings-request',
+  'settings-reply',
+  'level-request',
+  'level-reply',
+  'activity-request',
+  'activity-reply'
+] as const
 
 export type ChangeOutcome =
   | { readonly kind: 'done' }
   | { readonly kind: 'not-coordinator' }
-  | { readonly kind: 'refused', readonly code: RefusalCode, readonly reason: string }
+  | { readonly kind: 'refused'; readonly code: RefusalCode; readonly reason: string }

@@ -1,6 +1,18 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../types/index.js'
 import type { Bucket, MemberId, Reader, Writer } from '../types/index.js'
-import { bucketFrom, epochFrom, optionalEpochFrom, fieldSet, indexFrom, memberFrom, markSeen, partitionFrom, readUints, requireFields, termFrom } from '../fields.js'
+import {
+  bucketFrom,
+  epochFrom,
+  optionalEpochFrom,
+  fieldSet,
+  indexFrom,
+  memberFrom,
+  markSeen,
+  partitionFrom,
+  readUints,
+  requireFields,
+  termFrom
+} from '../fields.js'
 import { GROUP_VOTER_COUNT_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX } from './limits.js'
 import { readMembers, writeMembers } from './members.js'
 import type { ClusterMessage, GroupCopy, GroupRecovery, MapCommand } from './messages.js'
@@ -14,7 +26,11 @@ type Recover = Extract<MapCommand, { kind: 'recover' }>
 type CopiesReply = Extract<ClusterMessage, { kind: 'copies-reply' }>
 type RecoveredGroup = Recover['groups'][number]
 
-export function writeRecovery (writer: Writer, field: number, { member, term, isEmpty, lastBucket }: GroupRecovery): void {
+export function writeRecovery(
+  writer: Writer,
+  field: number,
+  { member, term, isEmpty, lastBucket }: GroupRecovery
+): void {
   assert(term > 0, 'a recovered group must have a term of at least 1')
   const begun = writer.begin(field)
   writer.uint(1, member).uint(2, term)
@@ -24,7 +40,7 @@ export function writeRecovery (writer: Writer, field: number, { member, term, is
 }
 
 /** @throws {DecodeError} */
-export function readRecovery (reader: Reader): GroupRecovery {
+export function readRecovery(reader: Reader): GroupRecovery {
   let seen = 0
   let member = 0
   let term = 0
@@ -43,10 +59,15 @@ export function readRecovery (reader: Reader): GroupRecovery {
   }
   requireFields('recovery of a group', seen, fieldSet(1, 2))
   if (term === 0) throw new DecodeError('a recovered group with term 0')
-  return { member: memberFrom(member), term: termFrom(term), isEmpty, ...(lastBucket === undefined ? {} : { lastBucket }) }
+  return {
+    member: memberFrom(member),
+    term: termFrom(term),
+    isEmpty,
+    ...(lastBucket === undefined ? {} : { lastBucket })
+  }
 }
 
-export function writeRecover (writer: Writer, { lost, groups }: Recover): void {
+export function writeRecover(writer: Writer, { lost, groups }: Recover): void {
   assert(lost.length > 0, 'a recovery names the lost members')
   writeMembers(writer, 1, lost)
   for (const { partition, recovery } of groups) {
@@ -58,7 +79,7 @@ export function writeRecover (writer: Writer, { lost, groups }: Recover): void {
 }
 
 /** @throws {DecodeError} */
-export function readRecover (reader: Reader): Recover {
+export function readRecover(reader: Reader): Recover {
   let seen = 0
   let lost: MemberId[] = []
   const groups: RecoveredGroup[] = []
@@ -76,7 +97,7 @@ export function readRecover (reader: Reader): Recover {
   return { kind: 'recover', lost, groups }
 }
 
-function readRecoveredGroup (reader: Reader): RecoveredGroup {
+function readRecoveredGroup(reader: Reader): RecoveredGroup {
   let seen = 0
   let partition = 0
   let recovery: GroupRecovery | undefined
@@ -99,19 +120,19 @@ const COPY_COUNT_MAX = MAP_PARTITION_COUNT_MAX + 1
 /** The approximate size of one encoded `GroupCopy`, in bytes. */
 export const COPY_SIZE_GUESS = 48
 
-export function readCopiesRequest (reader: Reader): ClusterMessage {
+export function readCopiesRequest(reader: Reader): ClusterMessage {
   const [id] = readUints('copies request', reader, 1)
   return { kind: 'copies-request', id }
 }
 
-export function writeCopiesReply (writer: Writer, { id, epoch, copies }: CopiesReply): void {
+export function writeCopiesReply(writer: Writer, { id, epoch, copies }: CopiesReply): void {
   assert(copies.length <= COPY_COUNT_MAX, 'more copies than a receiver accepts')
   writer.uint(1, id)
   for (const copy of copies) writeCopy(writer, 2, copy)
   writer.uint(3, epoch)
 }
 
-export function readCopiesReply (reader: Reader): CopiesReply {
+export function readCopiesReply(reader: Reader): CopiesReply {
   const copies: GroupCopy[] = []
   let seen = 0
   let id = 0
@@ -134,7 +155,11 @@ export function readCopiesReply (reader: Reader): CopiesReply {
   return { kind: 'copies-reply', id, epoch: epochFrom(epoch), copies }
 }
 
-function writeCopy (writer: Writer, field: number, { partition, term, lastTerm, lastIndex, hasState, isMaster, isBarred, voters, range, mapEpoch }: GroupCopy): void {
+function writeCopy(
+  writer: Writer,
+  field: number,
+  { partition, term, lastTerm, lastIndex, hasState, isMaster, isBarred, voters, range, mapEpoch }: GroupCopy
+): void {
   const begun = writer.begin(field)
   writer.uint(1, partition).uint(2, term).uint(3, lastTerm).uint(4, lastIndex)
   if (hasState) writer.bool(5, true)
@@ -150,7 +175,7 @@ const COPY_REQUIRED = fieldSet(1, 2, 3, 4)
 /** The first and the last bucket. Either both fields are present, or neither is. */
 const COPY_BUCKETS = fieldSet(7, 8)
 
-function readCopy (reader: Reader): GroupCopy {
+function readCopy(reader: Reader): GroupCopy {
   const [partition, term, lastTerm, lastIndex, first, last] = [1, 2, 3, 4, 7, 8]
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   let seen = 0
@@ -175,9 +200,18 @@ function readCopy (reader: Reader): GroupCopy {
   const hasBuckets = (seen & COPY_BUCKETS) !== 0
   requireFields('copy of a group', seen, hasBuckets ? COPY_REQUIRED | COPY_BUCKETS : COPY_REQUIRED)
   const numberOf = (field: number): number => numbers[field] ?? 0
-  if (hasBuckets && (numberOf(first) > numberOf(last) || numberOf(last) >= BUCKET_COUNT)) throw new DecodeError('a copy with an invalid bucket range')
+  if (hasBuckets && (numberOf(first) > numberOf(last) || numberOf(last) >= BUCKET_COUNT))
+    throw new DecodeError('a copy with an invalid bucket range')
   return {
-    partition: partitionFrom(numberOf(partition)), term: termFrom(numberOf(term)), lastTerm: termFrom(numberOf(lastTerm)), lastIndex: indexFrom(numberOf(lastIndex)),
-    hasState, isMaster, isBarred, voters, range: hasBuckets ? { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) } : undefined, mapEpoch: optionalEpochFrom(mapEpoch)
+    partition: partitionFrom(numberOf(partition)),
+    term: termFrom(numberOf(term)),
+    lastTerm: termFrom(numberOf(lastTerm)),
+    lastIndex: indexFrom(numberOf(lastIndex)),
+    hasState,
+    isMaster,
+    isBarred,
+    voters,
+    range: hasBuckets ? { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) } : undefined,
+    mapEpoch: optionalEpochFrom(mapEpoch)
   }
 }

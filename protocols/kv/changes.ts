@@ -37,20 +37,28 @@ const CHANGE_REQUIRED = fieldSet(1, 2, 3, 4, 5)
 const SPAN_REQUIRED = fieldSet(1, 2, 3, 4)
 
 /** An upper bound on the bytes of an encoded change. */
-export function changeBytes ({ key, value, previous }: Change): number {
-  return CHANGE_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (typeof previous === 'object' ? previous.length : 0)
+export function changeBytes({ key, value, previous }: Change): number {
+  return (
+    CHANGE_OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (typeof previous === 'object' ? previous.length : 0)
+  )
 }
 
 /** An upper bound on the bytes of an encoded span. */
-export const spanBytes = ({ changes }: ChangeSpan): number => changes.reduce((bytes, change) => bytes + changeBytes(change), CHANGE_OVERHEAD_BYTES)
+export const spanBytes = ({ changes }: ChangeSpan): number =>
+  changes.reduce((bytes, change) => bytes + changeBytes(change), CHANGE_OVERHEAD_BYTES)
 
 /** Writes the fields of a `ChangeSpan` of kv.proto. */
-export function writeChangeSpan (writer: Writer, { range, after, upTo, changes }: ChangeSpan): void {
+export function writeChangeSpan(writer: Writer, { range, after, upTo, changes }: ChangeSpan): void {
   writer.uint(1, range.first).uint(2, range.last).uint(3, after).uint(4, upTo)
   for (const change of changes) {
     const { value, expiresAtMs, previous } = change
     const begun = writer.begin(5, changeBytes(change) - CHANGE_OVERHEAD_BYTES)
-    writer.uint(1, change.bucket).uint(2, change.database).bytes(3, change.key).uint(4, numberByKind[change.kind]).uint(5, change.revision)
+    writer
+      .uint(1, change.bucket)
+      .uint(2, change.database)
+      .bytes(3, change.key)
+      .uint(4, numberByKind[change.kind])
+      .uint(5, change.revision)
     if (value !== undefined) writer.bytes(6, value)
     if (expiresAtMs !== undefined) writer.uint(7, expiresAtMs)
     if (previous === 'omitted') writer.bool(9, true)
@@ -61,7 +69,7 @@ export function writeChangeSpan (writer: Writer, { range, after, upTo, changes }
 }
 
 /** Keys and values are views of the reader's bytes. @throws {DecodeError} also if a change lies outside of the span, or out of order */
-export function readChangeSpan (reader: Reader): ChangeSpan {
+export function readChangeSpan(reader: Reader): ChangeSpan {
   const numbers = [0, 0, 0, 0, 0]
   const changes: Change[] = []
   let seen = 0
@@ -77,19 +85,20 @@ export function readChangeSpan (reader: Reader): ChangeSpan {
   if (after > upTo) throw new DecodeError(`a span of changes from revision ${after} to ${upTo}`)
   let least = after + 1
   for (const { bucket, lastBucket, revision } of changes) {
-    if (bucket < first || lastBucket < bucket || lastBucket > last || revision < least || revision > upTo) throw new DecodeError(`the change with revision ${revision} does not fit its span`)
+    if (bucket < first || lastBucket < bucket || lastBucket > last || revision < least || revision > upTo)
+      throw new DecodeError(`the change with revision ${revision} does not fit its span`)
     least = revision
   }
   return { range: bucketRangeFrom(first, last), after: revisionFrom(after), upTo: revisionFrom(upTo), changes }
 }
 
 /** @throws {DecodeError} */
-export function bucketRangeFrom (first: number, last: number): BucketRange {
+export function bucketRangeFrom(first: number, last: number): BucketRange {
   if (first > last) throw new DecodeError(`a range of buckets from ${first} to ${last}`)
   return { first: bucketFrom(first), last: bucketFrom(last) }
 }
 
-function readChange (reader: Reader): Change {
+function readChange(reader: Reader): Change {
   let [bucket, database, kindNumber, revision, seen] = [0, 0, 0, 0, 0]
   let lastBucket: number | undefined
   let key: Uint8Array | undefined
@@ -99,23 +108,56 @@ function readChange (reader: Reader): Change {
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field <= 10) seen = markSeen(seen, field)
     switch (field) {
-      case 1: bucket = reader.uint(); break
-      case 2: database = reader.uint(); break
-      case 3: key = reader.bytes(KEY_SIZE_BYTES_MAX); break
-      case 4: kindNumber = reader.uint(); break
-      case 5: revision = reader.uint(); break
-      case 6: value = reader.bytes(VALUE_SIZE_BYTES_MAX); break
-      case 7: expiresAtMs = reader.uint(); break
-      case 8: previous = reader.bytes(VALUE_SIZE_BYTES_MAX); break
-      case 9: if (reader.bool()) previous = 'omitted'; break
-      case 10: lastBucket = reader.uint(); break
-      default: reader.skip()
+      case 1:
+        bucket = reader.uint()
+        break
+      case 2:
+        database = reader.uint()
+        break
+      case 3:
+        key = reader.bytes(KEY_SIZE_BYTES_MAX)
+        break
+      case 4:
+        kindNumber = reader.uint()
+        break
+      case 5:
+        revision = reader.uint()
+        break
+      case 6:
+        value = reader.bytes(VALUE_SIZE_BYTES_MAX)
+        break
+      case 7:
+        expiresAtMs = reader.uint()
+        break
+      case 8:
+        previous = reader.bytes(VALUE_SIZE_BYTES_MAX)
+        break
+      case 9:
+        if (reader.bool()) previous = 'omitted'
+        break
+      case 10:
+        lastBucket = reader.uint()
+        break
+      default:
+        reader.skip()
     }
   }
   requireFields('Change', seen, CHANGE_REQUIRED)
   const kind = kindByNumber[kindNumber]
   // A change is never skipped, not even one of a newer version: its span would claim to be complete without it.
-  if (kind === undefined || key === undefined || database > DATABASE_MAX) throw new DecodeError(`a change of kind ${kindNumber} in database ${database}`)
-  if ((kind === 'set') !== (value !== undefined) || (kind === 'cleared') !== (key.length === 0)) throw new DecodeError(`a change "${kind}" with the wrong fields`)
-  return { bucket: bucketFrom(bucket), lastBucket: bucketFrom(lastBucket ?? bucket), database, key, kind, revision: revisionFrom(revision), value, expiresAtMs, previous }
+  if (kind === undefined || key === undefined || database > DATABASE_MAX)
+    throw new DecodeError(`a change of kind ${kindNumber} in database ${database}`)
+  if ((kind === 'set') !== (value !== undefined) || (kind === 'cleared') !== (key.length === 0))
+    throw new DecodeError(`a change "${kind}" with the wrong fields`)
+  return {
+    bucket: bucketFrom(bucket),
+    lastBucket: bucketFrom(lastBucket ?? bucket),
+    database,
+    key,
+    kind,
+    revision: revisionFrom(revision),
+    value,
+    expiresAtMs,
+    previous
+  }
 }

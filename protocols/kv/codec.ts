@@ -9,10 +9,25 @@ import type { KvMessage } from './messages.js'
 import { queryResultSizeGuess, querySizeGuess } from './queries.js'
 import { readGet, readQueryRequest, readWrite, writeRequest } from './requests.js'
 import {
-  readDeleteResult, readExpired, readFailed, readMissing, readQueryResponse, readSetResult, readStoreResponse, readValueResponse, writeResponse
+  readDeleteResult,
+  readExpired,
+  readFailed,
+  readMissing,
+  readQueryResponse,
+  readSetResult,
+  readStoreResponse,
+  readValueResponse,
+  writeResponse
 } from './responses.js'
 import { resultSizeGuess } from './result-codec.js'
-import { readKeepHistory, readPull, readPulled, readPullRefused, watchMessageSizeGuess, writeWatchMessage } from './watch-messages.js'
+import {
+  readKeepHistory,
+  readPull,
+  readPulled,
+  readPullRefused,
+  watchMessageSizeGuess,
+  writeWatchMessage
+} from './watch-messages.js'
 
 const GET = 1
 const WRITE = 2
@@ -25,44 +40,77 @@ const FAILED = 8
 const STORE_RESULT = 9
 const QUERY = 10
 const QUERY_RESULT = 11
-const OTHER_FIELDS = { pull: 12, pulled: 13, 'pull-refused': 14, 'keep-history': 15, inquiry: 16, 'inquiry-reply': 17 } as const
+const OTHER_FIELDS = {
+  pull: 12,
+  pulled: 13,
+  'pull-refused': 14,
+  'keep-history': 15,
+  inquiry: 16,
+  'inquiry-reply': 17
+} as const
 
-function kindField (message: KvMessage): number {
-  if (message.kind === 'request') return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
+function kindField(message: KvMessage): number {
+  if (message.kind === 'request')
+    return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
   if (message.kind !== 'response') return OTHER_FIELDS[message.kind]
   const { response } = message
   switch (response.kind) {
-    case 'value': return VALUE
-    case 'missing': return MISSING
-    case 'failed': return FAILED
-    case 'query': return QUERY_RESULT
+    case 'value':
+      return VALUE
+    case 'missing':
+      return MISSING
+    case 'failed':
+      return FAILED
+    case 'query':
+      return QUERY_RESULT
     case 'result':
       switch (response.result.kind) {
-        case 'set': return SET_RESULT
-        case 'delete': return DELETE_RESULT
-        case 'expired': return EXPIRED
-        default: return STORE_RESULT
+        case 'set':
+          return SET_RESULT
+        case 'delete':
+          return DELETE_RESULT
+        case 'expired':
+          return EXPIRED
+        default:
+          return STORE_RESULT
       }
-    default: return unreachable(response)
+    default:
+      return unreachable(response)
   }
 }
 
 /** About how many bytes a message takes. */
-export function kvMessageSizeGuess (message: KvMessage): number {
+export function kvMessageSizeGuess(message: KvMessage): number {
   if (message.kind === 'request') {
     const { request } = message
-    return 48 + (request.op === 'get' ? request.key.length : request.op === 'write' ? commandSizeGuess(request.command) : querySizeGuess(request.query))
+    return (
+      48 +
+      (request.op === 'get'
+        ? request.key.length
+        : request.op === 'write'
+          ? commandSizeGuess(request.command)
+          : querySizeGuess(request.query))
+    )
   }
-  if (message.kind !== 'response') return message.kind === 'inquiry' || message.kind === 'inquiry-reply' ? 4 + 8 * message.ids.length : watchMessageSizeGuess(message)
+  if (message.kind !== 'response')
+    return message.kind === 'inquiry' || message.kind === 'inquiry-reply'
+      ? 4 + 8 * message.ids.length
+      : watchMessageSizeGuess(message)
   const { response } = message
   switch (response.kind) {
-    case 'value': return 40 + response.value.length
-    case 'failed': return 32 + response.reason.length
-    case 'query': return 32 + queryResultSizeGuess(response.result)
-    case 'missing': return 24
+    case 'value':
+      return 40 + response.value.length
+    case 'failed':
+      return 32 + response.reason.length
+    case 'query':
+      return 32 + queryResultSizeGuess(response.result)
+    case 'missing':
+      return 24
     case 'result': {
       const { result } = response
-      return result.kind === 'set' || result.kind === 'delete' || result.kind === 'expired' ? 24 : 16 + resultSizeGuess(result)
+      return result.kind === 'set' || result.kind === 'delete' || result.kind === 'expired'
+        ? 24
+        : 16 + resultSizeGuess(result)
     }
   }
 }
@@ -79,8 +127,24 @@ const codec: FrameCodec<KvMessage> = {
   },
   kindField,
   decoders: [
-    undefined, readGet, readWrite, readSetResult, readDeleteResult, readExpired, readValueResponse, readMissing, readFailed,
-    readStoreResponse, readQueryRequest, readQueryResponse, readPull, readPulled, readPullRefused, readKeepHistory, readInquiry, readInquiryReply
+    undefined,
+    readGet,
+    readWrite,
+    readSetResult,
+    readDeleteResult,
+    readExpired,
+    readValueResponse,
+    readMissing,
+    readFailed,
+    readStoreResponse,
+    readQueryRequest,
+    readQueryResponse,
+    readPull,
+    readPulled,
+    readPullRefused,
+    readKeepHistory,
+    readInquiry,
+    readInquiryReply
   ]
 }
 
@@ -88,10 +152,12 @@ const codec: FrameCodec<KvMessage> = {
 export const encodeKvFrame = (messages: readonly KvMessage[]): Buffer => encodeFrame(codec, messages)
 
 /** Encodes the messages in as many frames as they need. */
-export const encodeKvFrames = (messages: readonly KvMessage[], revokedEpoch?: number): Buffer[] => encodeFrames(codec, messages, revokedEpoch)
+export const encodeKvFrames = (messages: readonly KvMessage[], revokedEpoch?: number): Buffer[] =>
+  encodeFrames(codec, messages, revokedEpoch)
 
 /** Like `encodeKvFrames`, without copying large values. */
-export const encodeKvFrameParts = (messages: readonly KvMessage[], revokedEpoch?: number): Bytes[] => encodeFrameParts(codec, messages, revokedEpoch)
+export const encodeKvFrameParts = (messages: readonly KvMessage[], revokedEpoch?: number): Bytes[] =>
+  encodeFrameParts(codec, messages, revokedEpoch)
 
 /** Decodes the messages of a frame. Keys and values are views of the frame. @throws {DecodeError} */
 export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(codec, payload)

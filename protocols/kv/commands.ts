@@ -3,8 +3,12 @@ import type { Bucket, BucketRange, Generation, PeerId } from '../types/index.js'
 import { bucketFrom, fieldSet, generationFrom, markSeen, namesByNumber, readPeerId, requireFields } from '../fields.js'
 import { readDatabase, readKey, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
 import {
-  COMMAND_OVERHEAD_SIZE_BYTES_MAX, ENTRY_COMMAND_COUNT_MAX, ENTRY_ORIGIN_COUNT_MAX, ENTRY_REMOVAL_COUNT_MAX,
-  ORIGIN_OVERHEAD_SIZE_BYTES_MAX, RECORD_KEY_SIZE_BYTES_MAX
+  COMMAND_OVERHEAD_SIZE_BYTES_MAX,
+  ENTRY_COMMAND_COUNT_MAX,
+  ENTRY_ORIGIN_COUNT_MAX,
+  ENTRY_REMOVAL_COUNT_MAX,
+  ORIGIN_OVERHEAD_SIZE_BYTES_MAX,
+  RECORD_KEY_SIZE_BYTES_MAX
 } from './limits.js'
 import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
 import { transactionBytes } from './transaction.js'
@@ -15,20 +19,20 @@ import type { Transaction } from './transaction.js'
  * bytes. Members of every level know it.
  */
 export type WriteOperation =
-  | { readonly op: 'set', readonly key: Uint8Array, readonly value: Uint8Array }
-  | { readonly op: 'delete', readonly key: Uint8Array }
+  | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | { readonly op: 'delete'; readonly key: Uint8Array }
 
 /** What a command does. */
 export type LoggedWrite =
   | WriteOperation
-  | { readonly op: 'transaction', readonly transaction: Transaction }
+  | { readonly op: 'transaction'; readonly transaction: Transaction }
   /**
    * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that partition has. The result says
    * where it ended, so that the rest can be cleared by another command.
    */
-  | { readonly op: 'clear', readonly database: number | 'all', readonly buckets: BucketRange }
+  | { readonly op: 'clear'; readonly database: number | 'all'; readonly buckets: BucketRange }
   /** Does nothing but make the master of this bucket log its time. */
-  | { readonly op: 'time', readonly bucket: Bucket }
+  | { readonly op: 'time'; readonly bucket: Bucket }
 
 /**
  * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures that the write is applied only
@@ -64,25 +68,32 @@ export interface CommandEntry {
   readonly removals?: readonly Removal[]
 }
 
-const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<LoggedWrite['op'], number>
+const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<
+  LoggedWrite['op'],
+  number
+>
 const opByNumber = namesByNumber<LoggedWrite['op']>(numberByOp)
 
 /** The bytes of the values that a write carries. For a transaction, its keys are counted too. */
-export function writeValueBytes (write: LoggedWrite): number {
+export function writeValueBytes(write: LoggedWrite): number {
   return write.op === 'set' ? write.value.length : write.op === 'transaction' ? transactionBytes(write.transaction) : 0
 }
 
 /** A tight upper bound on a command's encoded size, in bytes. */
-export function commandSizeGuess ({ write }: Command): number {
+export function commandSizeGuess({ write }: Command): number {
   switch (write.op) {
-    case 'set': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + write.value.length
-    case 'delete': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length
-    case 'transaction': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + transactionSizeGuess(write.transaction)
-    default: return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
+    case 'set':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + write.value.length
+    case 'delete':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length
+    case 'transaction':
+      return COMMAND_OVERHEAD_SIZE_BYTES_MAX + transactionSizeGuess(write.transaction)
+    default:
+      return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
   }
 }
 
-export function writeCommand (writer: Writer, field: number, command: Command): void {
+export function writeCommand(writer: Writer, field: number, command: Command): void {
   const { write } = command
   const size = commandSizeGuess(command)
   const begun = writer.begin(field, size)
@@ -92,7 +103,9 @@ export function writeCommand (writer: Writer, field: number, command: Command): 
       writeKey(writer, 3, write.key)
       writeValue(writer, 4, write.value)
       break
-    case 'delete': writeKey(writer, 3, write.key); break
+    case 'delete':
+      writeKey(writer, 3, write.key)
+      break
     case 'transaction': {
       const inner = writer.begin(5, size)
       writeTransaction(writer, write.transaction)
@@ -103,7 +116,8 @@ export function writeCommand (writer: Writer, field: number, command: Command): 
       writer.uint(6, write.buckets.first).uint(7, write.buckets.last)
       if (write.database !== 'all') writer.uint(8, write.database)
       break
-    case 'time': writer.uint(6, write.bucket)
+    case 'time':
+      writer.uint(6, write.bucket)
   }
   writer.end(begun)
 }
@@ -114,7 +128,7 @@ const COMMAND_REQUIRED = fieldSet(1, 2)
  * Decodes a command. Its keys and values are views of the input, not copies. Returns undefined for an operation that only a newer version knows.
  * @throws {DecodeError}
  */
-export function readCommand (reader: Reader): Command | undefined {
+export function readCommand(reader: Reader): Command | undefined {
   let seen = 0
   let sequence = 0
   let op: LoggedWrite['op'] | undefined
@@ -126,15 +140,33 @@ export function readCommand (reader: Reader): Command | undefined {
   let database: number | 'all' = 'all'
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: sequence = reader.uint(); break
-      case 2: op = opByNumber[reader.uint()]; break
-      case 3: key = readKey(reader); break
-      case 4: value = readValue(reader); break
-      case 5: transaction = readTransaction(reader.message()); break
-      case 6: first = bucketFrom(reader.uint()); break
-      case 7: last = bucketFrom(reader.uint()); break
-      case 8: database = readDatabase(reader); break
-      default: reader.skip(); continue
+      case 1:
+        sequence = reader.uint()
+        break
+      case 2:
+        op = opByNumber[reader.uint()]
+        break
+      case 3:
+        key = readKey(reader)
+        break
+      case 4:
+        value = readValue(reader)
+        break
+      case 5:
+        transaction = readTransaction(reader.message())
+        break
+      case 6:
+        first = bucketFrom(reader.uint())
+        break
+      case 7:
+        last = bucketFrom(reader.uint())
+        break
+      case 8:
+        database = readDatabase(reader)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -143,11 +175,16 @@ export function readCommand (reader: Reader): Command | undefined {
   if (op === 'set' || op === 'delete') return { sequence, write: plainWriteOf(op, key, value) }
   if (op === 'transaction' && transaction !== undefined) return { sequence, write: { op, transaction } }
   if (op === 'time' && first !== undefined) return { sequence, write: { op, bucket: first } }
-  if (op === 'clear' && first !== undefined && last !== undefined && first <= last) return { sequence, write: { op, database, buckets: { first, last } } }
+  if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
+    return { sequence, write: { op, database, buckets: { first, last } } }
   throw new DecodeError(`a command "${op}" with the wrong fields`)
 }
 
-function plainWriteOf (op: WriteOperation['op'], key: Uint8Array | undefined, value: Uint8Array | undefined): WriteOperation {
+function plainWriteOf(
+  op: WriteOperation['op'],
+  key: Uint8Array | undefined,
+  value: Uint8Array | undefined
+): WriteOperation {
   if (key === undefined) throw new DecodeError('command without a key')
   if (op === 'set') {
     if (value === undefined) throw new DecodeError('set without a value')
@@ -157,14 +194,14 @@ function plainWriteOf (op: WriteOperation['op'], key: Uint8Array | undefined, va
   return { op, key }
 }
 
-function originSizeGuess (origin: OriginCommands): number {
+function originSizeGuess(origin: OriginCommands): number {
   let size = ORIGIN_OVERHEAD_SIZE_BYTES_MAX
   for (const command of origin.commands) size += commandSizeGuess(command)
   return size
 }
 
 /** Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit their number. */
-export function encodeCommandEntry ({ origins, timeMs, aheadMs, removals = [] }: CommandEntry): Buffer {
+export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: CommandEntry): Buffer {
   assert(removals.length <= ENTRY_REMOVAL_COUNT_MAX, 'a log entry must not have more removals than the decoder accepts')
   assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
   let size = 0
@@ -183,7 +220,10 @@ export function encodeCommandEntry ({ origins, timeMs, aheadMs, removals = [] }:
   }
   if (timeMs !== undefined) writer.uint(2, timeMs)
   if (aheadMs !== undefined) writer.uint(3, aheadMs)
-  for (const { bucket, record } of removals) writer.message(4, (removal) => { removal.uint(1, bucket).bytes(2, record) })
+  for (const { bucket, record } of removals)
+    writer.message(4, (removal) => {
+      removal.uint(1, bucket).bytes(2, record)
+    })
   return writer.finish()
 }
 
@@ -191,10 +231,10 @@ export function encodeCommandEntry ({ origins, timeMs, aheadMs, removals = [] }:
  * Decodes the payload of a `commands` log entry. Keys and values are views of the payload.
  * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its whole log)
  */
-export function decodeCommandEntry (payload: Uint8Array): CommandEntry {
+export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
   const reader = new Reader(payload)
   const origins: OriginCommands[] = []
-  const entry: { origins: OriginCommands[], timeMs?: number, aheadMs?: number, removals?: Removal[] } = { origins }
+  const entry: { origins: OriginCommands[]; timeMs?: number; aheadMs?: number; removals?: Removal[] } = { origins }
   let commandsLeft = ENTRY_COMMAND_COUNT_MAX
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -206,19 +246,26 @@ export function decodeCommandEntry (payload: Uint8Array): CommandEntry {
         commandsLeft -= origin.commands.length
         continue
       }
-      case 2: entry.timeMs = readTimeMs(reader); break
-      case 3: entry.aheadMs = readTimeMs(reader); break
+      case 2:
+        entry.timeMs = readTimeMs(reader)
+        break
+      case 3:
+        entry.aheadMs = readTimeMs(reader)
+        break
       case 4:
-        if ((entry.removals ??= []).push(readRemoval(reader.message())) > ENTRY_REMOVAL_COUNT_MAX) throw new DecodeError('too many removals in a log entry')
+        if ((entry.removals ??= []).push(readRemoval(reader.message())) > ENTRY_REMOVAL_COUNT_MAX)
+          throw new DecodeError('too many removals in a log entry')
         continue
-      default: reader.skip(); continue
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
   return entry
 }
 
-function readRemoval (reader: Reader): Removal {
+function readRemoval(reader: Reader): Removal {
   let bucket: Bucket | undefined
   let record: Uint8Array | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -226,13 +273,14 @@ function readRemoval (reader: Reader): Removal {
     else if (field === 2) record = reader.bytes(RECORD_KEY_SIZE_BYTES_MAX)
     else reader.skip()
   }
-  if (bucket === undefined || record === undefined || record.length === 0) throw new DecodeError('a removal without a bucket or a record')
+  if (bucket === undefined || record === undefined || record.length === 0)
+    throw new DecodeError('a removal without a bucket or a record')
   return { bucket, record }
 }
 
 const ORIGIN_REQUIRED = fieldSet(1, 2, 3)
 
-function readOrigin (reader: Reader, commandCountMax: number): OriginCommands {
+function readOrigin(reader: Reader, commandCountMax: number): OriginCommands {
   const commands: Command[] = []
   let seen = 0
   let peer: OriginCommands['peer'] | undefined
@@ -245,9 +293,15 @@ function readOrigin (reader: Reader, commandCountMax: number): OriginCommands {
         requireFields('origin', seen, ORIGIN_REQUIRED)
         if (peer === undefined) throw new DecodeError('origin without a peer')
         return { peer, generation: generationFrom(generation), floor, commands }
-      case 1: peer = readPeerId(reader); break
-      case 2: generation = reader.uint(); break
-      case 3: floor = reader.uint(); break
+      case 1:
+        peer = readPeerId(reader)
+        break
+      case 2:
+        generation = reader.uint()
+        break
+      case 3:
+        floor = reader.uint()
+        break
       case 4: {
         if (commands.length === commandCountMax) throw new DecodeError('too many commands in a log entry')
         const command = readCommand(reader.message())
@@ -255,7 +309,9 @@ function readOrigin (reader: Reader, commandCountMax: number): OriginCommands {
         commands.push(command)
         continue
       }
-      default: reader.skip(); continue
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }

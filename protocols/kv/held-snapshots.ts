@@ -51,15 +51,30 @@ export interface HeldResult {
   readonly cursor: Uint8Array | undefined
 }
 
-export function writeHoldResult (writer: Writer, { member, snapshot, buckets, partition, index, revision, timeMs, keyCount, databases }: HoldResult): void {
+export function writeHoldResult(
+  writer: Writer,
+  { member, snapshot, buckets, partition, index, revision, timeMs, keyCount, databases }: HoldResult
+): void {
   const list = Buffer.allocUnsafe(2 * databases.length)
   databases.forEach((database, at) => list.writeUInt16BE(database, 2 * at))
-  writer.uint(1, member).uint(2, snapshot).uint(3, buckets.first).uint(4, buckets.last).uint(5, partition).uint(6, index).uint(7, revision)
+  writer
+    .uint(1, member)
+    .uint(2, snapshot)
+    .uint(3, buckets.first)
+    .uint(4, buckets.last)
+    .uint(5, partition)
+    .uint(6, index)
+    .uint(7, revision)
   writer.uint(8, timeMs).uint(9, keyCount).bytes(10, list)
 }
 
 /** Reads a message whose first `numberCount` fields are required numbers, and whose next ones are bytes of at most the given sizes. */
-function readFields (what: string, reader: Reader, numberCount: number, sizesMax: readonly number[]): { numbers: number[], bytes: Array<Uint8Array | undefined> } {
+function readFields(
+  what: string,
+  reader: Reader,
+  numberCount: number,
+  sizesMax: readonly number[]
+): { numbers: number[]; bytes: Array<Uint8Array | undefined> } {
   const numbers = new Array<number>(numberCount).fill(0)
   const bytes: Array<Uint8Array | undefined> = []
   let seen = 0
@@ -80,31 +95,64 @@ function readFields (what: string, reader: Reader, numberCount: number, sizesMax
 const NOTHING = new Uint8Array(0)
 
 /** @throws {DecodeError} */
-export function readHoldResult (reader: Reader): HoldResult {
-  const { numbers, bytes: [list = NOTHING] } = readFields('hold result', reader, 9, [2 * (DATABASE_MAX + 1)])
-  const [member = 0, snapshot = 0, first = 0, last = 0, partition = 0, index = 0, revision = 0, timeMs = 0, keyCount = 0] = numbers
+export function readHoldResult(reader: Reader): HoldResult {
+  const {
+    numbers,
+    bytes: [list = NOTHING]
+  } = readFields('hold result', reader, 9, [2 * (DATABASE_MAX + 1)])
+  const [
+    member = 0,
+    snapshot = 0,
+    first = 0,
+    last = 0,
+    partition = 0,
+    index = 0,
+    revision = 0,
+    timeMs = 0,
+    keyCount = 0
+  ] = numbers
   if (list.length % 2 !== 0) throw new DecodeError(`a list of databases with ${list.length} bytes`)
-  const databases = Array.from({ length: list.length / 2 }, (_, at) => (list[2 * at] as number) * 0x100 + (list[2 * at + 1] as number))
-  return { kind: 'hold', member, snapshot, buckets: bucketRangeFrom(first, last), partition, index, revision, timeMs, keyCount, databases }
+  const databases = Array.from(
+    { length: list.length / 2 },
+    (_, at) => (list[2 * at] as number) * 0x100 + (list[2 * at + 1] as number)
+  )
+  return {
+    kind: 'hold',
+    member,
+    snapshot,
+    buckets: bucketRangeFrom(first, last),
+    partition,
+    index,
+    revision,
+    timeMs,
+    keyCount,
+    databases
+  }
 }
 
-export function writeHeldQuery (writer: Writer, { snapshot, isRelease, cursor }: HeldQuery): void {
+export function writeHeldQuery(writer: Writer, { snapshot, isRelease, cursor }: HeldQuery): void {
   writer.uint(1, snapshot).bool(2, isRelease).bytes(3, cursor)
 }
 
 /** @throws {DecodeError} */
-export function readHeldQuery (reader: Reader): HeldQuery {
-  const { numbers: [snapshot = 0, release], bytes: [cursor = NOTHING] } = readFields('held', reader, 2, [HELD_CURSOR_BYTES_MAX])
+export function readHeldQuery(reader: Reader): HeldQuery {
+  const {
+    numbers: [snapshot = 0, release],
+    bytes: [cursor = NOTHING]
+  } = readFields('held', reader, 2, [HELD_CURSOR_BYTES_MAX])
   return { kind: 'held', snapshot, cursor, isRelease: release !== 0 }
 }
 
-export function writeHeldResult (writer: Writer, { checksum, keys, cursor }: HeldResult): void {
+export function writeHeldResult(writer: Writer, { checksum, keys, cursor }: HeldResult): void {
   writer.uint(1, checksum).bytes(2, keys)
   if (cursor !== undefined) writer.bytes(3, cursor)
 }
 
 /** `keys` is a view of the input. @throws {DecodeError} */
-export function readHeldResult (reader: Reader): HeldResult {
-  const { numbers: [checksum = 0], bytes: [keys = NOTHING, cursor] } = readFields('held result', reader, 1, [SCAN_BYTES_MAX, HELD_CURSOR_BYTES_MAX])
+export function readHeldResult(reader: Reader): HeldResult {
+  const {
+    numbers: [checksum = 0],
+    bytes: [keys = NOTHING, cursor]
+  } = readFields('held result', reader, 1, [SCAN_BYTES_MAX, HELD_CURSOR_BYTES_MAX])
   return { kind: 'held', keys, checksum, cursor }
 }

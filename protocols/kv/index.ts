@@ -1,4 +1,12 @@
-export { bucketRangeFrom, changeBytes, readChangeSpan, spanBytes, writeChangeSpan, type Change, type ChangeSpan } from './changes.js'
+export {
+  bucketRangeFrom,
+  changeBytes,
+  readChangeSpan,
+  spanBytes,
+  writeChangeSpan,
+  type Change,
+  type ChangeSpan
+} from './changes.js'
 export * from './codec.js'
 export { commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
 export type { Command, CommandEntry, LoggedWrite, OriginCommands, Removal, WriteOperation } from './commands.js'
@@ -10,7 +18,16 @@ export { querySizeGuess, queryResultSizeGuess, type Query, type QueryResult } fr
 export { decodeStoreResult, encodeStoreResult, resultValueBytes, withExpiry } from './result-codec.js'
 export * from './saved-keys.js'
 export { foundBytes, foundKey } from './scans.js'
-export type { CountQuery, CountResult, FoundKey, KeySpan, PlaceQuery, PlaceResult, ScanQuery, ScanResult } from './scans.js'
+export type {
+  CountQuery,
+  CountResult,
+  FoundKey,
+  KeySpan,
+  PlaceQuery,
+  PlaceResult,
+  ScanQuery,
+  ScanResult
+} from './scans.js'
 export { decodeSliceCommand, encodeSliceCommand } from './slice-command.js'
 export type { ReplicaTrace } from './trace.js'
 export * from './transaction.js'

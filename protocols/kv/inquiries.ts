@@ -8,11 +8,11 @@ export const INQUIRY_ID_COUNT_MAX = 4096
 
 export type InquiryMessage =
   /** Names unanswered requests that were sent earlier on the same stream. */
-  | { readonly kind: 'inquiry', readonly ids: readonly number[] }
+  | { readonly kind: 'inquiry'; readonly ids: readonly number[] }
   /** Names those of them that do not wait at the sender of this reply: they have never arrived, or were answered. There may be none. */
-  | { readonly kind: 'inquiry-reply', readonly ids: readonly number[] }
+  | { readonly kind: 'inquiry-reply'; readonly ids: readonly number[] }
 
-export function writeInquiryMessage (writer: Writer, { ids }: InquiryMessage): void {
+export function writeInquiryMessage(writer: Writer, { ids }: InquiryMessage): void {
   assert(ids.length <= INQUIRY_ID_COUNT_MAX, 'more request ids than a receiver accepts')
   if (ids.length === 0) return
   const list = writer.begin(1)
@@ -26,7 +26,7 @@ export const readInquiry = (reader: Reader): InquiryMessage => ({ kind: 'inquiry
 /** @throws {DecodeError} */
 export const readInquiryReply = (reader: Reader): InquiryMessage => ({ kind: 'inquiry-reply', ids: readIds(reader) })
 
-function readIds (reader: Reader): number[] {
+function readIds(reader: Reader): number[] {
   const ids: number[] = []
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -36,7 +36,8 @@ function readIds (reader: Reader): number[] {
     }
     seen = markSeen(seen, field)
     for (const list = reader.message(); list.remaining > 0;) {
-      if (ids.push(list.varint()) > INQUIRY_ID_COUNT_MAX) throw new DecodeError(`more than ${INQUIRY_ID_COUNT_MAX} request ids`)
+      if (ids.push(list.varint()) > INQUIRY_ID_COUNT_MAX)
+        throw new DecodeError(`more than ${INQUIRY_ID_COUNT_MAX} request ids`)
     }
   }
   return ids

@@ -2,7 +2,7 @@ import { assert, DecodeError } from '../types/index.js'
 import type { Reader, Writer } from '../types/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_SIZE_BYTES_MAX } from './limits.js'
 
-export function writeKey (writer: Writer, field: number, key: Uint8Array): void {
+export function writeKey(writer: Writer, field: number, key: Uint8Array): void {
   assert(key.length >= 1 && key.length <= KEY_SIZE_BYTES_MAX, 'a key must have 1 to 1024 bytes')
   writer.bytes(field, key)
 }
@@ -13,39 +13,39 @@ export const readKey = (reader: Reader): Uint8Array => notEmpty(reader.utf8(KEY_
 /** Reads a key of any bytes. */
 export const readAnyKey = (reader: Reader): Uint8Array => notEmpty(reader.bytes(KEY_SIZE_BYTES_MAX))
 
-function notEmpty (key: Uint8Array): Uint8Array {
+function notEmpty(key: Uint8Array): Uint8Array {
   if (key.length === 0) throw new DecodeError('empty key')
   return key
 }
 
-export function writeValue (writer: Writer, field: number, value: Uint8Array): void {
+export function writeValue(writer: Writer, field: number, value: Uint8Array): void {
   assert(value.length <= VALUE_SIZE_BYTES_MAX, 'a value must have at most 1 MiB')
   writer.bytes(field, value)
 }
 
 export const readValue = (reader: Reader): Uint8Array => reader.bytes(VALUE_SIZE_BYTES_MAX)
 
-export function readDatabase (reader: Reader): number {
+export function readDatabase(reader: Reader): number {
   const database = reader.uint()
   if (database > DATABASE_MAX) throw new DecodeError(`there is no database ${database}`)
   return database
 }
 
 /** Reads a time in ms since 1970, or a duration in ms. */
-export function readTimeMs (reader: Reader): number {
+export function readTimeMs(reader: Reader): number {
   const ms = reader.uint()
   if (ms > TIME_MS_MAX) throw new DecodeError(`a time of ${ms} ms`)
   return ms
 }
 
 /** Writes a signed 64-bit integer as 8 bytes, big-endian. The varints of this protocol end at 2^53. */
-export function writeInteger (writer: Writer, field: number, integer: bigint): void {
+export function writeInteger(writer: Writer, field: number, integer: bigint): void {
   const bytes = Buffer.allocUnsafe(8)
   bytes.writeBigInt64BE(integer)
   writer.bytes(field, bytes)
 }
 
-export function readInteger (reader: Reader): bigint {
+export function readInteger(reader: Reader): bigint {
   const bytes = reader.bytes(8)
   if (bytes.length !== 8) throw new DecodeError(`an integer of ${bytes.length} bytes`)
   return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigInt64(0)

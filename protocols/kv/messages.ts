@@ -1,4 +1,14 @@
-import type { Bucket, Epoch, Generation, LogIndex, MemberId, PartitionId, PeerId, Revision, Term } from '../types/index.js'
+import type {
+  Bucket,
+  Epoch,
+  Generation,
+  LogIndex,
+  MemberId,
+  PartitionId,
+  PeerId,
+  Revision,
+  Term
+} from '../types/index.js'
 import type { Command } from './commands.js'
 import type { InquiryMessage } from './inquiries.js'
 import type { Query, QueryResult } from './queries.js'
@@ -16,28 +26,36 @@ export type SliceCommand = {
    * a higher epoch.
    */
   readonly mapEpoch: Epoch
-} & (
+} &
   /**
    * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions (results of recent writes).
    * `master` is the member that proposed the entry. Applying the entry counts as a vote for that member as the first master of `right`.
    */
-  | { readonly kind: 'split', readonly at: Bucket, readonly right: PartitionId, readonly master: MemberId }
-  /** The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the epoch that began the merge. */
-  | { readonly kind: 'seal', readonly seal: Epoch }
-  /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
-  | { readonly kind: 'unseal', readonly seal: Epoch }
-  /**
-   * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state that `right` had at the
-   * entry (`index`, `term`) of `right`'s log.
-   */
-  | { readonly kind: 'absorb', readonly right: PartitionId, readonly seal: Epoch, readonly last: Bucket, readonly index: LogIndex, readonly term: Term }
-)
+  (
+    | { readonly kind: 'split'; readonly at: Bucket; readonly right: PartitionId; readonly master: MemberId }
+    /** The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the epoch that began the merge. */
+    | { readonly kind: 'seal'; readonly seal: Epoch }
+    /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
+    | { readonly kind: 'unseal'; readonly seal: Epoch }
+    /**
+     * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state that `right` had at the
+     * entry (`index`, `term`) of `right`'s log.
+     */
+    | {
+        readonly kind: 'absorb'
+        readonly right: PartitionId
+        readonly seal: Epoch
+        readonly last: Bucket
+        readonly index: LogIndex
+        readonly term: Term
+      }
+  )
 
 /** The state machine's answer to a command. */
 export type CommandResult =
   | StoreResult
-  | { readonly kind: 'set', readonly revision: Revision }
-  | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
+  | { readonly kind: 'set'; readonly revision: Revision }
+  | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
   /**
    * It is no longer known whether the command was applied. There are two possible causes:
    * - The command's sequence number is below `floor`, the lowest number for which the requesting node still expects an answer.
@@ -58,24 +76,24 @@ export type KvRequestMessage = {
   /** Asks for a `trace` in the response. Not sent with a plain get. */
   readonly isTraced?: true
 } & (
-  | { readonly op: 'get', readonly key: Uint8Array, readonly consistency: Consistency }
+  | { readonly op: 'get'; readonly key: Uint8Array; readonly consistency: Consistency }
   /** For a replica of the partition that has `bucket`. */
-  | { readonly op: 'query', readonly bucket: Bucket, readonly query: Query, readonly consistency: Consistency }
+  | { readonly op: 'query'; readonly bucket: Bucket; readonly query: Query; readonly consistency: Consistency }
   | {
-    readonly op: 'write'
-    readonly generation: Generation
-    readonly floor: number
-    readonly command: Command
-    /**
-     * The peer that the client sent the write to.
-     * - If absent, that peer is the sender of this message, and expects the receiver to be the master.
-     * - If it is the sender's own id, the sender cannot reach the master, and asks the receiver to relay the write to the master.
-     * - If it is another peer's id, the sender is relaying the write for that peer.
-     */
-    readonly origin?: PeerId | undefined
-    /** Only with an idempotency key: a number that stands for the client, so that the master can keep room for others. */
-    readonly client?: number
-  }
+      readonly op: 'write'
+      readonly generation: Generation
+      readonly floor: number
+      readonly command: Command
+      /**
+       * The peer that the client sent the write to.
+       * - If absent, that peer is the sender of this message, and expects the receiver to be the master.
+       * - If it is the sender's own id, the sender cannot reach the master, and asks the receiver to relay the write to the master.
+       * - If it is another peer's id, the sender is relaying the write for that peer.
+       */
+      readonly origin?: PeerId | undefined
+      /** Only with an idempotency key: a number that stands for the client, so that the master can keep room for others. */
+      readonly client?: number
+    }
 )
 
 /** Why a replica could not answer a forwarded request. */
@@ -96,16 +114,27 @@ export type KvFailureCode =
   | 'stopping'
 
 /** `trace` is sent only with the result of a query, or of a command of level 2. */
-export type KvResponseMessage = { readonly id: number, readonly trace?: ReplicaTrace } & (
-  | { readonly kind: 'result', readonly result: CommandResult }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
-  | { readonly kind: 'query', readonly result: QueryResult, readonly ageMsMax: number }
-  | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
-  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
+export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaTrace } & (
+  | { readonly kind: 'result'; readonly result: CommandResult }
+  | {
+      readonly kind: 'value'
+      readonly value: Uint8Array
+      readonly revision: Revision
+      readonly ageMsMax: number
+      readonly expiresAtMs?: number
+    }
+  | { readonly kind: 'query'; readonly result: QueryResult; readonly ageMsMax: number }
+  | { readonly kind: 'missing'; readonly revision: Revision; readonly ageMsMax: number }
+  | {
+      readonly kind: 'failed'
+      readonly code: KvFailureCode
+      readonly master: MemberId | undefined
+      readonly reason: string
+    }
 )
 
 export type KvMessage =
-  | { readonly kind: 'request', readonly request: KvRequestMessage }
-  | { readonly kind: 'response', readonly response: KvResponseMessage }
+  | { readonly kind: 'request'; readonly request: KvRequestMessage }
+  | { readonly kind: 'response'; readonly response: KvResponseMessage }
   | InquiryMessage
   | WatchMessage

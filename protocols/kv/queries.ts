@@ -3,12 +3,33 @@ import type { BucketRange, Reader, Revision, Writer } from '../types/index.js'
 import { readUints, revisionFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'
 import { bucketRangeFrom } from './changes.js'
-import { HELD_OVERHEAD_BYTES_MAX, readHeldQuery, readHeldResult, readHoldResult, writeHeldQuery, writeHeldResult, writeHoldResult } from './held-snapshots.js'
+import {
+  HELD_OVERHEAD_BYTES_MAX,
+  readHeldQuery,
+  readHeldResult,
+  readHoldResult,
+  writeHeldQuery,
+  writeHeldResult,
+  writeHoldResult
+} from './held-snapshots.js'
 import type { HeldQuery, HeldResult, HoldResult } from './held-snapshots.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
 import {
-  readCountQuery, readCountResult, readPlaceQuery, readPlaceResult, readScanQuery, readScanResult, SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess,
-  scanResultSizeGuess, writeCountQuery, writeCountResult, writePlaceQuery, writePlaceResult, writeScanQuery, writeScanResult
+  readCountQuery,
+  readCountResult,
+  readPlaceQuery,
+  readPlaceResult,
+  readScanQuery,
+  readScanResult,
+  SCAN_OVERHEAD_BYTES_MAX,
+  scanQuerySizeGuess,
+  scanResultSizeGuess,
+  writeCountQuery,
+  writeCountResult,
+  writePlaceQuery,
+  writePlaceResult,
+  writeScanQuery,
+  writeScanResult
 } from './scans.js'
 import type { CountQuery, CountResult, PlaceQuery, PlaceResult, ScanQuery, ScanResult } from './scans.js'
 import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
@@ -16,7 +37,7 @@ import type { StoreResult, Transaction } from './transaction.js'
 
 export type Query =
   /** A transaction that only reads. */
-  | { readonly kind: 'transaction', readonly transaction: Transaction }
+  | { readonly kind: 'transaction'; readonly transaction: Transaction }
   | ScanQuery
   | CountQuery
   | PlaceQuery
@@ -28,84 +49,129 @@ export type Query =
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
-  | { readonly kind: 'transaction', readonly result: StoreResult }
+  | { readonly kind: 'transaction'; readonly result: StoreResult }
   | ScanResult
   | CountResult
   | PlaceResult
   | HoldResult
   | HeldResult
-  | { readonly kind: 'head', readonly range: BucketRange, readonly revision: Revision }
+  | { readonly kind: 'head'; readonly range: BucketRange; readonly revision: Revision }
 
-const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4, head: 5, hold: 6, held: 7 } as const satisfies Record<Query['kind'], number>
+const fieldByKind = {
+  transaction: 1,
+  scan: 2,
+  count: 3,
+  place: 4,
+  head: 5,
+  hold: 6,
+  held: 7
+} as const satisfies Record<Query['kind'], number>
 
 /** An upper bound on a query's encoded size, in bytes. */
-export function querySizeGuess (query: Query): number {
+export function querySizeGuess(query: Query): number {
   switch (query.kind) {
-    case 'transaction': return 8 + transactionSizeGuess(query.transaction)
-    case 'scan': return scanQuerySizeGuess(query)
+    case 'transaction':
+      return 8 + transactionSizeGuess(query.transaction)
+    case 'scan':
+      return scanQuerySizeGuess(query)
     case 'count':
-    case 'place': return SCAN_OVERHEAD_BYTES_MAX
-    case 'held': return HELD_OVERHEAD_BYTES_MAX + query.cursor.length
+    case 'place':
+      return SCAN_OVERHEAD_BYTES_MAX
+    case 'held':
+      return HELD_OVERHEAD_BYTES_MAX + query.cursor.length
     case 'hold':
-    case 'head': return 8
+    case 'head':
+      return 8
   }
 }
 
-export function queryResultSizeGuess (result: QueryResult): number {
+export function queryResultSizeGuess(result: QueryResult): number {
   switch (result.kind) {
-    case 'transaction': return 8 + resultSizeGuess(result.result)
-    case 'scan': return scanResultSizeGuess(result)
-    case 'count': return SCAN_OVERHEAD_BYTES_MAX
-    case 'place': return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
-    case 'head': return 24
-    case 'hold': return HELD_OVERHEAD_BYTES_MAX + 2 * result.databases.length
-    case 'held': return HELD_OVERHEAD_BYTES_MAX + result.keys.length + (result.cursor?.length ?? 0)
+    case 'transaction':
+      return 8 + resultSizeGuess(result.result)
+    case 'scan':
+      return scanResultSizeGuess(result)
+    case 'count':
+      return SCAN_OVERHEAD_BYTES_MAX
+    case 'place':
+      return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
+    case 'head':
+      return 24
+    case 'hold':
+      return HELD_OVERHEAD_BYTES_MAX + 2 * result.databases.length
+    case 'held':
+      return HELD_OVERHEAD_BYTES_MAX + result.keys.length + (result.cursor?.length ?? 0)
   }
 }
 
-export function writeQuery (writer: Writer, field: number, query: Query): void {
+export function writeQuery(writer: Writer, field: number, query: Query): void {
   const size = querySizeGuess(query)
   const outer = writer.begin(field, size)
   const inner = writer.begin(fieldByKind[query.kind], size)
   switch (query.kind) {
-    case 'transaction': writeTransaction(writer, query.transaction); break
-    case 'scan': writeScanQuery(writer, query); break
-    case 'count': writeCountQuery(writer, query); break
-    case 'place': writePlaceQuery(writer, query); break
-    case 'held': writeHeldQuery(writer, query); break
+    case 'transaction':
+      writeTransaction(writer, query.transaction)
+      break
+    case 'scan':
+      writeScanQuery(writer, query)
+      break
+    case 'count':
+      writeCountQuery(writer, query)
+      break
+    case 'place':
+      writePlaceQuery(writer, query)
+      break
+    case 'held':
+      writeHeldQuery(writer, query)
+      break
     case 'hold':
-    case 'head': break
+    case 'head':
+      break
   }
   writer.end(inner).end(outer)
 }
 
-export function writeQueryResult (writer: Writer, field: number, result: QueryResult): void {
+export function writeQueryResult(writer: Writer, field: number, result: QueryResult): void {
   const size = queryResultSizeGuess(result)
   const outer = writer.begin(field, size)
   const inner = writer.begin(fieldByKind[result.kind], size)
   switch (result.kind) {
-    case 'transaction': writeStoreResult(writer, result.result); break
-    case 'scan': writeScanResult(writer, result); break
-    case 'count': writeCountResult(writer, result); break
-    case 'place': writePlaceResult(writer, result); break
-    case 'hold': writeHoldResult(writer, result); break
-    case 'held': writeHeldResult(writer, result); break
-    case 'head': writer.uint(1, result.range.first).uint(2, result.range.last).uint(3, result.revision); break
+    case 'transaction':
+      writeStoreResult(writer, result.result)
+      break
+    case 'scan':
+      writeScanResult(writer, result)
+      break
+    case 'count':
+      writeCountResult(writer, result)
+      break
+    case 'place':
+      writePlaceResult(writer, result)
+      break
+    case 'hold':
+      writeHoldResult(writer, result)
+      break
+    case 'held':
+      writeHeldResult(writer, result)
+      break
+    case 'head':
+      writer.uint(1, result.range.first).uint(2, result.range.last).uint(3, result.revision)
+      break
   }
   writer.end(inner).end(outer)
 }
 
-function readHeadQuery (reader: Reader): Query {
+function readHeadQuery(reader: Reader): Query {
   readUints('HeadQuery', reader, 0)
   return { kind: 'head' }
 }
 
-function readHoldQuery (reader: Reader): Query {
+function readHoldQuery(reader: Reader): Query {
   readUints('HoldQuery', reader, 0)
   return { kind: 'hold' }
 }
 
-function readHead (reader: Reader): QueryResult {
+function readHead(reader: Reader): QueryResult {
   const [first, last, revision] = readUints('Head', reader, 3)
   return { kind: 'head', range: bucketRangeFrom(first, last), revision: revisionFrom(revision) }
 }

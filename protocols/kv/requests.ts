@@ -1,6 +1,16 @@
 import { DecodeError } from '../types/index.js'
 import type { PeerId, Reader, Writer } from '../types/index.js'
-import { bucketFrom, epochFrom, fieldSet, generationFrom, namesByNumber, markSeen, partitionFrom, readPeerId, requireFields } from '../fields.js'
+import {
+  bucketFrom,
+  epochFrom,
+  fieldSet,
+  generationFrom,
+  namesByNumber,
+  markSeen,
+  partitionFrom,
+  readPeerId,
+  requireFields
+} from '../fields.js'
 import { readCommand, writeCommand } from './commands.js'
 import type { Command } from './commands.js'
 import { readKey, writeKey } from './keys-and-values.js'
@@ -16,8 +26,12 @@ const consistencyByNumber = namesByNumber<Consistency>(numberByConsistency)
 const wholeTimeoutMs = (timeoutMs: number): number => Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX)
 
 /** Writes the fields of `GetRequest`, `QueryRequest` or `WriteRequest`. */
-export function writeRequest (writer: Writer, request: KvRequestMessage): void {
-  writer.uint(1, request.id).uint(2, request.partition).uint(3, request.epoch).uint(4, wholeTimeoutMs(request.timeoutMs))
+export function writeRequest(writer: Writer, request: KvRequestMessage): void {
+  writer
+    .uint(1, request.id)
+    .uint(2, request.partition)
+    .uint(3, request.epoch)
+    .uint(4, wholeTimeoutMs(request.timeoutMs))
   if (request.op === 'get') {
     writeKey(writer, 5, request.key)
     writer.uint(6, numberByConsistency[request.consistency])
@@ -34,7 +48,7 @@ export function writeRequest (writer: Writer, request: KvRequestMessage): void {
   }
 }
 
-function timeoutMsFrom (uint: number): number {
+function timeoutMsFrom(uint: number): number {
   if (uint > KV_TIMEOUT_MS_MAX) throw new DecodeError(`timeout of ${uint} ms`)
   return uint
 }
@@ -42,7 +56,7 @@ function timeoutMsFrom (uint: number): number {
 const GET_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
 
 /** Returns undefined if the requested consistency level is unknown to this version of the protocol. @throws {DecodeError} */
-export function readGet (reader: Reader): KvMessage | undefined {
+export function readGet(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let partition = 0
@@ -60,18 +74,37 @@ export function readGet (reader: Reader): KvMessage | undefined {
         return {
           kind: 'request',
           request: {
-            id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
-            op: 'get', key, consistency
+            id,
+            partition: partitionFrom(partition),
+            epoch: epochFrom(epoch),
+            timeoutMs: timeoutMsFrom(timeoutMs),
+            op: 'get',
+            key,
+            consistency
           }
         }
       }
-      case 1: id = reader.uint(); break
-      case 2: partition = reader.uint(); break
-      case 3: epoch = reader.uint(); break
-      case 4: timeoutMs = reader.uint(); break
-      case 5: key = readKey(reader); break
-      case 6: consistencyNumber = reader.uint(); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        partition = reader.uint()
+        break
+      case 3:
+        epoch = reader.uint()
+        break
+      case 4:
+        timeoutMs = reader.uint()
+        break
+      case 5:
+        key = readKey(reader)
+        break
+      case 6:
+        consistencyNumber = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -80,7 +113,7 @@ export function readGet (reader: Reader): KvMessage | undefined {
 const QUERY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
 /** Returns undefined if the query or its consistency level is unknown to this version of the protocol. @throws {DecodeError} */
-export function readQueryRequest (reader: Reader): KvMessage | undefined {
+export function readQueryRequest(reader: Reader): KvMessage | undefined {
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   let seen = 0
   let query: Query | undefined
@@ -99,18 +132,29 @@ export function readQueryRequest (reader: Reader): KvMessage | undefined {
   if (query === undefined || consistency === undefined) return undefined
   return {
     kind: 'request',
-    request: traced({
-      id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs), op: 'query', bucket: bucketFrom(bucket), query, consistency
-    }, numbers[8] !== 0)
+    request: traced(
+      {
+        id,
+        partition: partitionFrom(partition),
+        epoch: epochFrom(epoch),
+        timeoutMs: timeoutMsFrom(timeoutMs),
+        op: 'query',
+        bucket: bucketFrom(bucket),
+        query,
+        consistency
+      },
+      numbers[8] !== 0
+    )
   }
 }
 
-const traced = (request: KvRequestMessage, isTraced: boolean): KvRequestMessage => isTraced ? { ...request, isTraced } : request
+const traced = (request: KvRequestMessage, isTraced: boolean): KvRequestMessage =>
+  isTraced ? { ...request, isTraced } : request
 
 const WRITE_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
 /** Returns undefined if the operation is unknown to this version of the protocol. @throws {DecodeError} */
-export function readWrite (reader: Reader): KvMessage | undefined {
+export function readWrite(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let partition = 0
@@ -129,23 +173,51 @@ export function readWrite (reader: Reader): KvMessage | undefined {
         requireFields('write', seen, WRITE_REQUIRED)
         if (command === undefined) return undefined
         const request = {
-          id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
-          op: 'write', generation: generationFrom(generation), floor, command
+          id,
+          partition: partitionFrom(partition),
+          epoch: epochFrom(epoch),
+          timeoutMs: timeoutMsFrom(timeoutMs),
+          op: 'write',
+          generation: generationFrom(generation),
+          floor,
+          command
         } as const
         const routed = origin === undefined ? request : { ...request, origin }
         return { kind: 'request', request: traced(client === undefined ? routed : { ...routed, client }, isTraced) }
       }
-      case 1: id = reader.uint(); break
-      case 2: partition = reader.uint(); break
-      case 3: epoch = reader.uint(); break
-      case 4: timeoutMs = reader.uint(); break
-      case 5: generation = reader.uint(); break
-      case 6: floor = reader.uint(); break
-      case 7: command = readCommand(reader.message()); break
-      case 8: origin = readPeerId(reader); break
-      case 9: isTraced = reader.uint() !== 0; break
-      case 10: client = reader.uint(); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        partition = reader.uint()
+        break
+      case 3:
+        epoch = reader.uint()
+        break
+      case 4:
+        timeoutMs = reader.uint()
+        break
+      case 5:
+        generation = reader.uint()
+        break
+      case 6:
+        floor = reader.uint()
+        break
+      case 7:
+        command = readCommand(reader.message())
+        break
+      case 8:
+        origin = readPeerId(reader)
+        break
+      case 9:
+        isTraced = reader.uint() !== 0
+        break
+      case 10:
+        client = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }

@@ -1,5 +1,14 @@
 import type { Reader, Writer } from '../types/index.js'
-import { fieldSet, optionalMemberFrom, namesByNumber, markSeen, readUints, requireFields, revisionFrom, writeTruncatedString } from '../fields.js'
+import {
+  fieldSet,
+  optionalMemberFrom,
+  namesByNumber,
+  markSeen,
+  readUints,
+  requireFields,
+  revisionFrom,
+  writeTruncatedString
+} from '../fields.js'
 import { REASON_SIZE_BYTES_MAX } from '../limits.js'
 import { readTimeMs, readValue, writeValue } from './keys-and-values.js'
 import type { KvFailureCode, KvMessage, KvResponseMessage } from './messages.js'
@@ -12,8 +21,14 @@ import type { StoreResult } from './transaction.js'
 
 /** Failure code 7 is reserved. */
 const numberByFailure = {
-  not_master: 1, misrouted: 2, mastership_lost: 3, overloaded: 4, disk_full: 5, storage_failed: 6,
-  read_timeout: 8, stopping: 9
+  not_master: 1,
+  misrouted: 2,
+  mastership_lost: 3,
+  overloaded: 4,
+  disk_full: 5,
+  storage_failed: 6,
+  read_timeout: 8,
+  stopping: 9
 } as const satisfies Record<KvFailureCode, number>
 const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 
@@ -21,7 +36,7 @@ const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 const wholeAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER)
 
 /** Writes the fields of a response, which depend on its kind. */
-export function writeResponse (writer: Writer, response: KvResponseMessage): void {
+export function writeResponse(writer: Writer, response: KvResponseMessage): void {
   writer.uint(1, response.id)
   switch (response.kind) {
     case 'result': {
@@ -55,40 +70,55 @@ export function writeResponse (writer: Writer, response: KvResponseMessage): voi
   }
 }
 
-export function readSetResult (reader: Reader): KvMessage {
+export function readSetResult(reader: Reader): KvMessage {
   const [id, revision] = readUints('set result', reader, 2)
-  return { kind: 'response', response: { id, kind: 'result', result: { kind: 'set', revision: revisionFrom(revision) } } }
-}
-
-export function readDeleteResult (reader: Reader): KvMessage {
-  const [id, revision, deleted] = readUints('delete result', reader, 3)
   return {
     kind: 'response',
-    response: { id, kind: 'result', result: { kind: 'delete', deleted: deleted !== 0, revision: revisionFrom(revision) } }
+    response: { id, kind: 'result', result: { kind: 'set', revision: revisionFrom(revision) } }
   }
 }
 
-export function readExpired (reader: Reader): KvMessage {
+export function readDeleteResult(reader: Reader): KvMessage {
+  const [id, revision, deleted] = readUints('delete result', reader, 3)
+  return {
+    kind: 'response',
+    response: {
+      id,
+      kind: 'result',
+      result: { kind: 'delete', deleted: deleted !== 0, revision: revisionFrom(revision) }
+    }
+  }
+}
+
+export function readExpired(reader: Reader): KvMessage {
   const [id] = readUints('expired', reader, 1)
   return { kind: 'response', response: { id, kind: 'result', result: { kind: 'expired' } } }
 }
 
-export function readMissing (reader: Reader): KvMessage {
+export function readMissing(reader: Reader): KvMessage {
   const [id, revision, ageMsMax] = readUints('missing', reader, 3)
   return { kind: 'response', response: { id, kind: 'missing', revision: revisionFrom(revision), ageMsMax } }
 }
 
-export function readStoreResponse (reader: Reader): KvMessage | undefined {
+export function readStoreResponse(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let result: StoreResult | undefined
   let trace: ReplicaTrace | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: id = reader.uint(); break
-      case 2: result = readStoreResult(reader.message()); break
-      case 3: trace = readTrace(reader.message()); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        result = readStoreResult(reader.message())
+        break
+      case 3:
+        trace = readTrace(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -96,10 +126,11 @@ export function readStoreResponse (reader: Reader): KvMessage | undefined {
   return result && { kind: 'response', response: withTrace({ id, kind: 'result', result }, trace) }
 }
 
-const withTrace = (response: KvResponseMessage, trace: ReplicaTrace | undefined): KvResponseMessage => trace === undefined ? response : { ...response, trace }
+const withTrace = (response: KvResponseMessage, trace: ReplicaTrace | undefined): KvResponseMessage =>
+  trace === undefined ? response : { ...response, trace }
 
 /** Returns undefined if the kind of result is unknown, which means that the sender runs a newer version. */
-export function readQueryResponse (reader: Reader): KvMessage | undefined {
+export function readQueryResponse(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let ageMsMax = 0
@@ -107,11 +138,21 @@ export function readQueryResponse (reader: Reader): KvMessage | undefined {
   let trace: ReplicaTrace | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: id = reader.uint(); break
-      case 2: ageMsMax = reader.uint(); break
-      case 3: result = readQueryResult(reader.message()); break
-      case 4: trace = readTrace(reader.message()); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        ageMsMax = reader.uint()
+        break
+      case 3:
+        result = readQueryResult(reader.message())
+        break
+      case 4:
+        trace = readTrace(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -121,7 +162,7 @@ export function readQueryResponse (reader: Reader): KvMessage | undefined {
 
 const VALUE_REQUIRED = fieldSet(1, 2, 3, 4)
 
-export function readValueResponse (reader: Reader): KvMessage | undefined {
+export function readValueResponse(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let revision = 0
@@ -134,13 +175,28 @@ export function readValueResponse (reader: Reader): KvMessage | undefined {
       case 0:
         requireFields('value', seen, VALUE_REQUIRED)
         if (value === undefined) return undefined
-        return { kind: 'response', response: withExpiry({ id, kind: 'value', value, revision: revisionFrom(revision), ageMsMax }, expiresAtMs) }
-      case 1: id = reader.uint(); break
-      case 2: revision = reader.uint(); break
-      case 3: ageMsMax = reader.uint(); break
-      case 4: value = readValue(reader); break
-      case 5: expiresAtMs = readTimeMs(reader); break
-      default: reader.skip(); continue
+        return {
+          kind: 'response',
+          response: withExpiry({ id, kind: 'value', value, revision: revisionFrom(revision), ageMsMax }, expiresAtMs)
+        }
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        revision = reader.uint()
+        break
+      case 3:
+        ageMsMax = reader.uint()
+        break
+      case 4:
+        value = readValue(reader)
+        break
+      case 5:
+        expiresAtMs = readTimeMs(reader)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -149,7 +205,7 @@ export function readValueResponse (reader: Reader): KvMessage | undefined {
 const FAILED_REQUIRED = fieldSet(1, 2, 3, 4)
 
 /** Returns undefined if the failure code is unknown, which means that the sender runs a newer version. */
-export function readFailed (reader: Reader): KvMessage | undefined {
+export function readFailed(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let code = 0
@@ -162,13 +218,26 @@ export function readFailed (reader: Reader): KvMessage | undefined {
         requireFields('failed', seen, FAILED_REQUIRED)
         const name = failureByNumber[code]
         if (name === undefined) return undefined
-        return { kind: 'response', response: { id, kind: 'failed', code: name, master: optionalMemberFrom(master), reason } }
+        return {
+          kind: 'response',
+          response: { id, kind: 'failed', code: name, master: optionalMemberFrom(master), reason }
+        }
       }
-      case 1: id = reader.uint(); break
-      case 2: code = reader.uint(); break
-      case 3: master = reader.uint(); break
-      case 4: reason = reader.string(REASON_SIZE_BYTES_MAX); break
-      default: reader.skip(); continue
+      case 1:
+        id = reader.uint()
+        break
+      case 2:
+        code = reader.uint()
+        break
+      case 3:
+        master = reader.uint()
+        break
+      case 4:
+        reason = reader.string(REASON_SIZE_BYTES_MAX)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }

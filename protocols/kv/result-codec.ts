@@ -5,19 +5,38 @@ import { readInteger, readValue, writeInteger, writeValue } from './keys-and-val
 import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
 import type { InvalidReason, OperationResult, StoreResult } from './transaction.js'
 
-const numberByKind = { committed: 1, conflict: 2, invalid: 3, refused: 4, cleared: 5, 'time-logged': 6 } as const satisfies Record<StoreResult['kind'], number>
+const numberByKind = {
+  committed: 1,
+  conflict: 2,
+  invalid: 3,
+  refused: 4,
+  cleared: 5,
+  'time-logged': 6
+} as const satisfies Record<StoreResult['kind'], number>
 const kindByNumber = namesByNumber<StoreResult['kind']>(numberByKind)
-const numberByOperation = { value: 1, missing: 2, set: 3, delete: 4, add: 5, expiry: 6, invalid: 7 } as const satisfies Record<OperationResult['kind'], number>
+const numberByOperation = {
+  value: 1,
+  missing: 2,
+  set: 3,
+  delete: 4,
+  add: 5,
+  expiry: 6,
+  invalid: 7
+} as const satisfies Record<OperationResult['kind'], number>
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
-const numberByReason = { not_an_integer: 1, overflow: 2, answer_too_large: 3 } as const satisfies Record<InvalidReason, number>
+const numberByReason = { not_an_integer: 1, overflow: 2, answer_too_large: 3 } as const satisfies Record<
+  InvalidReason,
+  number
+>
 const reasonByNumber = namesByNumber<InvalidReason>(numberByReason)
 const numberByRefusal = { idempotency_key_reused: 1, idempotency_full: 2 } as const
 const refusalByNumber = namesByNumber(numberByRefusal)
 
 /** The bytes of the values in a result. */
-export function resultValueBytes (result: StoreResult): number {
+export function resultValueBytes(result: StoreResult): number {
   let bytes = 0
-  if (result.kind === 'committed') for (const each of result.results ?? []) if (each.kind === 'value') bytes += each.value.length
+  if (result.kind === 'committed')
+    for (const each of result.results ?? []) if (each.kind === 'value') bytes += each.value.length
   return bytes
 }
 
@@ -26,7 +45,7 @@ export const resultSizeGuess = (result: StoreResult): number =>
   24 + resultValueBytes(result) + (result.kind === 'committed' ? 32 * (result.results?.length ?? 0) : 0)
 
 /** Writes the fields of a `StoreResult`. */
-export function writeStoreResult (writer: Writer, result: StoreResult): void {
+export function writeStoreResult(writer: Writer, result: StoreResult): void {
   writer.uint(1, numberByKind[result.kind])
   switch (result.kind) {
     case 'committed':
@@ -34,23 +53,41 @@ export function writeStoreResult (writer: Writer, result: StoreResult): void {
       if (result.results === undefined) writer.uint(3, 1)
       else for (const each of result.results) writeOperationResult(writer, each)
       return
-    case 'conflict': writer.uint(2, result.revision).uint(3, result.check); return
-    case 'invalid': writer.uint(3, result.operation).uint(4, numberByReason[result.reason]); return
-    case 'refused': writer.uint(4, numberByRefusal[result.reason]); return
-    case 'cleared': writer.uint(2, result.revision).uint(3, result.keyCount).uint(4, result.last); return
+    case 'conflict':
+      writer.uint(2, result.revision).uint(3, result.check)
+      return
+    case 'invalid':
+      writer.uint(3, result.operation).uint(4, numberByReason[result.reason])
+      return
+    case 'refused':
+      writer.uint(4, numberByRefusal[result.reason])
+      return
+    case 'cleared':
+      writer.uint(2, result.revision).uint(3, result.keyCount).uint(4, result.last)
+      return
     case 'time-logged':
   }
 }
 
-function writeOperationResult (writer: Writer, result: OperationResult): void {
+function writeOperationResult(writer: Writer, result: OperationResult): void {
   const begun = writer.begin(5, result.kind === 'value' ? result.value.length : 0)
   writer.uint(1, numberByOperation[result.kind])
   switch (result.kind) {
-    case 'value': writer.uint(2, result.revision); break
-    case 'set': writer.bool(3, result.created); break
-    case 'delete': writer.bool(3, result.deleted); break
-    case 'expiry': writer.uint(2, result.revision).bool(3, result.hadExpiry); break
-    case 'invalid': writer.uint(3, numberByReason[result.reason]); break
+    case 'value':
+      writer.uint(2, result.revision)
+      break
+    case 'set':
+      writer.bool(3, result.created)
+      break
+    case 'delete':
+      writer.bool(3, result.deleted)
+      break
+    case 'expiry':
+      writer.uint(2, result.revision).bool(3, result.hadExpiry)
+      break
+    case 'invalid':
+      writer.uint(3, numberByReason[result.reason])
+      break
     case 'add':
     case 'missing':
   }
@@ -61,7 +98,7 @@ function writeOperationResult (writer: Writer, result: OperationResult): void {
 }
 
 /** Equal results give equal bytes. */
-export function encodeStoreResult (result: StoreResult): Buffer {
+export function encodeStoreResult(result: StoreResult): Buffer {
   const writer = new Writer(resultSizeGuess(result))
   writeStoreResult(writer, result)
   return writer.finish()
@@ -71,7 +108,7 @@ export function encodeStoreResult (result: StoreResult): Buffer {
 export const decodeStoreResult = (bytes: Uint8Array): StoreResult => readStoreResult(new Reader(bytes))
 
 /** @throws {DecodeError} */
-export function readStoreResult (reader: Reader): StoreResult {
+export function readStoreResult(reader: Reader): StoreResult {
   const numbers = [0, 0, 0, 0, 0]
   const results: OperationResult[] = []
   let seen = 0
@@ -80,25 +117,32 @@ export function readStoreResult (reader: Reader): StoreResult {
       numbers[field] = reader.uint()
       seen = markSeen(seen, field)
     } else if (field !== 5) reader.skip()
-    else if (results.push(readOperationResult(reader.message())) > TRANSACTION_OPERATION_COUNT_MAX) throw new DecodeError('too many results of operations')
+    else if (results.push(readOperationResult(reader.message())) > TRANSACTION_OPERATION_COUNT_MAX)
+      throw new DecodeError('too many results of operations')
   }
   const [, kind = 0, second = 0, third = 0, fourth = 0] = numbers
   const revision = revisionFrom(second)
   switch (known(kindByNumber[kind])) {
     case 'committed': {
       const result = { kind: 'committed', revision, results: third === 0 ? results : undefined } as const
-      if (resultValueBytes(result) > TRANSACTION_SIZE_BYTES_MAX) throw new DecodeError('a result with more than 4 MiB of values')
+      if (resultValueBytes(result) > TRANSACTION_SIZE_BYTES_MAX)
+        throw new DecodeError('a result with more than 4 MiB of values')
       return result
     }
-    case 'conflict': return { kind: 'conflict', check: third, revision }
-    case 'invalid': return { kind: 'invalid', operation: third, reason: known(reasonByNumber[fourth]) }
-    case 'refused': return { kind: 'refused', reason: known(refusalByNumber[fourth]) }
-    case 'cleared': return { kind: 'cleared', revision, keyCount: third, last: bucketFrom(fourth) }
-    case 'time-logged': return { kind: 'time-logged' }
+    case 'conflict':
+      return { kind: 'conflict', check: third, revision }
+    case 'invalid':
+      return { kind: 'invalid', operation: third, reason: known(reasonByNumber[fourth]) }
+    case 'refused':
+      return { kind: 'refused', reason: known(refusalByNumber[fourth]) }
+    case 'cleared':
+      return { kind: 'cleared', revision, keyCount: third, last: bucketFrom(fourth) }
+    case 'time-logged':
+      return { kind: 'time-logged' }
   }
 }
 
-function readOperationResult (reader: Reader): OperationResult {
+function readOperationResult(reader: Reader): OperationResult {
   const numbers: Array<number | undefined> = []
   let value: Uint8Array | undefined
   let sum: bigint | undefined
@@ -115,23 +159,33 @@ function readOperationResult (reader: Reader): OperationResult {
   }
   const [, kind = 0, revision = 0, third = 0, expiresAtMs] = numbers
   switch (known(operationByNumber[kind])) {
-    case 'value': return withExpiry({ kind: 'value', value: known(value), revision: revisionFrom(revision) }, expiresAtMs)
-    case 'missing': return { kind: 'missing' }
-    case 'set': return withExpiry({ kind: 'set', created: third !== 0 }, expiresAtMs)
-    case 'delete': return { kind: 'delete', deleted: third !== 0 }
-    case 'add': return withExpiry({ kind: 'add', sum: known(sum) }, expiresAtMs)
-    case 'expiry': return withExpiry({ kind: 'expiry', revision: revisionFrom(revision), hadExpiry: third !== 0 }, expiresAtMs)
-    case 'invalid': return { kind: 'invalid', reason: known(reasonByNumber[third]) }
+    case 'value':
+      return withExpiry({ kind: 'value', value: known(value), revision: revisionFrom(revision) }, expiresAtMs)
+    case 'missing':
+      return { kind: 'missing' }
+    case 'set':
+      return withExpiry({ kind: 'set', created: third !== 0 }, expiresAtMs)
+    case 'delete':
+      return { kind: 'delete', deleted: third !== 0 }
+    case 'add':
+      return withExpiry({ kind: 'add', sum: known(sum) }, expiresAtMs)
+    case 'expiry':
+      return withExpiry({ kind: 'expiry', revision: revisionFrom(revision), hadExpiry: third !== 0 }, expiresAtMs)
+    case 'invalid':
+      return { kind: 'invalid', reason: known(reasonByNumber[third]) }
   }
 }
 
-function known<Value> (value: Value | undefined): Value {
+function known<Value>(value: Value | undefined): Value {
   if (value === undefined) throw new DecodeError('a result that is incomplete, or of an unknown kind')
   return value
 }
 
 /** Adds `expiresAtMs` to a new object, unless it is undefined. */
-export function withExpiry<const Fields extends object> (fields: Fields, expiresAtMs: number | undefined): Fields & { readonly expiresAtMs?: number } {
+export function withExpiry<const Fields extends object>(
+  fields: Fields,
+  expiresAtMs: number | undefined
+): Fields & { readonly expiresAtMs?: number } {
   if (expiresAtMs !== undefined) (fields as { expiresAtMs?: number }).expiresAtMs = expiresAtMs
   return fields
 }

@@ -28,7 +28,7 @@ export const savedKeyBytes = ({ key, value, expiresAtMs }: SavedKey): number =>
 export const compareSavedKeys = (left: SavedKey, right: SavedKey): number =>
   left.bucket - right.bucket || left.database - right.database || Buffer.compare(left.key, right.key)
 
-export function encodeSavedKeys (keys: readonly SavedKey[]): Buffer {
+export function encodeSavedKeys(keys: readonly SavedKey[]): Buffer {
   const bytes = Buffer.allocUnsafe(keys.reduce((sum, saved) => sum + savedKeyBytes(saved), 0))
   let at = 0
   for (const { bucket, database, key, value, expiresAtMs } of keys) {
@@ -46,7 +46,7 @@ export function encodeSavedKeys (keys: readonly SavedKey[]): Buffer {
 }
 
 /** Keys and values are views of the input. @throws {DecodeError} */
-export function decodeSavedKeys (input: Uint8Array): SavedKey[] {
+export function decodeSavedKeys(input: Uint8Array): SavedKey[] {
   const bytes = Buffer.from(input.buffer, input.byteOffset, input.length)
   const keys: SavedKey[] = []
   for (let at = 0; at < bytes.length;) {
@@ -58,9 +58,19 @@ export function decodeSavedKeys (input: Uint8Array): SavedKey[] {
     const end = valueAt + bytes.readUIntBE(at + 7, 3)
     const expiresAtMs = kind === KIND.expiring ? bytes.readUIntBE(at + HEAD_BYTES, EXPIRY_BYTES) : undefined
     if (end > bytes.length) throw new DecodeError(`key ${keys.length + 1} is cut off`)
-    const isSized = valueAt > keyAt && valueAt - keyAt <= KEY_SIZE_BYTES_MAX && end - valueAt <= (kind === KIND.deleted ? 0 : VALUE_SIZE_BYTES_MAX)
-    if (!isSized || kind > KIND.deleted || bucket >= BUCKET_COUNT || (expiresAtMs ?? 0) > TIME_MS_MAX) throw new DecodeError(`key ${keys.length + 1} is beyond the limits of the store`)
-    keys.push({ bucket, database: bytes.readUInt16BE(at + 3), key: bytes.subarray(keyAt, valueAt), value: kind === KIND.deleted ? undefined : bytes.subarray(valueAt, end), expiresAtMs })
+    const isSized =
+      valueAt > keyAt &&
+      valueAt - keyAt <= KEY_SIZE_BYTES_MAX &&
+      end - valueAt <= (kind === KIND.deleted ? 0 : VALUE_SIZE_BYTES_MAX)
+    if (!isSized || kind > KIND.deleted || bucket >= BUCKET_COUNT || (expiresAtMs ?? 0) > TIME_MS_MAX)
+      throw new DecodeError(`key ${keys.length + 1} is beyond the limits of the store`)
+    keys.push({
+      bucket,
+      database: bytes.readUInt16BE(at + 3),
+      key: bytes.subarray(keyAt, valueAt),
+      value: kind === KIND.deleted ? undefined : bytes.subarray(valueAt, end),
+      expiresAtMs
+    })
     at = end
   }
   return keys

@@ -83,22 +83,32 @@ const FOUND_OVERHEAD_BYTES_MAX = 32
 /** The bytes of a key and its value, as `bytesMax` counts them. */
 export const foundBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
 
-export const scanQuerySizeGuess = ({ span, after }: ScanQuery): number => SCAN_OVERHEAD_BYTES_MAX + span.from.length + (span.to?.length ?? 0) + (after?.length ?? 0)
+export const scanQuerySizeGuess = ({ span, after }: ScanQuery): number =>
+  SCAN_OVERHEAD_BYTES_MAX + span.from.length + (span.to?.length ?? 0) + (after?.length ?? 0)
 
-export function scanResultSizeGuess ({ keys, after }: ScanResult): number {
+export function scanResultSizeGuess({ keys, after }: ScanResult): number {
   let sizeBytes = SCAN_OVERHEAD_BYTES_MAX + (after?.length ?? 0)
   for (const found of keys) sizeBytes += FOUND_OVERHEAD_BYTES_MAX + foundBytes(found)
   return sizeBytes
 }
 
-export function writeScanQuery (writer: Writer, query: ScanQuery): void {
-  writer.uint(1, query.database).uint(2, query.buckets.first).uint(3, query.buckets.last).uint(4, query.countMax).uint(5, query.bytesMax)
-  writer.bool(6, query.reverse).bool(7, query.order === 'any').bool(8, query.withValues).bytes(9, query.span.from)
+export function writeScanQuery(writer: Writer, query: ScanQuery): void {
+  writer
+    .uint(1, query.database)
+    .uint(2, query.buckets.first)
+    .uint(3, query.buckets.last)
+    .uint(4, query.countMax)
+    .uint(5, query.bytesMax)
+  writer
+    .bool(6, query.reverse)
+    .bool(7, query.order === 'any')
+    .bool(8, query.withValues)
+    .bytes(9, query.span.from)
   if (query.span.to !== undefined) writer.bytes(10, query.span.to)
   if (query.after !== undefined) writeKey(writer, 11, query.after)
 }
 
-function bucketsFrom (first: number, last: number): BucketRange {
+function bucketsFrom(first: number, last: number): BucketRange {
   if (first > last) throw new DecodeError(`buckets from ${first} down to ${last}`)
   return { first: bucketFrom(first), last: bucketFrom(last) }
 }
@@ -106,7 +116,7 @@ function bucketsFrom (first: number, last: number): BucketRange {
 const SCAN_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7, 8, 9)
 
 /** @throws {DecodeError} */
-export function readScanQuery (reader: Reader): ScanQuery {
+export function readScanQuery(reader: Reader): ScanQuery {
   let [seen, database, first, last, countMax, bytesMax] = [0, 0, 0, 0, 0, 0]
   let [reverse, isAnyOrder, withValues] = [false, false, false]
   let from: Uint8Array = new Uint8Array(0)
@@ -114,27 +124,63 @@ export function readScanQuery (reader: Reader): ScanQuery {
   let after: Uint8Array | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: database = readDatabase(reader); break
-      case 2: first = reader.uint(); break
-      case 3: last = reader.uint(); break
-      case 4: countMax = reader.uint(); break
-      case 5: bytesMax = reader.uint(); break
-      case 6: reverse = reader.bool(); break
-      case 7: isAnyOrder = reader.bool(); break
-      case 8: withValues = reader.bool(); break
-      case 9: from = reader.bytes(KEY_SIZE_BYTES_MAX + 1); break
-      case 10: to = reader.bytes(KEY_SIZE_BYTES_MAX + 1); break
-      case 11: after = readAnyKey(reader); break
-      default: reader.skip(); continue
+      case 1:
+        database = readDatabase(reader)
+        break
+      case 2:
+        first = reader.uint()
+        break
+      case 3:
+        last = reader.uint()
+        break
+      case 4:
+        countMax = reader.uint()
+        break
+      case 5:
+        bytesMax = reader.uint()
+        break
+      case 6:
+        reverse = reader.bool()
+        break
+      case 7:
+        isAnyOrder = reader.bool()
+        break
+      case 8:
+        withValues = reader.bool()
+        break
+      case 9:
+        from = reader.bytes(KEY_SIZE_BYTES_MAX + 1)
+        break
+      case 10:
+        to = reader.bytes(KEY_SIZE_BYTES_MAX + 1)
+        break
+      case 11:
+        after = readAnyKey(reader)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
   requireFields('scan', seen, SCAN_REQUIRED)
-  if (countMax < 1 || countMax > SCAN_COUNT_MAX || bytesMax > SCAN_BYTES_MAX) throw new DecodeError(`a scan for ${countMax} keys and ${bytesMax} bytes`)
-  return { kind: 'scan', database, buckets: bucketsFrom(first, last), span: { from, to }, reverse, order: isAnyOrder ? 'any' : 'bytes', after, withValues, countMax, bytesMax }
+  if (countMax < 1 || countMax > SCAN_COUNT_MAX || bytesMax > SCAN_BYTES_MAX)
+    throw new DecodeError(`a scan for ${countMax} keys and ${bytesMax} bytes`)
+  return {
+    kind: 'scan',
+    database,
+    buckets: bucketsFrom(first, last),
+    span: { from, to },
+    reverse,
+    order: isAnyOrder ? 'any' : 'bytes',
+    after,
+    withValues,
+    countMax,
+    bytesMax
+  }
 }
 
-export function writeScanResult (writer: Writer, { keys, last, after }: ScanResult): void {
+export function writeScanResult(writer: Writer, { keys, last, after }: ScanResult): void {
   writer.uint(1, last)
   if (after !== undefined) writeKey(writer, 2, after)
   for (const found of keys) {
@@ -148,19 +194,26 @@ export function writeScanResult (writer: Writer, { keys, last, after }: ScanResu
 }
 
 /** Keys and values are views of the input. @throws {DecodeError} */
-export function readScanResult (reader: Reader): ScanResult {
+export function readScanResult(reader: Reader): ScanResult {
   const keys: FoundKey[] = []
   let seen = 0
   let last = 0
   let after: Uint8Array | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: last = reader.uint(); break
-      case 2: after = readAnyKey(reader); break
+      case 1:
+        last = reader.uint()
+        break
+      case 2:
+        after = readAnyKey(reader)
+        break
       case 3:
-        if (keys.push(readFoundKey(reader.message())) > SCAN_COUNT_MAX) throw new DecodeError(`a scan result with more than ${SCAN_COUNT_MAX} keys`)
+        if (keys.push(readFoundKey(reader.message())) > SCAN_COUNT_MAX)
+          throw new DecodeError(`a scan result with more than ${SCAN_COUNT_MAX} keys`)
         continue
-      default: reader.skip(); continue
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -168,7 +221,7 @@ export function readScanResult (reader: Reader): ScanResult {
   return { kind: 'scan', keys, last: bucketFrom(last), after }
 }
 
-function readFoundKey (reader: Reader): FoundKey {
+function readFoundKey(reader: Reader): FoundKey {
   let seen = 0
   let key: Uint8Array | undefined
   let revision: number | undefined
@@ -176,11 +229,21 @@ function readFoundKey (reader: Reader): FoundKey {
   let expiresAtMs: number | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: key = readAnyKey(reader); break
-      case 2: revision = reader.uint(); break
-      case 3: value = readValue(reader); break
-      case 4: expiresAtMs = readTimeMs(reader); break
-      default: reader.skip(); continue
+      case 1:
+        key = readAnyKey(reader)
+        break
+      case 2:
+        revision = reader.uint()
+        break
+      case 3:
+        value = readValue(reader)
+        break
+      case 4:
+        expiresAtMs = readTimeMs(reader)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -189,48 +252,53 @@ function readFoundKey (reader: Reader): FoundKey {
 }
 
 /** Leaves out the fields that are undefined, without the cost of `...` for each key. */
-export function foundKey (key: Uint8Array, revision: Revision, value: Uint8Array | undefined, expiresAtMs: number | undefined): FoundKey {
+export function foundKey(
+  key: Uint8Array,
+  revision: Revision,
+  value: Uint8Array | undefined,
+  expiresAtMs: number | undefined
+): FoundKey {
   if (value === undefined) return expiresAtMs === undefined ? { key, revision } : { key, revision, expiresAtMs }
   return expiresAtMs === undefined ? { key, revision, value } : { key, revision, value, expiresAtMs }
 }
 
-export function writeCountQuery (writer: Writer, { database, buckets }: CountQuery): void {
+export function writeCountQuery(writer: Writer, { database, buckets }: CountQuery): void {
   writer.uint(1, database).uint(2, buckets.first).uint(3, buckets.last)
 }
 
 /** @throws {DecodeError} */
-export function readCountQuery (reader: Reader): CountQuery {
+export function readCountQuery(reader: Reader): CountQuery {
   const [database, first, last] = readUints('count', reader, 3)
   if (database > DATABASE_MAX) throw new DecodeError(`there is no database ${database}`)
   return { kind: 'count', database, buckets: bucketsFrom(first, last) }
 }
 
-export function writeCountResult (writer: Writer, { last, keyCount, sizeBytes }: CountResult): void {
+export function writeCountResult(writer: Writer, { last, keyCount, sizeBytes }: CountResult): void {
   writer.uint(1, last).uint(2, keyCount).uint(3, sizeBytes)
 }
 
 /** @throws {DecodeError} */
-export function readCountResult (reader: Reader): CountResult {
+export function readCountResult(reader: Reader): CountResult {
   const [last, keyCount, sizeBytes] = readUints('count result', reader, 3)
   return { kind: 'count', last: bucketFrom(last), keyCount, sizeBytes }
 }
 
-export function writePlaceQuery (writer: Writer, { bucket, subject, place }: PlaceQuery): void {
+export function writePlaceQuery(writer: Writer, { bucket, subject, place }: PlaceQuery): void {
   writer.uint(1, bucket).uint(2, subject).uint(3, place)
 }
 
 /** @throws {DecodeError} */
-export function readPlaceQuery (reader: Reader): PlaceQuery {
+export function readPlaceQuery(reader: Reader): PlaceQuery {
   const [bucket, subject, place] = readUints('place', reader, 3)
   return { kind: 'place', bucket: bucketFrom(bucket), subject, place }
 }
 
-export function writePlaceResult (writer: Writer, { after }: PlaceResult): void {
+export function writePlaceResult(writer: Writer, { after }: PlaceResult): void {
   if (after !== undefined) writeKey(writer, 1, after)
 }
 
 /** @throws {DecodeError} */
-export function readPlaceResult (reader: Reader): PlaceResult {
+export function readPlaceResult(reader: Reader): PlaceResult {
   let seen = 0
   let after: Uint8Array | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {

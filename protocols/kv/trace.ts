@@ -13,14 +13,20 @@ export interface ReplicaTrace {
   readonly voters: number
 }
 
-export function writeTrace (writer: Writer, field: number, trace: ReplicaTrace | undefined): void {
+export function writeTrace(writer: Writer, field: number, trace: ReplicaTrace | undefined): void {
   if (trace === undefined) return
   const begun = writer.begin(field)
-  writer.uint(1, trace.micros).uint(2, trace.term).uint(3, trace.master ?? 0).uint(4, trace.acknowledgements).uint(5, trace.voters).end(begun)
+  writer
+    .uint(1, trace.micros)
+    .uint(2, trace.term)
+    .uint(3, trace.master ?? 0)
+    .uint(4, trace.acknowledgements)
+    .uint(5, trace.voters)
+    .end(begun)
 }
 
 /** @throws {DecodeError} */
-export function readTrace (reader: Reader): ReplicaTrace {
+export function readTrace(reader: Reader): ReplicaTrace {
   const [micros, term, master, acknowledgements, voters] = readUints('trace', reader, 5)
   return { micros, term: termFrom(term), master: optionalMemberFrom(master), acknowledgements, voters }
 }

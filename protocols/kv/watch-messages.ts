@@ -28,8 +28,8 @@ export type PullRefusal = 'forgotten' | 'masterless' | 'elsewhere'
 
 export type PullAnswer =
   /** If `span.after` equals `span.upTo`, nothing has changed, and the replica has a master. */
-  | { readonly kind: 'pulled', readonly id: number, readonly span: ChangeSpan }
-  | { readonly kind: 'pull-refused', readonly id: number, readonly reason: PullRefusal }
+  | { readonly kind: 'pulled'; readonly id: number; readonly span: ChangeSpan }
+  | { readonly kind: 'pull-refused'; readonly id: number; readonly reason: PullRefusal }
 
 /** Buckets whose history has to be kept for another `forMs`. */
 export interface WatchedRange {
@@ -37,20 +37,28 @@ export interface WatchedRange {
   readonly forMs: number
 }
 
-export type WatchMessage = PullRequest | PullAnswer | { readonly kind: 'keep-history', readonly watched: readonly WatchedRange[] }
+export type WatchMessage =
+  | PullRequest
+  | PullAnswer
+  | { readonly kind: 'keep-history'; readonly watched: readonly WatchedRange[] }
 
 const numberByRefusal = { forgotten: 1, masterless: 2, elsewhere: 3 } as const satisfies Record<PullRefusal, number>
 const refusalByNumber = namesByNumber(numberByRefusal)
 
-export function watchMessageSizeGuess (message: WatchMessage): number {
+export function watchMessageSizeGuess(message: WatchMessage): number {
   if (message.kind === 'pulled') return 16 + spanBytes(message.span)
   return message.kind === 'keep-history' ? 16 * message.watched.length : 48
 }
 
-export function writeWatchMessage (writer: Writer, message: WatchMessage): void {
+export function writeWatchMessage(writer: Writer, message: WatchMessage): void {
   switch (message.kind) {
     case 'pull':
-      writer.uint(1, message.id).uint(2, message.recoveryCount).uint(3, message.bucket).uint(4, message.after).bool(5, message.mayWait)
+      writer
+        .uint(1, message.id)
+        .uint(2, message.recoveryCount)
+        .uint(3, message.bucket)
+        .uint(4, message.after)
+        .bool(5, message.mayWait)
       writer.uint(6, message.range.first).uint(7, message.range.last)
       return
     case 'pulled': {
@@ -59,17 +67,23 @@ export function writeWatchMessage (writer: Writer, message: WatchMessage): void 
       writer.end(begun)
       return
     }
-    case 'pull-refused': writer.uint(1, message.id).uint(2, numberByRefusal[message.reason]); return
-    case 'keep-history': writeWatchedRanges(writer, message.watched)
+    case 'pull-refused':
+      writer.uint(1, message.id).uint(2, numberByRefusal[message.reason])
+      return
+    case 'keep-history':
+      writeWatchedRanges(writer, message.watched)
   }
 }
 
-export function writeWatchedRanges (writer: Writer, watched: readonly WatchedRange[]): void {
-  for (const { range, forMs } of watched) writer.message(1, () => { writer.uint(1, range.first).uint(2, range.last).uint(3, forMs) })
+export function writeWatchedRanges(writer: Writer, watched: readonly WatchedRange[]): void {
+  for (const { range, forMs } of watched)
+    writer.message(1, () => {
+      writer.uint(1, range.first).uint(2, range.last).uint(3, forMs)
+    })
 }
 
 /** @throws {DecodeError}, like the other readers in this file */
-export function readWatchedRanges (reader: Reader): WatchedRange[] {
+export function readWatchedRanges(reader: Reader): WatchedRange[] {
   const watched: WatchedRange[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field !== 1) {
@@ -83,15 +97,27 @@ export function readWatchedRanges (reader: Reader): WatchedRange[] {
   return watched
 }
 
-export const readKeepHistory = (reader: Reader): WatchMessage => ({ kind: 'keep-history', watched: readWatchedRanges(reader) })
+export const readKeepHistory = (reader: Reader): WatchMessage => ({
+  kind: 'keep-history',
+  watched: readWatchedRanges(reader)
+})
 
-export function readPull (reader: Reader): WatchMessage {
+export function readPull(reader: Reader): WatchMessage {
   const [id, recoveryCount, bucket, after, mayWait, first, last] = readUints('Pull', reader, 7)
-  if (bucket < first || bucket > last) throw new DecodeError(`a pull for bucket ${bucket} of the buckets ${first} to ${last}`)
-  return { kind: 'pull', id, recoveryCount, bucket: bucketFrom(bucket), after: revisionFrom(after), mayWait: mayWait !== 0, range: bucketRangeFrom(first, last) }
+  if (bucket < first || bucket > last)
+    throw new DecodeError(`a pull for bucket ${bucket} of the buckets ${first} to ${last}`)
+  return {
+    kind: 'pull',
+    id,
+    recoveryCount,
+    bucket: bucketFrom(bucket),
+    after: revisionFrom(after),
+    mayWait: mayWait !== 0,
+    range: bucketRangeFrom(first, last)
+  }
 }
 
-export function readPulled (reader: Reader): WatchMessage | undefined {
+export function readPulled(reader: Reader): WatchMessage | undefined {
   let [id, seen] = [0, 0]
   let span: ChangeSpan | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -105,7 +131,7 @@ export function readPulled (reader: Reader): WatchMessage | undefined {
 }
 
 /** Returns undefined for a reason that only a newer version knows. */
-export function readPullRefused (reader: Reader): WatchMessage | undefined {
+export function readPullRefused(reader: Reader): WatchMessage | undefined {
   const [id, number] = readUints('PullRefused', reader, 2)
   const reason = refusalByNumber[number]
   return reason && { kind: 'pull-refused', id, reason }

@@ -6,17 +6,28 @@ import { batchNumberFrom, epochFrom, fieldSet, markSeen, readPeerId, requireFiel
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import {
-  DIGEST_VERSION_COUNT_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_TARGET, PROBE_UPDATE_COUNT_MAX,
+  DIGEST_VERSION_COUNT_MAX,
+  MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
+  MEMBERSHIP_FRAME_SIZE_BYTES_TARGET,
+  PROBE_UPDATE_COUNT_MAX,
   SYNC_RECORD_COUNT_MAX
 } from './limits.js'
 import type { MemberRecord, MembershipMessage, MemberVersion, ProbeHeader } from './messages.js'
-import { readRecord, readVersion, recordsSizeGuess, VERSION_SIZE_GUESS, writeRecord, writeVersion } from './record-codec.js'
+import {
+  readRecord,
+  readVersion,
+  recordsSizeGuess,
+  VERSION_SIZE_GUESS,
+  writeRecord,
+  writeVersion
+} from './record-codec.js'
 
-const fieldByKind = {
-  'ping': 1, 'ack': 2, 'ping-request': 3, 'nack': 4, 'sync': 5, 'digest': 6
-} as const satisfies Record<MembershipMessage['kind'], number>
+const fieldByKind = { ping: 1, ack: 2, 'ping-request': 3, nack: 4, sync: 5, digest: 6 } as const satisfies Record<
+  MembershipMessage['kind'],
+  number
+>
 
-function writeProbe (writer: Writer, probe: ProbeHeader, target: PeerId | undefined): void {
+function writeProbe(writer: Writer, probe: ProbeHeader, target: PeerId | undefined): void {
   assert(probe.updates.length <= PROBE_UPDATE_COUNT_MAX, 'a probe with more updates than a receiver accepts')
   writer.uint(1, probe.sequence).uint(2, probe.epoch).uint(3, probe.durableBatch)
   for (const update of probe.updates) writeRecord(writer, 4, update)
@@ -26,7 +37,7 @@ function writeProbe (writer: Writer, probe: ProbeHeader, target: PeerId | undefi
 }
 
 /** Reads a `Probe` or a `TargetedProbe` (see membership.proto). Only the latter has a target. */
-function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly target: PeerId | undefined } {
+function readProbe(reader: Reader): { readonly header: ProbeHeader; readonly target: PeerId | undefined } {
   const updates: MemberRecord[] = []
   let seen = 0
   let sequence = 0
@@ -34,16 +45,25 @@ function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly ta
   let durableBatch = 0
   let updateCount = 0
   let target: PeerId | undefined
-  const time: { askedMs?: number, clock?: ClockReading } = {}
+  const time: { askedMs?: number; clock?: ClockReading } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
       case 0:
         requireFields('probe', seen, PROBE_REQUIRED)
-        return { header: { sequence, epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), updates, ...time }, target }
-      case 1: sequence = reader.uint(); break
-      case 2: epoch = reader.uint(); break
-      case 3: durableBatch = reader.uint(); break
+        return {
+          header: { sequence, epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), updates, ...time },
+          target
+        }
+      case 1:
+        sequence = reader.uint()
+        break
+      case 2:
+        epoch = reader.uint()
+        break
+      case 3:
+        durableBatch = reader.uint()
+        break
       case 4: {
         updateCount++
         if (updateCount > PROBE_UPDATE_COUNT_MAX) throw new DecodeError('too many updates in a probe')
@@ -51,10 +71,18 @@ function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly ta
         if (update !== undefined) updates.push(update)
         continue
       }
-      case 5: target = readPeerId(reader); break
-      case 6: time.askedMs = reader.uint(); break
-      case 7: time.clock = readClockReading(reader.message()); break
-      default: reader.skip(); continue
+      case 5:
+        target = readPeerId(reader)
+        break
+      case 6:
+        time.askedMs = reader.uint()
+        break
+      case 7:
+        time.clock = readClockReading(reader.message())
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -62,15 +90,19 @@ function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly ta
 
 const PROBE_REQUIRED = fieldSet(1, 2, 3)
 
-const readUntargeted = (kind: 'ping' | 'ack') => (reader: Reader): MembershipMessage => ({ kind, ...readProbe(reader).header })
+const readUntargeted =
+  (kind: 'ping' | 'ack') =>
+  (reader: Reader): MembershipMessage => ({ kind, ...readProbe(reader).header })
 
-const readTargeted = (kind: 'ping-request' | 'nack') => (reader: Reader): MembershipMessage => {
-  const { header, target } = readProbe(reader)
-  if (target === undefined) throw new DecodeError(`${kind} without a target`)
-  return { kind, target, ...header }
-}
+const readTargeted =
+  (kind: 'ping-request' | 'nack') =>
+  (reader: Reader): MembershipMessage => {
+    const { header, target } = readProbe(reader)
+    if (target === undefined) throw new DecodeError(`${kind} without a target`)
+    return { kind, target, ...header }
+  }
 
-function readSync (reader: Reader): MembershipMessage {
+function readSync(reader: Reader): MembershipMessage {
   const records: MemberRecord[] = []
   let recordCount = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -88,7 +120,7 @@ function readSync (reader: Reader): MembershipMessage {
 
 const DIGEST_REQUIRED = fieldSet(1)
 
-function readDigest (reader: Reader): MembershipMessage {
+function readDigest(reader: Reader): MembershipMessage {
   const listed: MemberVersion[] = []
   const remembered: MemberVersion[] = []
   let seen = 0
@@ -113,20 +145,24 @@ function readDigest (reader: Reader): MembershipMessage {
         if (version !== undefined) (field === 2 ? listed : remembered).push(version)
         break
       }
-      default: reader.skip()
+      default:
+        reader.skip()
     }
   }
 }
 
-function writeDigest (writer: Writer, digest: MembershipMessage & { readonly kind: 'digest' }): void {
+function writeDigest(writer: Writer, digest: MembershipMessage & { readonly kind: 'digest' }): void {
   const { reply, listed, remembered } = digest
-  assert(Math.max(listed.length, remembered.length) <= DIGEST_VERSION_COUNT_MAX, 'a digest with more versions than a receiver accepts')
+  assert(
+    Math.max(listed.length, remembered.length) <= DIGEST_VERSION_COUNT_MAX,
+    'a digest with more versions than a receiver accepts'
+  )
   writer.bool(1, reply)
   for (const version of listed) writeVersion(writer, 2, version)
   for (const version of remembered) writeVersion(writer, 3, version)
 }
 
-function write (writer: Writer, message: MembershipMessage): void {
+function write(writer: Writer, message: MembershipMessage): void {
   switch (message.kind) {
     case 'ping':
     case 'ack':
@@ -145,11 +181,14 @@ function write (writer: Writer, message: MembershipMessage): void {
   }
 }
 
-function sizeGuess (message: MembershipMessage): number {
+function sizeGuess(message: MembershipMessage): number {
   switch (message.kind) {
-    case 'sync': return 8 + recordsSizeGuess(message.records)
-    case 'digest': return 8 + (message.listed.length + message.remembered.length) * (VERSION_SIZE_GUESS + 2)
-    default: return 128 + recordsSizeGuess(message.updates)
+    case 'sync':
+      return 8 + recordsSizeGuess(message.records)
+    case 'digest':
+      return 8 + (message.listed.length + message.remembered.length) * (VERSION_SIZE_GUESS + 2)
+    default:
+      return 128 + recordsSizeGuess(message.updates)
   }
 }
 
@@ -159,14 +198,23 @@ const codec: FrameCodec<MembershipMessage> = {
   sizeGuess,
   write,
   kindField: (message) => fieldByKind[message.kind],
-  decoders: [undefined, readUntargeted('ping'), readUntargeted('ack'), readTargeted('ping-request'), readTargeted('nack'), readSync, readDigest]
+  decoders: [
+    undefined,
+    readUntargeted('ping'),
+    readUntargeted('ack'),
+    readTargeted('ping-request'),
+    readTargeted('nack'),
+    readSync,
+    readDigest
+  ]
 }
 
 /** Encodes all messages as one frame, and asserts that they fit. */
 export const encodeMembershipFrame = (messages: readonly MembershipMessage[]): Buffer => encodeFrame(codec, messages)
 
 /** Encodes the messages in as many frames as they need. */
-export const encodeMembershipFrames = (messages: readonly MembershipMessage[]): Buffer[] => encodeFrames(codec, messages)
+export const encodeMembershipFrames = (messages: readonly MembershipMessage[]): Buffer[] =>
+  encodeFrames(codec, messages)
 
 /** @throws {DecodeError} */
 export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] => decodeFrame(codec, payload)
@@ -175,9 +223,11 @@ export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] 
  * Whether the frame contains an answer that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence 0
  * answers no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
  */
-export function holdsAnswer (payload: Uint8Array): boolean {
+export function holdsAnswer(payload: Uint8Array): boolean {
   try {
-    return decodeMembershipFrame(payload).some((message) => message.kind === 'nack' || (message.kind === 'ack' && message.sequence !== 0))
+    return decodeMembershipFrame(payload).some(
+      (message) => message.kind === 'nack' || (message.kind === 'ack' && message.sequence !== 0)
+    )
   } catch (error) {
     if (error instanceof DecodeError) return false
     throw error

@@ -59,8 +59,8 @@ export interface ProbeHeader {
 export type MembershipMessage =
   | ({ readonly kind: 'ping' } & ProbeHeader)
   | ({ readonly kind: 'ack' } & ProbeHeader)
-  | ({ readonly kind: 'ping-request', readonly target: PeerId } & ProbeHeader)
-  | ({ readonly kind: 'nack', readonly target: PeerId } & ProbeHeader)
+  | ({ readonly kind: 'ping-request'; readonly target: PeerId } & ProbeHeader)
+  | ({ readonly kind: 'nack'; readonly target: PeerId } & ProbeHeader)
   /**
    * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a digest with the versions of
    * all A's records, and sets `reply` to true. B answers with two messages: a `sync` with the records that are newer on B, and a digest that requests
@@ -68,6 +68,11 @@ export type MembershipMessage =
    * `listed` names current members, whose records can be requested. `remembered` names former members. The receiver sends its record of a former
    * member only if that record is newer than the version in the digest, or has the same version and says `alive` or `suspect`.
    */
-  | { readonly kind: 'digest', readonly reply: boolean, readonly listed: readonly MemberVersion[], readonly remembered: readonly MemberVersion[] }
+  | {
+      readonly kind: 'digest'
+      readonly reply: boolean
+      readonly listed: readonly MemberVersion[]
+      readonly remembered: readonly MemberVersion[]
+    }
   /** Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just connected. */
-  | { readonly kind: 'sync', readonly records: readonly MemberRecord[] }
+  | { readonly kind: 'sync'; readonly records: readonly MemberRecord[] }

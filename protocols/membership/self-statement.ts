@@ -10,9 +10,14 @@ const TAG = 'gokeydb/membership/self-statement/1'
  * is not included, because a node must be able to sign before it belongs to a cluster. Nor is the id needed: a node never belongs to more than one
  * cluster. Nothing is checked here: a malformed or oversized record is refused when it is decoded or received.
  */
-export function encodeSelfStatement (record: Omit<MemberRecord, 'signature'>): Uint8Array {
+export function encodeSelfStatement(record: Omit<MemberRecord, 'signature'>): Uint8Array {
   const writer = new Writer(256)
-  writer.string(1, TAG).string(2, record.peer).string(3, record.name).uint(4, record.generation).uint(5, record.incarnation)
+  writer
+    .string(1, TAG)
+    .string(2, record.peer)
+    .string(3, record.name)
+    .uint(4, record.generation)
+    .uint(5, record.incarnation)
   writer.bool(6, record.health === 'left')
   for (const multiaddr of record.multiaddrs) writer.string(7, multiaddr)
   writer.string(8, record.http)

@@ -4,7 +4,10 @@ import { fieldSet, indexFrom, markSeen, partitionFrom, readUints, requireFields,
 import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import {
-  APPEND_ENTRY_COUNT_MAX, APPEND_PAYLOADS_SIZE_BYTES_MAX, NODE_HEARTBEAT_WOKEN_COUNT_MAX, REPLICATION_FRAME_SIZE_BYTES_MAX,
+  APPEND_ENTRY_COUNT_MAX,
+  APPEND_PAYLOADS_SIZE_BYTES_MAX,
+  NODE_HEARTBEAT_WOKEN_COUNT_MAX,
+  REPLICATION_FRAME_SIZE_BYTES_MAX,
   REPLICATION_FRAME_SIZE_BYTES_TARGET
 } from './limits.js'
 import { entriesSizeGuess, readEntry, writeEntries } from './log.js'
@@ -14,10 +17,19 @@ type Message = ReplicationMessage | NodeHeartbeat
 type Append = Extract<ReplicationMessage, { kind: 'append' }>
 
 const fieldByKind = {
-  'append': 1, 'append-reply': 2, 'vote-request': 3, 'vote-reply': 4, 'timeout-now': 5, 'read-request': 6, 'read-reply': 7, 'removal-notice': 8, 'node-heartbeat': 9, 'lost': 10
+  append: 1,
+  'append-reply': 2,
+  'vote-request': 3,
+  'vote-reply': 4,
+  'timeout-now': 5,
+  'read-request': 6,
+  'read-reply': 7,
+  'removal-notice': 8,
+  'node-heartbeat': 9,
+  lost: 10
 } as const satisfies Record<Message['kind'], number>
 
-function writeAppend (writer: Writer, message: Append): void {
+function writeAppend(writer: Writer, message: Append): void {
   const { entries } = message
   let payloadsSize = 0
   for (const entry of entries) payloadsSize += entry.payload.length
@@ -34,7 +46,7 @@ function writeAppend (writer: Writer, message: Append): void {
 const APPEND_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
 const BEFORE_ENTRIES = fieldSet(3, 4)
 
-function readAppend (reader: Reader): Append {
+function readAppend(reader: Reader): Append {
   const entries: LogEntry[] = []
   let seen = 0
   let partition = 0
@@ -54,16 +66,36 @@ function readAppend (reader: Reader): Append {
         requireFields('append', seen, APPEND_REQUIRED)
         if (lastTerm > term) throw new DecodeError(`append of term ${term} with an entry of term ${lastTerm}`)
         return {
-          kind: 'append', partition: partitionFrom(partition), term: termFrom(term), prevIndex: indexFrom(prevIndex),
-          prevTerm: termFrom(prevTerm), commitIndex: indexFrom(commitIndex), round, entries, quiesceSession,
-          heardRound, quorumAgeMs
+          kind: 'append',
+          partition: partitionFrom(partition),
+          term: termFrom(term),
+          prevIndex: indexFrom(prevIndex),
+          prevTerm: termFrom(prevTerm),
+          commitIndex: indexFrom(commitIndex),
+          round,
+          entries,
+          quiesceSession,
+          heardRound,
+          quorumAgeMs
         }
-      case 1: partition = reader.uint(); break
-      case 2: term = reader.uint(); break
-      case 3: prevIndex = reader.uint(); break
-      case 4: prevTerm = lastTerm = reader.uint(); break
-      case 5: commitIndex = reader.uint(); break
-      case 6: round = reader.uint(); break
+      case 1:
+        partition = reader.uint()
+        break
+      case 2:
+        term = reader.uint()
+        break
+      case 3:
+        prevIndex = reader.uint()
+        break
+      case 4:
+        prevTerm = lastTerm = reader.uint()
+        break
+      case 5:
+        commitIndex = reader.uint()
+        break
+      case 6:
+        round = reader.uint()
+        break
       case 7: {
         requireFields('append, before its entries,', seen, BEFORE_ENTRIES)
         if (entries.length === APPEND_ENTRY_COUNT_MAX) throw new DecodeError('too many log entries in an append')
@@ -72,10 +104,18 @@ function readAppend (reader: Reader): Append {
         lastTerm = entry.term
         continue
       }
-      case 8: quiesceSession = reader.uint(); break
-      case 9: heardRound = reader.uint(); break
-      case 10: quorumAgeMs = reader.uint(); break
-      default: reader.skip(); continue
+      case 8:
+        quiesceSession = reader.uint()
+        break
+      case 9:
+        heardRound = reader.uint()
+        break
+      case 10:
+        quorumAgeMs = reader.uint()
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -84,65 +124,104 @@ function readAppend (reader: Reader): Append {
 /** The values of `DiskRoom`, by their numbers on the wire. */
 const ROOMS: readonly DiskRoom[] = ['ample', 'short', 'none']
 
-function readAppendReply (reader: Reader): ReplicationMessage {
-  const [partition, term, accepted, index, hintTerm, round, snapshotWanted, quiesceSession, promiseMs, unfit, roomNumber, logFull] = readUints('append reply', reader, 12, 7)
+function readAppendReply(reader: Reader): ReplicationMessage {
+  const [
+    partition,
+    term,
+    accepted,
+    index,
+    hintTerm,
+    round,
+    snapshotWanted,
+    quiesceSession,
+    promiseMs,
+    unfit,
+    roomNumber,
+    logFull
+  ] = readUints('append reply', reader, 12, 7)
   const room = ROOMS[roomNumber]
   if (room === undefined) throw new DecodeError(`an append reply with an unknown disk room: ${roomNumber}`)
   return {
-    kind: 'append-reply', partition: partitionFrom(partition), term: termFrom(term), accepted: accepted !== 0,
-    index: indexFrom(index), hintTerm: termFrom(hintTerm), round, snapshotWanted: snapshotWanted !== 0, quiesceSession, promiseMs, unfit: unfit !== 0, room,
+    kind: 'append-reply',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    accepted: accepted !== 0,
+    index: indexFrom(index),
+    hintTerm: termFrom(hintTerm),
+    round,
+    snapshotWanted: snapshotWanted !== 0,
+    quiesceSession,
+    promiseMs,
+    unfit: unfit !== 0,
+    room,
     logFull: logFull !== 0
   }
 }
 
-function readVoteRequest (reader: Reader): ReplicationMessage {
+function readVoteRequest(reader: Reader): ReplicationMessage {
   const [partition, term, preVote, transfer, lastIndex, lastTerm] = readUints('vote request', reader, 6)
   return {
-    kind: 'vote-request', partition: partitionFrom(partition), term: termFrom(term), preVote: preVote !== 0,
-    transfer: transfer !== 0, lastIndex: indexFrom(lastIndex), lastTerm: termFrom(lastTerm)
+    kind: 'vote-request',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    preVote: preVote !== 0,
+    transfer: transfer !== 0,
+    lastIndex: indexFrom(lastIndex),
+    lastTerm: termFrom(lastTerm)
   }
 }
 
-function readVoteReply (reader: Reader): ReplicationMessage {
+function readVoteReply(reader: Reader): ReplicationMessage {
   const [partition, term, preVote, granted] = readUints('vote reply', reader, 4)
   return {
-    kind: 'vote-reply', partition: partitionFrom(partition), term: termFrom(term), preVote: preVote !== 0,
+    kind: 'vote-reply',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    preVote: preVote !== 0,
     granted: granted !== 0
   }
 }
 
-function readTimeoutNow (reader: Reader): ReplicationMessage {
+function readTimeoutNow(reader: Reader): ReplicationMessage {
   const [partition, term] = readUints('timeout now', reader, 2)
   return { kind: 'timeout-now', partition: partitionFrom(partition), term: termFrom(term) }
 }
 
-function readLost (reader: Reader): ReplicationMessage {
+function readLost(reader: Reader): ReplicationMessage {
   const [partition, term] = readUints('lost', reader, 2)
   return { kind: 'lost', partition: partitionFrom(partition), term: termFrom(term) }
 }
 
-function readReadRequest (reader: Reader): ReplicationMessage {
+function readReadRequest(reader: Reader): ReplicationMessage {
   const [partition, term, id] = readUints('read request', reader, 3)
   return { kind: 'read-request', partition: partitionFrom(partition), term: termFrom(term), id }
 }
 
-function readReadReply (reader: Reader): ReplicationMessage {
+function readReadReply(reader: Reader): ReplicationMessage {
   const [partition, term, id, index, accepted] = readUints('read reply', reader, 5)
   return {
-    kind: 'read-reply', partition: partitionFrom(partition), term: termFrom(term), id, index: indexFrom(index),
+    kind: 'read-reply',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    id,
+    index: indexFrom(index),
     accepted: accepted !== 0
   }
 }
 
-function readRemovalNotice (reader: Reader): ReplicationMessage {
+function readRemovalNotice(reader: Reader): ReplicationMessage {
   const [partition, term, index, agreedIndex, agreedTerm] = readUints('removal-notice', reader, 5)
   return {
-    kind: 'removal-notice', partition: partitionFrom(partition), term: termFrom(term), index: indexFrom(index),
-    agreedIndex: indexFrom(agreedIndex), agreedTerm: termFrom(agreedTerm)
+    kind: 'removal-notice',
+    partition: partitionFrom(partition),
+    term: termFrom(term),
+    index: indexFrom(index),
+    agreedIndex: indexFrom(agreedIndex),
+    agreedTerm: termFrom(agreedTerm)
   }
 }
 
-function writeNodeHeartbeat (writer: Writer, { session, peerSession, round, echo, woken }: NodeHeartbeat): void {
+function writeNodeHeartbeat(writer: Writer, { session, peerSession, round, echo, woken }: NodeHeartbeat): void {
   assert(woken.length <= NODE_HEARTBEAT_WOKEN_COUNT_MAX, 'a node heartbeat that names more groups than there are')
   writer.uint(1, session).uint(2, peerSession).uint(3, round).uint(4, echo)
   for (const { partition, term } of woken) {
@@ -154,13 +233,14 @@ function writeNodeHeartbeat (writer: Writer, { session, peerSession, round, echo
 
 const NODE_HEARTBEAT_REQUIRED = fieldSet(1, 2, 3, 4)
 
-function readNodeHeartbeat (reader: Reader): NodeHeartbeat {
+function readNodeHeartbeat(reader: Reader): NodeHeartbeat {
   const values = [0, 0, 0, 0, 0]
   const woken: WokenGroup[] = []
   let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 5) {
-      if (woken.length === NODE_HEARTBEAT_WOKEN_COUNT_MAX) throw new DecodeError('a node heartbeat names more groups than there are')
+      if (woken.length === NODE_HEARTBEAT_WOKEN_COUNT_MAX)
+        throw new DecodeError('a node heartbeat names more groups than there are')
       const [partition, term] = readUints('woken group', reader.message(), 2)
       woken.push({ partition: partitionFrom(partition), term: termFrom(term) })
     } else if (field > 5) {
@@ -175,7 +255,7 @@ function readNodeHeartbeat (reader: Reader): NodeHeartbeat {
   return { kind: 'node-heartbeat', session, peerSession, round, echo, woken }
 }
 
-function write (writer: Writer, message: Message): void {
+function write(writer: Writer, message: Message): void {
   if (message.kind === 'append') {
     writeAppend(writer, message)
     return
@@ -218,12 +298,21 @@ function write (writer: Writer, message: Message): void {
 const codec: FrameCodec<Message> = {
   frameSizeBytesMax: REPLICATION_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: REPLICATION_FRAME_SIZE_BYTES_TARGET,
-  sizeGuess: (message) => message.kind === 'append' ? 40 + entriesSizeGuess(message.entries) : 24,
+  sizeGuess: (message) => (message.kind === 'append' ? 40 + entriesSizeGuess(message.entries) : 24),
   write,
   kindField: (message) => fieldByKind[message.kind],
   decoders: [
-    undefined, readAppend, readAppendReply, readVoteRequest, readVoteReply, readTimeoutNow, readReadRequest, readReadReply, readRemovalNotice,
-    readNodeHeartbeat, readLost
+    undefined,
+    readAppend,
+    readAppendReply,
+    readVoteRequest,
+    readVoteReply,
+    readTimeoutNow,
+    readReadRequest,
+    readReadReply,
+    readRemovalNotice,
+    readNodeHeartbeat,
+    readLost
   ]
 }
 
@@ -231,10 +320,12 @@ const codec: FrameCodec<Message> = {
 export const encodeReplicationFrame = (messages: readonly Message[]): Buffer => encodeFrame(codec, messages)
 
 /** Encodes the messages in as many frames as they need. */
-export const encodeReplicationFrames = (messages: readonly Message[], revokedEpoch?: number): Buffer[] => encodeFrames(codec, messages, revokedEpoch)
+export const encodeReplicationFrames = (messages: readonly Message[], revokedEpoch?: number): Buffer[] =>
+  encodeFrames(codec, messages, revokedEpoch)
 
 /** Like `encodeReplicationFrames`, without copying large payloads. */
-export const encodeReplicationFrameParts = (messages: readonly Message[], revokedEpoch?: number): Bytes[] => encodeFrameParts(codec, messages, revokedEpoch)
+export const encodeReplicationFrameParts = (messages: readonly Message[], revokedEpoch?: number): Bytes[] =>
+  encodeFrameParts(codec, messages, revokedEpoch)
 
 /** Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies. @throws {DecodeError} */
 export const decodeReplicationFrame = (payload: Uint8Array): Message[] => decodeFrame(codec, payload)

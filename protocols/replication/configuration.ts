@@ -5,7 +5,7 @@ import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from '
 import type { Configuration } from './messages.js'
 
 /** Returns why a configuration is invalid, such as "has 0 voters", or undefined if it is valid. */
-export function findConfigurationProblem ({ voters, learners }: Configuration): string | undefined {
+export function findConfigurationProblem({ voters, learners }: Configuration): string | undefined {
   if (voters.length < 1 || voters.length > CONFIGURATION_VOTER_COUNT_MAX) return `has ${voters.length} voters`
   if (learners.length > CONFIGURATION_LEARNER_COUNT_MAX) return `has ${learners.length} learners`
   const seen = new Set<MemberId>()
@@ -17,14 +17,19 @@ export function findConfigurationProblem ({ voters, learners }: Configuration): 
 }
 
 /** Returns the payload of a `configuration` log entry. The order of the members makes no difference to the bytes. */
-export function encodeConfiguration (configuration: Configuration): Buffer {
+export function encodeConfiguration(configuration: Configuration): Buffer {
   const writer = new Writer(64)
   writeConfiguration(writer, configuration, 1, 2)
   return writer.finish()
 }
 
 /** Writes a configuration as two packed fields of the message that contains it. */
-export function writeConfiguration (writer: Writer, configuration: Configuration, votersField: number, learnersField: number): void {
+export function writeConfiguration(
+  writer: Writer,
+  configuration: Configuration,
+  votersField: number,
+  learnersField: number
+): void {
   const problem = findConfigurationProblem(configuration)
   assert(problem === undefined, `a configuration ${problem}`)
   const { voters, learners } = configuration
@@ -32,23 +37,29 @@ export function writeConfiguration (writer: Writer, configuration: Configuration
   if (learners.length > 0) writeMembers(writer, learnersField, learners)
 }
 
-function writeMembers (writer: Writer, field: number, members: readonly MemberId[]): void {
+function writeMembers(writer: Writer, field: number, members: readonly MemberId[]): void {
   const begun = writer.begin(field)
   for (const member of [...members].sort((a, b) => a - b)) writer.varint(member)
   writer.end(begun)
 }
 
 /** @throws {DecodeError} */
-export function decodeConfiguration (payload: Uint8Array): Configuration {
+export function decodeConfiguration(payload: Uint8Array): Configuration {
   const reader = new Reader(payload)
   let seen = 0
   let voters: readonly MemberId[] = []
   let learners: readonly MemberId[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 1: voters = readMembers(reader.message(), CONFIGURATION_VOTER_COUNT_MAX); break
-      case 2: learners = readMembers(reader.message(), CONFIGURATION_LEARNER_COUNT_MAX); break
-      default: reader.skip(); continue
+      case 1:
+        voters = readMembers(reader.message(), CONFIGURATION_VOTER_COUNT_MAX)
+        break
+      case 2:
+        learners = readMembers(reader.message(), CONFIGURATION_LEARNER_COUNT_MAX)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
@@ -56,19 +67,20 @@ export function decodeConfiguration (payload: Uint8Array): Configuration {
 }
 
 /** Reads one of the two fields that `writeConfiguration` writes. @throws {DecodeError} if there are too many members, or they are out of order */
-export function readMembers (reader: Reader, countMax: number): MemberId[] {
+export function readMembers(reader: Reader, countMax: number): MemberId[] {
   const members: MemberId[] = []
   while (reader.remaining > 0) {
     if (members.length === countMax) throw new DecodeError(`more than ${countMax} members of a kind in a configuration`)
     const member = memberFrom(reader.varint())
-    if (member <= (members[members.length - 1] ?? 0)) throw new DecodeError(`member ${member} of a configuration is out of order`)
+    if (member <= (members[members.length - 1] ?? 0))
+      throw new DecodeError(`member ${member} of a configuration is out of order`)
     members.push(member)
   }
   return members
 }
 
 /** Combines the two fields after `readMembers` has read them. @throws {DecodeError} if there is no voter, or a member is in both fields */
-export function readConfiguration (voters: readonly MemberId[], learners: readonly MemberId[]): Configuration {
+export function readConfiguration(voters: readonly MemberId[], learners: readonly MemberId[]): Configuration {
   const problem = findConfigurationProblem({ voters, learners })
   if (problem !== undefined) throw new DecodeError(`a configuration ${problem}`)
   return { voters, learners }

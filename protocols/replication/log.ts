@@ -1,23 +1,36 @@
 import { assert, DecodeError, Reader, Writer } from '../types/index.js'
 import type { LogIndex, Term } from '../types/index.js'
 import { indexFrom, optionalMemberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
-import { LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, LOG_RUN_ENTRY_COUNT_MAX } from './limits.js'
+import {
+  LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX,
+  LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
+  LOG_RUN_ENTRY_COUNT_MAX
+} from './limits.js'
 import type { EntryKind, HardState, LogEntry } from './messages.js'
 
 /** This file encodes and decodes log entries (in messages and on disk) and Raft's hard state (term, vote and commit index). */
 
-const numberByKind = { noop: 1, commands: 2, map: 3, configuration: 4, slice: 5 } as const satisfies Record<EntryKind, number>
+const numberByKind = { noop: 1, commands: 2, map: 3, configuration: 4, slice: 5 } as const satisfies Record<
+  EntryKind,
+  number
+>
 const kindByNumber = namesByNumber<EntryKind>(numberByKind)
 
 /** A close upper bound of the bytes that `writeEntries` writes. */
-export function entriesSizeGuess (entries: readonly LogEntry[]): number {
+export function entriesSizeGuess(entries: readonly LogEntry[]): number {
   let size = 0
   for (const entry of entries) size += entry.payload.length + LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX
   return size
 }
 
 /** Writes consecutive entries as the repeated field `field`. The first one follows the entry at `prevIndex`, which has the term `prevTerm`. */
-export function writeEntries (writer: Writer, field: number, entries: readonly LogEntry[], prevIndex: LogIndex, prevTerm: Term): void {
+export function writeEntries(
+  writer: Writer,
+  field: number,
+  entries: readonly LogEntry[],
+  prevIndex: LogIndex,
+  prevTerm: Term
+): void {
   let index: number = prevIndex
   let term: number = prevTerm
   for (const entry of entries) {
@@ -25,7 +38,10 @@ export function writeEntries (writer: Writer, field: number, entries: readonly L
     const { payload } = entry
     assert(entry.index === index, 'log entries must be consecutive')
     assert(entry.term >= term && entry.term > 0, 'terms never fall along a log')
-    assert(payload.length <= LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, 'a log entry with a larger payload than a receiver accepts')
+    assert(
+      payload.length <= LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
+      'a log entry with a larger payload than a receiver accepts'
+    )
     const begun = writer.begin(field, payload.length + 6)
     if (entry.term !== term) writer.uint(1, entry.term)
     writer.uint(2, numberByKind[entry.kind])
@@ -38,7 +54,7 @@ export function writeEntries (writer: Writer, field: number, entries: readonly L
 const noPayload: Uint8Array = new Uint8Array(0)
 
 /** Reads the entry at `index`. `prevTerm` is the term of the entry before it. The payload is a view of the input, not a copy. */
-export function readEntry (reader: Reader, index: number, prevTerm: number): LogEntry {
+export function readEntry(reader: Reader, index: number, prevTerm: number): LogEntry {
   if (!Number.isSafeInteger(index)) throw new DecodeError('log index beyond 2^53 - 1')
   let seen = 0
   let term = prevTerm
@@ -49,19 +65,28 @@ export function readEntry (reader: Reader, index: number, prevTerm: number): Log
     switch (field) {
       case 0:
         if (kind === undefined) throw new DecodeError('log entry of an unknown kind')
-        if (term < prevTerm || term === 0) throw new DecodeError(`log entry of term ${term} after one of term ${prevTerm}`)
+        if (term < prevTerm || term === 0)
+          throw new DecodeError(`log entry of term ${term} after one of term ${prevTerm}`)
         return { term: termFrom(term), index: indexFrom(index), kind, payload }
-      case 1: term = reader.uint(); break
-      case 2: kind = kindByNumber[reader.uint()]; break
-      case 3: payload = reader.bytes(LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX); break
-      default: reader.skip(); continue
+      case 1:
+        term = reader.uint()
+        break
+      case 2:
+        kind = kindByNumber[reader.uint()]
+        break
+      case 3:
+        payload = reader.bytes(LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX)
+        break
+      default:
+        reader.skip()
+        continue
     }
     seen = markSeen(seen, field)
   }
 }
 
 /** Writes one or more consecutive entries (a run) as one record for the disk. */
-export function writeLogEntries (writer: Writer, entries: readonly LogEntry[]): Writer {
+export function writeLogEntries(writer: Writer, entries: readonly LogEntry[]): Writer {
   const first = entries[0]
   assert(first !== undefined && first.index >= 1, 'a run of log entries begins at index 1 or later')
   assert(entries.length <= LOG_RUN_ENTRY_COUNT_MAX, 'a run has more log entries than the decoder accepts')
@@ -71,7 +96,7 @@ export function writeLogEntries (writer: Writer, entries: readonly LogEntry[]): 
 }
 
 /** Decodes a record that `writeLogEntries` wrote. The payloads are views of the record. @throws {DecodeError} */
-export function decodeLogEntries (record: Uint8Array): LogEntry[] {
+export function decodeLogEntries(record: Uint8Array): LogEntry[] {
   const reader = new Reader(record)
   const entries: LogEntry[] = []
   let seen = 0
@@ -93,19 +118,24 @@ export function decodeLogEntries (record: Uint8Array): LogEntry[] {
         term = entry.term
         break
       }
-      default: reader.skip()
+      default:
+        reader.skip()
     }
   }
   if (entries.length === 0) throw new DecodeError('a run without log entries')
   return entries
 }
 
-export function encodeHardState (state: HardState): Buffer {
-  return new Writer(32).uint(1, state.term).uint(2, state.vote ?? 0).uint(3, state.commitIndex).finish()
+export function encodeHardState(state: HardState): Buffer {
+  return new Writer(32)
+    .uint(1, state.term)
+    .uint(2, state.vote ?? 0)
+    .uint(3, state.commitIndex)
+    .finish()
 }
 
 /** @throws {DecodeError} */
-export function decodeHardState (record: Uint8Array): HardState {
+export function decodeHardState(record: Uint8Array): HardState {
   const [term, vote, commitIndex] = readUints('hard state', new Reader(record), 3)
   return { term: termFrom(term), vote: optionalMemberFrom(vote), commitIndex: indexFrom(commitIndex) }
 }

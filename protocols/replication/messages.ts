@@ -36,107 +36,114 @@ export type DiskRoom = 'ample' | 'short' | 'none'
 /** Raft's messages (Ongaro's thesis, figures 3.1 and 3.13, sections 6.4 and 9.6), each naming its partition and term. */
 export type ReplicationMessage =
   | {
-    readonly kind: 'append'
-    readonly partition: PartitionId
-    readonly term: Term
-    readonly prevIndex: LogIndex
-    readonly prevTerm: Term
-    readonly commitIndex: LogIndex
-    /**
-     * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that the
-     * follower still recognized this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
-     */
-    readonly round: number
-    /** Empty in a heartbeat. */
-    readonly entries: readonly LogEntry[]
-    /**
-     * If this is not 0, the group is idle, and a receiver that has the whole log is allowed to become quiescent: it then gets no heartbeats for this
-     * group. Instead, one `node-heartbeat` covers all quiescent groups that the two nodes share, and shows that the leader is alive. This field holds
-     * the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
-     */
-    readonly quiesceSession: number
-    /**
-     * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
-     * staleness of local reads. Suppose the receiver sent that answer at time T. The leader filled in `commitIndex` after the answer had arrived. So
-     * once the receiver has applied all entries up to `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
-     */
-    readonly heardRound: number
-    /**
-     * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is 0 if the leader has had contact
-     * with a quorum since that answer arrived.
-     */
-    readonly quorumAgeMs: number
-  }
+      readonly kind: 'append'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly prevIndex: LogIndex
+      readonly prevTerm: Term
+      readonly commitIndex: LogIndex
+      /**
+       * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that the
+       * follower still recognized this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
+       */
+      readonly round: number
+      /** Empty in a heartbeat. */
+      readonly entries: readonly LogEntry[]
+      /**
+       * If this is not 0, the group is idle, and a receiver that has the whole log is allowed to become quiescent: it then gets no heartbeats for this
+       * group. Instead, one `node-heartbeat` covers all quiescent groups that the two nodes share, and shows that the leader is alive. This field holds
+       * the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
+       */
+      readonly quiesceSession: number
+      /**
+       * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
+       * staleness of local reads. Suppose the receiver sent that answer at time T. The leader filled in `commitIndex` after the answer had arrived. So
+       * once the receiver has applied all entries up to `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
+       */
+      readonly heardRound: number
+      /**
+       * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is 0 if the leader has had contact
+       * with a quorum since that answer arrived.
+       */
+      readonly quorumAgeMs: number
+    }
   | {
-    readonly kind: 'append-reply'
-    readonly partition: PartitionId
-    readonly term: Term
-    readonly accepted: boolean
-    /**
-     * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index at which the logs might match.
-     */
-    readonly index: LogIndex
-    /** If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis section 3.5). Otherwise 0. */
-    readonly hintTerm: Term
-    /** The newest `round` that the sender received. */
-    readonly round: number
-    /** The sender's log is intact, but its state machine's data is missing, so it needs a snapshot. */
-    readonly snapshotWanted: boolean
-    /**
-     * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the
-     * leader.
-     */
-    readonly quiesceSession: number
-    /**
-     * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by its own clock. A value of 0
-     * means that it makes no promise.
-     */
-    readonly promiseMs: number
-    /** The sender should not become leader: its node is stopping, or its disk or event loop is too slow or was too slow until recently. */
-    readonly unfit: boolean
-    /** Free space on the sender's disk. */
-    readonly room: DiskRoom
-    /** The sender's log has reached its size limit, and cannot be compacted because its state machine's data is missing. */
-    readonly logFull: boolean
-  }
+      readonly kind: 'append-reply'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly accepted: boolean
+      /**
+       * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index at which the logs might match.
+       */
+      readonly index: LogIndex
+      /** If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis section 3.5). Otherwise 0. */
+      readonly hintTerm: Term
+      /** The newest `round` that the sender received. */
+      readonly round: number
+      /** The sender's log is intact, but its state machine's data is missing, so it needs a snapshot. */
+      readonly snapshotWanted: boolean
+      /**
+       * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the
+       * leader.
+       */
+      readonly quiesceSession: number
+      /**
+       * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by its own clock. A value of 0
+       * means that it makes no promise.
+       */
+      readonly promiseMs: number
+      /** The sender should not become leader: its node is stopping, or its disk or event loop is too slow or was too slow until recently. */
+      readonly unfit: boolean
+      /** Free space on the sender's disk. */
+      readonly room: DiskRoom
+      /** The sender's log has reached its size limit, and cannot be compacted because its state machine's data is missing. */
+      readonly logFull: boolean
+    }
   | {
-    readonly kind: 'vote-request'
-    readonly partition: PartitionId
-    /** The term of the election. With `preVote`, the sender has not entered this term yet. */
-    readonly term: Term
-    readonly preVote: boolean
-    /** Whether this election is part of a leadership transfer. If so, a voter can grant its vote even though it still hears from the leader. */
-    readonly transfer: boolean
-    readonly lastIndex: LogIndex
-    readonly lastTerm: Term
-  }
+      readonly kind: 'vote-request'
+      readonly partition: PartitionId
+      /** The term of the election. With `preVote`, the sender has not entered this term yet. */
+      readonly term: Term
+      readonly preVote: boolean
+      /** Whether this election is part of a leadership transfer. If so, a voter can grant its vote even though it still hears from the leader. */
+      readonly transfer: boolean
+      readonly lastIndex: LogIndex
+      readonly lastTerm: Term
+    }
   | {
-    readonly kind: 'vote-reply'
-    readonly partition: PartitionId
-    readonly term: Term
-    readonly preVote: boolean
-    readonly granted: boolean
-  }
+      readonly kind: 'vote-reply'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly preVote: boolean
+      readonly granted: boolean
+    }
   /** The sender's log or votes are damaged. Its earlier acknowledgements no longer count, and it acknowledges nothing until the group removes it. */
-  | { readonly kind: 'lost', readonly partition: PartitionId, readonly term: Term }
+  | { readonly kind: 'lost'; readonly partition: PartitionId; readonly term: Term }
   /** Leadership transfer: the receiver should start an election now (thesis section 3.10). */
-  | { readonly kind: 'timeout-now', readonly partition: PartitionId, readonly term: Term }
+  | { readonly kind: 'timeout-now'; readonly partition: PartitionId; readonly term: Term }
   /** A follower asks its leader for a read index. One `id` stands for all reads that wait for the same answer. */
-  | { readonly kind: 'read-request', readonly partition: PartitionId, readonly term: Term, readonly id: number }
+  | { readonly kind: 'read-request'; readonly partition: PartitionId; readonly term: Term; readonly id: number }
   /**
    * The group has removed the receiver: the sender's log is committed up to `index`, and the configuration at that index does not contain the
    * receiver. `agreedIndex` and `agreedTerm` identify a committed entry in the sender's log, or are both 0. If the receiver has that entry too, it
    * can commit its own log up to `agreedIndex` before its replica is deleted.
    */
   | {
-    readonly kind: 'removal-notice'
-    readonly partition: PartitionId
-    readonly term: Term
-    readonly index: LogIndex
-    readonly agreedIndex: LogIndex
-    readonly agreedTerm: Term
-  }
-  | { readonly kind: 'read-reply', readonly partition: PartitionId, readonly term: Term, readonly id: number, readonly index: LogIndex, readonly accepted: boolean }
+      readonly kind: 'removal-notice'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly index: LogIndex
+      readonly agreedIndex: LogIndex
+      readonly agreedTerm: Term
+    }
+  | {
+      readonly kind: 'read-reply'
+      readonly partition: PartitionId
+      readonly term: Term
+      readonly id: number
+      readonly index: LogIndex
+      readonly accepted: boolean
+    }
 
 /** A group that is no longer quiescent, and the term in which it was quiescent. */
 export interface WokenGroup {

@@ -19,15 +19,23 @@ export interface SnapshotHeader {
    * because it is about to be merged. The fields are those of the type `Slice` in src/base, except for the key count of each bucket: the receiver
    * counts the keys itself. Undefined for the system partition, which replicates the cluster map and holds no buckets.
    */
-  readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | undefined, readonly mapEpoch: Epoch | undefined, readonly catalog?: Catalog } | undefined
+  readonly slice:
+    | {
+        readonly range: BucketRange
+        readonly sizeBytes: number
+        readonly sealed: Epoch | undefined
+        readonly mapEpoch: Epoch | undefined
+        readonly catalog?: Catalog
+      }
+    | undefined
 }
 
 /** A stream consists of one header, any number of frames with records, and an `end` frame with the total number of records. */
 export type SnapshotFrame =
-  | { readonly kind: 'header', readonly header: SnapshotHeader }
+  | { readonly kind: 'header'; readonly header: SnapshotHeader }
   /** The values are exactly those of the sender's database, including checksums. */
-  | { readonly kind: 'records', readonly records: readonly SnapshotRecord[] }
-  | { readonly kind: 'end', readonly recordCount: number }
+  | { readonly kind: 'records'; readonly records: readonly SnapshotRecord[] }
+  | { readonly kind: 'end'; readonly recordCount: number }
 
 export interface SnapshotRecord {
   readonly key: Uint8Array

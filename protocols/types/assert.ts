@@ -4,11 +4,11 @@ export class AssertionError extends Error {
 }
 
 /** Throws an `AssertionError` if `condition` is false, in production too. */
-export function assert (condition: boolean, message: string): asserts condition {
+export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message)
 }
 
 /** For the `default` of a switch over a union type: the compiler reports an error here if a variant has no case. */
-export function unreachable (value: never): never {
+export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`)
 }

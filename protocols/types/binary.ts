@@ -30,7 +30,7 @@ const WIRE_BYTES = 2
 const WIRE_FIXED32 = 5
 
 /** Bytes that `value`, a non-negative safe integer, takes as a varint: 1 to 8. */
-export function varintSizeBytes (value: number): number {
+export function varintSizeBytes(value: number): number {
   let size = 1
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) size++
   return size
@@ -42,7 +42,8 @@ interface Reference {
   readonly value: Uint8Array
 }
 
-const referencesAfter = (references: readonly Reference[], position: number): Reference[] => references.slice(references.findLastIndex(({ at }) => at <= position) + 1)
+const referencesAfter = (references: readonly Reference[], position: number): Reference[] =>
+  references.slice(references.findLastIndex(({ at }) => at <= position) + 1)
 
 /** Appends fields to one growing buffer. */
 export class Writer {
@@ -57,17 +58,17 @@ export class Writer {
    * @param capacity initial size in bytes; a good estimate saves copies when the buffer grows
    * @param referencedBytesMin if given, `bytes` does not copy values of this size or more, and the result has to be taken with `finishParts`
    */
-  constructor (capacity = 256, referencedBytesMin?: number) {
+  constructor(capacity = 256, referencedBytesMin?: number) {
     this.#buffer = Buffer.allocUnsafe(capacity)
     this.#referencedBytesMin = referencedBytesMin
   }
 
   /** Bytes written so far. */
-  get length (): number {
+  get length(): number {
     return this.#length + this.#referencedBytes
   }
 
-  #reserve (size: number): void {
+  #reserve(size: number): void {
     const needed = this.#length + size
     if (needed <= this.#buffer.length) return
     const grown = Buffer.allocUnsafe(Math.max(needed, this.#buffer.length * 2))
@@ -76,7 +77,7 @@ export class Writer {
   }
 
   /** A varint without a tag; `value` is a non-negative safe integer. */
-  varint (value: number): this {
+  varint(value: number): this {
     assert(Number.isSafeInteger(value) && value >= 0, 'a varint must be a safe non-negative integer')
     this.#reserve(VARINT_WRITTEN_SIZE_BYTES_MAX)
     const buffer = this.#buffer
@@ -95,14 +96,14 @@ export class Writer {
     return this
   }
 
-  #tag (field: number, wireType: number): void {
+  #tag(field: number, wireType: number): void {
     assert(field >= 1 && field <= FIELD_MAX, 'a field number must be 1 to 2^29 - 1')
-    if (field < 16 && this.#length < this.#buffer.length) this.#buffer[this.#length++] = field << 3 | wireType
+    if (field < 16 && this.#length < this.#buffer.length) this.#buffer[this.#length++] = (field << 3) | wireType
     else this.varint(field * 8 + wireType)
   }
 
   /** Bytes without a tag or length. */
-  raw (bytes: Uint8Array): this {
+  raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length)
     this.#buffer.set(bytes, this.#length)
     this.#length += bytes.length
@@ -110,17 +111,17 @@ export class Writer {
   }
 
   /** A varint field. Unlike in proto3's default encoding, zero is written too, because decoders check which fields are present. */
-  uint (field: number, value: number): this {
+  uint(field: number, value: number): this {
     this.#tag(field, WIRE_VARINT)
     return this.varint(value)
   }
 
-  bool (field: number, value: boolean): this {
+  bool(field: number, value: boolean): this {
     return this.uint(field, value ? 1 : 0)
   }
 
   /** A length-delimited field of bytes. */
-  bytes (field: number, value: Uint8Array): this {
+  bytes(field: number, value: Uint8Array): this {
     this.#tag(field, WIRE_BYTES)
     this.varint(value.length)
     if (this.#referencedBytesMin === undefined || value.length < this.#referencedBytesMin) return this.raw(value)
@@ -131,7 +132,7 @@ export class Writer {
   }
 
   /** A length-delimited field of UTF-8; an unpaired surrogate becomes U+FFFD. */
-  string (field: number, value: string): this {
+  string(field: number, value: string): this {
     this.#tag(field, WIRE_BYTES)
     const size = Buffer.byteLength(value)
     this.varint(size)
@@ -142,7 +143,7 @@ export class Writer {
   }
 
   /** A length-delimited sub-message, written by `write`. */
-  message (field: number, write: (writer: Writer) => void): this {
+  message(field: number, write: (writer: Writer) => void): this {
     const begun = this.begin(field)
     write(this)
     return this.end(begun)
@@ -154,7 +155,7 @@ export class Writer {
    * @param sizeGuess the expected size of the message in bytes. It decides how many bytes are reserved for the message's length prefix, a varint.
    * If the actual size needs a longer or shorter prefix, `end` has to move the message
    */
-  begin (field: number, sizeGuess = 0): number {
+  begin(field: number, sizeGuess = 0): number {
     this.#tag(field, WIRE_BYTES)
     const lengthSize = varintSizeBytes(sizeGuess)
     this.#reserve(lengthSize)
@@ -164,7 +165,7 @@ export class Writer {
   }
 
   /** Ends the sub-message for which `begin` returned this number. */
-  end (begun: number): this {
+  end(begun: number): this {
     const lengthAt = Math.floor(begun / 8)
     const start = lengthAt + (begun & 7) + 1
     const copiedSize = this.#length - start
@@ -184,14 +185,14 @@ export class Writer {
   }
 
   /** Writes the length in front of a message. Exactly enough space has been left for it. */
-  #lengthVarint (size: number): void {
+  #lengthVarint(size: number): void {
     let at = this.#length
     for (; size >= 0x80; size = Math.floor(size / 0x80)) this.#buffer[at++] = (size % 0x80) | 0x80
     this.#buffer[at] = size
   }
 
   /** Returns the written bytes as a view of the writer's buffer, so nothing may be written afterwards. */
-  finish (): Buffer {
+  finish(): Buffer {
     assert(this.#references === undefined, 'a writer that refers to values ends with finishParts')
     return this.#buffer.subarray(0, this.#length)
   }
@@ -200,7 +201,7 @@ export class Writer {
    * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in use.
    * @param length what `length` was between two outermost fields, if the later ones are to be left out
    */
-  finishParts (length = this.length): Bytes {
+  finishParts(length = this.length): Bytes {
     if (this.#references === undefined) return this.#buffer.subarray(0, length)
     const parts: Uint8Array[] = []
     let start = 0
@@ -225,14 +226,14 @@ export class Reader {
   /** The memory of `#bytes`, if that is a `Buffer`. It is looked up once for all sub-messages (see `viewOf`). */
   #memory: ArrayBufferLike | undefined
 
-  constructor (bytes: Uint8Array, start = 0, end = bytes.length) {
+  constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.#bytes = bytes
     this.#at = start
     this.#end = end
   }
 
   /** The next field's number, or 0 at the end. Read or `skip()` its value before the next call. */
-  field (): number {
+  field(): number {
     if (this.#at >= this.#end) return 0
     const tag = this.varint()
     const field = tag < 0x80 ? tag >>> 3 : Math.floor(tag / 8)
@@ -242,12 +243,12 @@ export class Reader {
   }
 
   /** The number of unread bytes. */
-  get remaining (): number {
+  get remaining(): number {
     return this.#end - this.#at
   }
 
   /** A varint without a tag. @throws {DecodeError} if it is above 2^53 - 1 */
-  varint (): number {
+  varint(): number {
     const bytes = this.#bytes
     const end = this.#end
     let at = this.#at
@@ -270,18 +271,18 @@ export class Reader {
     return value
   }
 
-  uint (): number {
+  uint(): number {
     if (this.#wireType !== WIRE_VARINT) throw new DecodeError(`expected a varint, wire type ${this.#wireType}`)
     return this.varint()
   }
 
   /** Any varint except 0 is true, as in every protobuf reader. */
-  bool (): boolean {
+  bool(): boolean {
     return this.uint() !== 0
   }
 
   /** Skips a length-delimited value after checking its length. Returns the position of its first byte. */
-  #span (sizeMax: number): number {
+  #span(sizeMax: number): number {
     if (this.#wireType !== WIRE_BYTES) throw new DecodeError(`expected bytes, wire type ${this.#wireType}`)
     const size = this.varint()
     const start = this.#at
@@ -292,25 +293,27 @@ export class Reader {
   }
 
   /** Returns a view of the input buffer, not a copy. Copy the bytes if they must outlive that buffer. */
-  bytes (sizeMax = Number.MAX_SAFE_INTEGER): Uint8Array {
+  bytes(sizeMax = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#span(sizeMax)
-    return this.#memory === undefined ? this.#bytes.subarray(start, this.#at) : viewOf(this.#memory, this.#bytes.byteOffset + start, this.#at - start)
+    return this.#memory === undefined
+      ? this.#bytes.subarray(start, this.#at)
+      : viewOf(this.#memory, this.#bytes.byteOffset + start, this.#at - start)
   }
 
   /** Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so need not be decoded. */
-  utf8 (sizeMax: number): Uint8Array {
+  utf8(sizeMax: number): Uint8Array {
     const bytes = this.bytes(sizeMax)
     if (!isShortAscii(bytes) && !isUtf8(bytes)) throw new DecodeError('malformed UTF-8')
     return bytes
   }
 
   /** @throws {DecodeError} if the text is not valid UTF-8 */
-  string (sizeMax: number): string {
+  string(sizeMax: number): string {
     return decodeUtf8(this.bytes(sizeMax))
   }
 
   /** A reader for the sub-message. */
-  message (): Reader {
+  message(): Reader {
     const start = this.#span(Number.MAX_SAFE_INTEGER)
     const inner = new Reader(this.#bytes, start, this.#at)
     inner.#memory = this.#memory ??= Buffer.isBuffer(this.#bytes) ? this.#bytes.buffer : undefined
@@ -318,18 +321,27 @@ export class Reader {
   }
 
   /** Skips the value of a field that this version does not know. */
-  skip (): void {
+  skip(): void {
     switch (this.#wireType) {
-      case WIRE_VARINT: this.#skipVarint(); return
-      case WIRE_FIXED64: this.#advance(8); return
-      case WIRE_BYTES: this.#span(Number.MAX_SAFE_INTEGER); return
-      case WIRE_FIXED32: this.#advance(4); return
-      default: throw new DecodeError(`unknown wire type ${this.#wireType}`)
+      case WIRE_VARINT:
+        this.#skipVarint()
+        return
+      case WIRE_FIXED64:
+        this.#advance(8)
+        return
+      case WIRE_BYTES:
+        this.#span(Number.MAX_SAFE_INTEGER)
+        return
+      case WIRE_FIXED32:
+        this.#advance(4)
+        return
+      default:
+        throw new DecodeError(`unknown wire type ${this.#wireType}`)
     }
   }
 
   /** Accepts larger numbers than `varint` does, because the unknown field of a newer version may hold any 64-bit number. */
-  #skipVarint (): void {
+  #skipVarint(): void {
     for (let size = 1; size <= VARINT_SIZE_BYTES_MAX; size++) {
       if (this.#at >= this.#end) throw new DecodeError('truncated varint')
       if ((this.#bytes[this.#at++] as number) < 0x80) return
@@ -337,7 +349,7 @@ export class Reader {
     throw new DecodeError(`varint longer than ${VARINT_SIZE_BYTES_MAX} bytes`)
   }
 
-  #advance (size: number): void {
+  #advance(size: number): void {
     if (size > this.#end - this.#at) throw new DecodeError('truncated field')
     this.#at += size
   }
@@ -346,7 +358,7 @@ export class Reader {
 /** Up to this many bytes, a loop is quicker than a call of `isUtf8`. */
 const SHORT_TEXT_SIZE_BYTES_MAX = 64
 
-function isShortAscii (bytes: Uint8Array): boolean {
+function isShortAscii(bytes: Uint8Array): boolean {
   if (bytes.length > SHORT_TEXT_SIZE_BYTES_MAX) return false
   for (let at = 0; at < bytes.length; at++) if ((bytes[at] as number) >= 0x80) return false
   return true
@@ -355,7 +367,7 @@ function isShortAscii (bytes: Uint8Array): boolean {
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Decodes UTF-8 text. @throws {DecodeError} if it is malformed */
-export function decodeUtf8 (bytes: Uint8Array): string {
+export function decodeUtf8(bytes: Uint8Array): string {
   try {
     return strictUtf8.decode(bytes)
   } catch (cause) {

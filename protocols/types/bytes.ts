@@ -9,4 +9,5 @@ export interface ByteParts {
 export type Bytes = Uint8Array | ByteParts
 
 /** Returns the bytes in one buffer. They are only copied if they lie in several. */
-export const joinBytes = (bytes: Bytes): Uint8Array => bytes instanceof Uint8Array ? bytes : Buffer.concat(bytes.parts, bytes.length)
+export const joinBytes = (bytes: Bytes): Uint8Array =>
+  bytes instanceof Uint8Array ? bytes : Buffer.concat(bytes.parts, bytes.length)

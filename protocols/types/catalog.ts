@@ -35,18 +35,25 @@ export interface Catalog {
 }
 
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */
-export function writeCatalog (writer: Writer, field: number, { timeMs, databases, buckets }: Catalog): void {
+export function writeCatalog(writer: Writer, field: number, { timeMs, databases, buckets }: Catalog): void {
   const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
   for (const each of databases) {
-    writer.varint(each.bucket).varint(each.database).varint(each.generation).varint(each.keyCount).varint(each.sizeBytes).varint(each.clearedCount).varint(each.clearedBytes)
+    writer
+      .varint(each.bucket)
+      .varint(each.database)
+      .varint(each.generation)
+      .varint(each.keyCount)
+      .varint(each.sizeBytes)
+      .varint(each.clearedCount)
+      .varint(each.clearedBytes)
   }
   for (const each of buckets) writer.varint(each.bucket).varint(each.expiryBytes).varint(each.idempotencyBytes)
   writer.end(begun)
 }
 
 /** @throws {DecodeError} */
-export function readCatalog (reader: Reader): Catalog {
+export function readCatalog(reader: Reader): Catalog {
   const upTo = (max: number): number => {
     const number = reader.varint()
     if (number > max) throw new DecodeError(`${number} in a catalog, where at most ${max} is allowed`)
@@ -56,21 +63,31 @@ export function readCatalog (reader: Reader): Catalog {
   const databases: DatabaseCounts[] = []
   for (let left = upTo(BUCKET_COUNT + 0xffff); left > 0; left--) {
     databases.push({
-      bucket: toBucket(upTo(BUCKET_COUNT - 1)), database: upTo(0xffff), generation: upTo(2 ** 47),
-      keyCount: reader.varint(), sizeBytes: reader.varint(), clearedCount: reader.varint(), clearedBytes: reader.varint()
+      bucket: toBucket(upTo(BUCKET_COUNT - 1)),
+      database: upTo(0xffff),
+      generation: upTo(2 ** 47),
+      keyCount: reader.varint(),
+      sizeBytes: reader.varint(),
+      clearedCount: reader.varint(),
+      clearedBytes: reader.varint()
     })
   }
   const buckets: BucketCounts[] = []
   while (reader.remaining > 0) {
     if (buckets.length === BUCKET_COUNT) throw new DecodeError('a catalog with more entries than there are buckets')
-    buckets.push({ bucket: toBucket(upTo(BUCKET_COUNT - 1)), expiryBytes: reader.varint(), idempotencyBytes: reader.varint() })
+    buckets.push({
+      bucket: toBucket(upTo(BUCKET_COUNT - 1)),
+      expiryBytes: reader.varint(),
+      idempotencyBytes: reader.varint()
+    })
   }
   return { timeMs, databases, buckets }
 }
 
 /** @throws {DecodeError} if the catalog counts something outside these buckets */
-export function checkCatalog ({ databases, buckets }: Catalog, { first, last }: BucketRange): void {
+export function checkCatalog({ databases, buckets }: Catalog, { first, last }: BucketRange): void {
   for (const { bucket } of [...databases, ...buckets]) {
-    if (bucket < first || bucket > last) throw new DecodeError(`the catalog of buckets ${first} to ${last} counts bucket ${bucket}`)
+    if (bucket < first || bucket > last)
+      throw new DecodeError(`the catalog of buckets ${first} to ${last} counts bucket ${bucket}`)
   }
 }

@@ -53,7 +53,7 @@ export interface BucketRange {
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0
 
 /** Checks a counter. This runs on hot paths, so it avoids `assert`, whose message would be built on every call. */
-function count<Id> (name: string, value: number): Id {
+function count<Id>(name: string, value: number): Id {
   if (!isCount(value)) throw new AssertionError(`${name} must be a safe non-negative integer, got ${value}`)
   return value as Id
 }
@@ -66,22 +66,22 @@ export const toGeneration = (value: number): Generation => count('generation', v
 export const toIncarnation = (value: number): Incarnation => count('incarnation', value)
 export const toBatchNumber = (value: number): BatchNumber => count('batch number', value)
 
-export function toMemberId (value: number): MemberId {
+export function toMemberId(value: number): MemberId {
   if (!isCount(value) || value < 1 || value > 0xffffffff) throw new AssertionError(`member id out of range: ${value}`)
   return value as MemberId
 }
 
-export function toPartitionId (value: number): PartitionId {
+export function toPartitionId(value: number): PartitionId {
   if (!isCount(value) || value > PARTITION_ID_MAX) throw new AssertionError(`partition id out of range: ${value}`)
   return value as PartitionId
 }
 
-export function toBucket (value: number): Bucket {
+export function toBucket(value: number): Bucket {
   if (!isCount(value) || value >= BUCKET_COUNT) throw new AssertionError(`bucket out of range: ${value}`)
   return value as Bucket
 }
 
-export function toClusterId (value: string): ClusterId {
+export function toClusterId(value: string): ClusterId {
   assert(isClusterId(value), `not a cluster id: ${value}`)
   return value as ClusterId
 }
@@ -91,7 +91,7 @@ export const isClusterId = (value: string): boolean => /^[0-9a-f]{32}$/.test(val
 /** 1–64 characters of letters, digits, `.`, `_`, `-`, beginning with a letter or digit: safe as a directory name. */
 export const isNodeName = (value: string): boolean => /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(value)
 
-export function toNodeName (value: string): NodeName {
+export function toNodeName(value: string): NodeName {
   assert(isNodeName(value), `not a node name: ${value}`)
   return value as NodeName
 }
@@ -99,7 +99,7 @@ export function toNodeName (value: string): NodeName {
 /** Base58 text of plausible length. Only the transport can tell whether it is a real key. */
 export const isPeerId = (value: string): boolean => /^[1-9A-HJ-NP-Za-km-z]{20,128}$/.test(value)
 
-export function toPeerId (value: string): PeerId {
+export function toPeerId(value: string): PeerId {
   assert(isPeerId(value), `not a peer id: ${value}`)
   return value as PeerId
 }

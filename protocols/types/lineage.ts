@@ -29,10 +29,12 @@ export interface LineageMark {
 
 export const noLineage: Lineage = { length: 0, marks: [] }
 
-export const extendLineage = ({ length, marks }: Lineage, mark: number): Lineage =>
-  ({ length: length + 1, marks: [...marks, mark].slice(-LINEAGE_MARK_COUNT_MAX) })
+export const extendLineage = ({ length, marks }: Lineage, mark: number): Lineage => ({
+  length: length + 1,
+  marks: [...marks, mark].slice(-LINEAGE_MARK_COUNT_MAX)
+})
 
-export function newestMark ({ length, marks }: Lineage): LineageMark | undefined {
+export function newestMark({ length, marks }: Lineage): LineageMark | undefined {
   const mark = marks[marks.length - 1]
   return mark === undefined ? undefined : { position: length, mark }
 }
@@ -44,7 +46,7 @@ export function newestMark ({ length, marks }: Lineage): LineageMark | undefined
  * - `forked`: one of the two disks is a copy of the other, and both were used after the copy was made.
  * - `unknown`: the lineage no longer contains the mark at the position of `seen`, because too many marks were added later.
  */
-export function descentOf ({ length, marks }: Lineage, seen: LineageMark): 'descends' | 'behind' | 'forked' | 'unknown' {
+export function descentOf({ length, marks }: Lineage, seen: LineageMark): 'descends' | 'behind' | 'forked' | 'unknown' {
   if (seen.position > length) return 'behind'
   const mark = marks[marks.length - 1 - (length - seen.position)]
   if (mark === undefined) return 'unknown'

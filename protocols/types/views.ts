@@ -8,4 +8,5 @@ const BufferView = Reflect.get(Buffer, Symbol.species) as ViewConstructor
  * three times as long.
  * @throws {RangeError} if the bytes are not all in `memory`
  */
-export const viewOf = (memory: ArrayBufferLike, offset: number, size: number): Buffer => new BufferView(memory, offset, size)
+export const viewOf = (memory: ArrayBufferLike, offset: number, size: number): Buffer =>
+  new BufferView(memory, offset, size)

@@ -67,12 +67,13 @@ What to see
 const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'edits', 'access'])
 
 /** @returns the arguments, or what is wrong with them */
-export function parseArguments (args: readonly string[]): SimArguments | { readonly problem: string } {
+export function parseArguments(args: readonly string[]): SimArguments | { readonly problem: string } {
   const flags = new Set<string>()
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
     const [name = '', inline] = (args[i] as string).split(/=(.*)/s)
-    if (name === '--store') values.set(name, inline ?? (args[i + 1]?.startsWith('--') === false ? args[++i] : undefined) ?? '')
+    if (name === '--store')
+      values.set(name, inline ?? (args[i + 1]?.startsWith('--') === false ? args[++i] : undefined) ?? '')
     else if (FLAGS.has(name)) flags.add(name)
     else if (VALUES.has(name)) {
       const value = inline ?? args[++i]
@@ -85,7 +86,8 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     const text = values.get(name)
     if (text === undefined) return undefined
     const number = Number(text)
-    if (!Number.isInteger(number) || number < min || number > max) problems.push(`${name}: ${text} is no whole number from ${min} to ${max}`)
+    if (!Number.isInteger(number) || number < min || number > max)
+      problems.push(`${name}: ${text} is no whole number from ${min} to ${max}`)
     return number
   }
   const count = whole('--seeds', 1, 10_000_000)
@@ -95,9 +97,15 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
   if (timeUs === null) problems.push(`--time: ${values.get('--time')} is no duration; write 30s or 500ms`)
   const store = values.get('--store')
   const workload = WORKLOADS.find((name) => name === store)
-  if (workload === undefined && store !== undefined && store !== '') problems.push(`--store: there is no kind ${store}; there are ${WORKLOADS.join(', ')}`)
+  if (workload === undefined && store !== undefined && store !== '')
+    problems.push(`--store: there is no kind ${store}; there are ${WORKLOADS.join(', ')}`)
   const parsed: SimArguments = {
-    seeds: seed !== undefined ? [seed] : count === undefined ? [] : Array.from({ length: count }, (_, i) => String(from + i)),
+    seeds:
+      seed !== undefined
+        ? [seed]
+        : count === undefined
+          ? []
+          : Array.from({ length: count }, (_, i) => String(from + i)),
     timeUs: timeUs ?? undefined,
     scenario: values.get('--scenario'),
     list: flags.has('--list'),
@@ -108,7 +116,12 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     jobs: whole('--jobs', 1, 64) ?? 1,
     kept: flags.has('--kept'),
     fresh: whole('--fresh', 1, 1_000_000),
-    scenarioKind: workload !== undefined ? `store=${workload}` : store !== undefined ? 'store' : FLAGGED_KINDS.find((kind) => flags.has(`--${kind}`)) ?? 'drawn',
+    scenarioKind:
+      workload !== undefined
+        ? `store=${workload}`
+        : store !== undefined
+          ? 'store'
+          : (FLAGGED_KINDS.find((kind) => flags.has(`--${kind}`)) ?? 'drawn'),
     segments: flags.has('--segments'),
     keep: flags.has('--keep'),
     progress: flags.has('--progress') ? true : flags.has('--no-progress') ? false : undefined,
@@ -116,23 +129,70 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     nodes: whole('--nodes', 1, 16)
   }
   const hasFile = parsed.scenario !== undefined || parsed.kept
-  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind))) problems.push('--nodes: scenario files, --steady, --lies, --losses, --edits and --access have their own number of nodes')
-  if (parsed.operationsPerSecond !== undefined && (hasFile || parsed.scenarioKind === 'steady')) problems.push('--ops: scenario files and --steady have their own number of operations')
+  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind)))
+    problems.push(
+      '--nodes: scenario files, --steady, --lies, --losses, --edits and --access have their own number of nodes'
+    )
+  if (parsed.operationsPerSecond !== undefined && (hasFile || parsed.scenarioKind === 'steady'))
+    problems.push('--ops: scenario files and --steady have their own number of operations')
   return problems.length > 0 ? { problem: problems.join('\n') } : parsed
 }
 
-const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits', 'access', 'revocations'] as const
-const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--revocations', '--segments', '--keep', '--progress', '--no-progress', '--help'])
-const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
+const FLAGGED_KINDS = [
+  'steady',
+  'lies',
+  'moving',
+  'scaling',
+  'leases',
+  'losses',
+  'edits',
+  'access',
+  'revocations'
+] as const
+const FLAGS: ReadonlySet<string> = new Set([
+  '--list',
+  '--trace',
+  '--first-failure',
+  '--kept',
+  '--steady',
+  '--lies',
+  '--moving',
+  '--scaling',
+  '--leases',
+  '--losses',
+  '--edits',
+  '--access',
+  '--revocations',
+  '--segments',
+  '--keep',
+  '--progress',
+  '--no-progress',
+  '--help'
+])
+const VALUES: ReadonlySet<string> = new Set([
+  '--seed',
+  '--seeds',
+  '--from',
+  '--time',
+  '--scenario',
+  '--report',
+  '--shrink',
+  '--jobs',
+  '--fresh',
+  '--ops',
+  '--nodes'
+])
 
 /**
  * Parses a duration into µs. Returns null if the text is not a duration of at most a day, and undefined if there is no text. A number without a unit
  * means seconds.
  */
-function duration (text: string | undefined): number | null | undefined {
+function duration(text: string | undefined): number | null | undefined {
   if (text === undefined) return undefined
   const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(us|ms|s|m)?$/.exec(text) ?? []
   if (number === undefined) return null
-  const us = Math.round(Number(number) * { us: 1, ms: 1000, s: 1_000_000, m: 60_000_000 }[unit as 'us' | 'ms' | 's' | 'm'])
+  const us = Math.round(
+    Number(number) * { us: 1, ms: 1000, s: 1_000_000, m: 60_000_000 }[unit as 'us' | 'ms' | 's' | 'm']
+  )
   return us > 0 && us <= 86_400_000_000 ? us : null
 }

@@ -18,7 +18,7 @@ const BAD_USAGE = 2
 const SEEDS_DEFAULT = 20
 
 /** Runs the command `npm run sim` (or `gokeydb sim`). @returns the exit code */
-export async function runCommand (args: readonly string[]): Promise<number> {
+export async function runCommand(args: readonly string[]): Promise<number> {
   if (args.includes('--help')) {
     process.stdout.write(USAGE)
     return OK
@@ -41,30 +41,43 @@ export async function runCommand (args: readonly string[]): Promise<number> {
   return await runJobs(jobs.jobs, parsed)
 }
 
-function list (): number {
+function list(): number {
   for (const path of scenarioFiles(SCENARIOS)) {
     const loaded = loadScenario(path)
-    process.stdout.write(`${basename(path, '.yaml').padEnd(34)} ${'scenario' in loaded ? (loaded.scenario.about.split('\n')[0] ?? '') : loaded.problems[0]}\n`)
+    process.stdout.write(
+      `${basename(path, '.yaml').padEnd(34)} ${'scenario' in loaded ? (loaded.scenario.about.split('\n')[0] ?? '') : loaded.problems[0]}\n`
+    )
   }
   return OK
 }
 
 /** Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors. */
-export function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
-  const options = { timeUs: args.timeUs, operationsPerSecond: args.operationsPerSecond, nodes: args.nodes, segments: args.segments }
+export function jobsOf(
+  args: SimArguments
+): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
+  const options = {
+    timeUs: args.timeUs,
+    operationsPerSecond: args.operationsPerSecond,
+    nodes: args.nodes,
+    segments: args.segments
+  }
   const jobs: Job[] = []
   if (args.scenario !== undefined) {
     const loaded = loadScenario(args.scenario)
     if ('problems' in loaded) return loaded
     const unsupported = args.segments ? segmentsProblem(loaded.scenario) : undefined
     if (unsupported !== undefined) return { problems: [`--segments: ${unsupported}`] }
-    for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1']) jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
+    for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1'])
+      jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
     return { jobs }
   }
-  if (args.kept) for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file, scenarioKind: 'drawn' })
+  if (args.kept)
+    for (const file of scenarioFiles(SEEDS))
+      jobs.push({ ...options, seed: seedOfFile(file), file, scenarioKind: 'drawn' })
   if (args.fresh !== undefined) {
     for (const base of [commitOf(), new Date().toISOString().slice(0, 10)]) {
-      for (let i = 1; i <= args.fresh; i++) jobs.push({ ...options, seed: `${base}-${i}`, file: undefined, scenarioKind: args.scenarioKind })
+      for (let i = 1; i <= args.fresh; i++)
+        jobs.push({ ...options, seed: `${base}-${i}`, file: undefined, scenarioKind: args.scenarioKind })
     }
   }
   const wantsDefault = args.seeds.length === 0 && !args.kept && args.fresh === undefined
@@ -74,11 +87,11 @@ export function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } |
   return { jobs }
 }
 
-async function runJobs (jobs: readonly Job[], args: SimArguments): Promise<number> {
+async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number> {
   const draws = args.progress ?? (process.stderr.isTTY && !args.trace)
   const progress = new Progress(jobs.length, draws ? process.stderr : undefined)
   const results = new Map<Job, JobResult>()
-  let firstFailure: { readonly job: Job, readonly after: number } | undefined
+  let firstFailure: { readonly job: Job; readonly after: number } | undefined
   const done = (job: Job, result: JobResult): boolean => {
     results.set(job, result)
     progress.seedDone(result.violations.length > 0, result.virtualUs)
@@ -100,18 +113,20 @@ async function runJobs (jobs: readonly Job[], args: SimArguments): Promise<numbe
     writeFileSync(args.report, await writeReport(shown))
     process.stdout.write(`report ${args.report}\n`)
   }
-  if (args.shrink !== undefined && firstFailure !== undefined) await shrinkFailure(firstFailure.job, args.shrink, draws ? process.stderr : undefined)
+  if (args.shrink !== undefined && firstFailure !== undefined)
+    await shrinkFailure(firstFailure.job, args.shrink, draws ? process.stderr : undefined)
   const totals = new Totals()
   for (const result of results.values()) totals.addAll(result.totals)
   for (const line of totals.lines()) process.stdout.write(`${line}\n`)
   process.stdout.write(`${progress.summary()}\n`)
-  if (firstFailure !== undefined) process.stdout.write(`first failure seed ${firstFailure.job.seed} after ${firstFailure.after} seeds\n`)
+  if (firstFailure !== undefined)
+    process.stdout.write(`first failure seed ${firstFailure.job.seed} after ${firstFailure.after} seeds\n`)
   process.stdout.write(`trace hash ${combined(jobs, results)}\n`)
   return firstFailure === undefined ? OK : FAILED
 }
 
 /** The hash of a single run, or a hash of the hashes of all runs. */
-function combined (jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
+function combined(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
   const hashes = jobs.flatMap((job) => results.get(job)?.traceHash ?? [])
   if (hashes.length === 1) return hashes[0] as string
   const hash = new TraceHash()
@@ -119,7 +134,7 @@ function combined (jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): 
   return hash.digest()
 }
 
-function describe (result: JobResult): string {
+function describe(result: JobResult): string {
   const { violations } = result
   const first = violations[0]
   const last = violations[violations.length - 1]

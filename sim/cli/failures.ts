@@ -15,7 +15,7 @@ const SHRINK_RUNS_MAX = 2000
  * Writes the scenario of a failed seed to a file, because later versions of the simulator may generate a different scenario from the same seed.
  * @returns the file's path
  */
-export function keepFailure (job: Job): string {
+export function keepFailure(job: Job): string {
   mkdirSync(SEEDS, { recursive: true })
   const path = join(SEEDS, `${job.seed.replace(/[^\w-]/g, '-')}.yaml`)
   writeFileSync(path, writeScenario(scenarioOf(job)))
@@ -23,7 +23,11 @@ export function keepFailure (job: Job): string {
 }
 
 /** Shrinks a failure and writes the result as a scenario file. */
-export async function shrinkFailure (job: Job, path: string, bar: { write (text: string): unknown } | undefined): Promise<void> {
+export async function shrinkFailure(
+  job: Job,
+  path: string,
+  bar: { write(text: string): unknown } | undefined
+): Promise<void> {
   const scenario = scenarioOf(job)
   const first = await runOnce(job, scenario, { stopAtFirst: true })
   if (first.violations.length === 0) {
@@ -31,19 +35,36 @@ export async function shrinkFailure (job: Job, path: string, bar: { write (text:
     return
   }
   const shrunk = await shrink(scenario, first, {
-    seed: job.seed, runsMax: SHRINK_RUNS_MAX,
-    progress: (runs, events) => { bar?.write(`\r\u001b[Kshrinking: ${events} events left after ${runs} runs`) }
+    seed: job.seed,
+    runsMax: SHRINK_RUNS_MAX,
+    progress: (runs, events) => {
+      bar?.write(`\r\u001b[Kshrinking: ${events} events left after ${runs} runs`)
+    }
   })
   bar?.write('\r\u001b[K')
   writeFileSync(path, writeScenario(shrunk.scenario))
-  process.stdout.write(`shrunk ${shrunk.eventsBefore} events to ${shrunk.eventsAfter} in ${shrunk.runs} runs, still violating ${shrunk.invariant}: ${path}\n` +
-    `  npm run sim -- --scenario ${path}\n`)
+  process.stdout.write(
+    `shrunk ${shrunk.eventsBefore} events to ${shrunk.eventsAfter} in ${shrunk.runs} runs, still violating ${shrunk.invariant}: ${path}\n` +
+      `  npm run sim -- --scenario ${path}\n`
+  )
 }
 
 /** Runs a job and renders the run as a web page. */
-export async function writeReport (job: Job): Promise<string> {
+export async function writeReport(job: Job): Promise<string> {
   const scenario = scenarioOf(job)
   const sink = new Recorder({ describe: describeFrame })
   const { traceHash, linearizations, warmUpEndUs, healedUs, virtualUs } = await runOnce(job, scenario, { sink })
-  return renderReport(sink.finish({ seed: job.seed, commit: commitOf(), scenario, traceHash, linearizations, warmUpEndUs, healedUs, endUs: virtualUs }), again(job))
+  return renderReport(
+    sink.finish({
+      seed: job.seed,
+      commit: commitOf(),
+      scenario,
+      traceHash,
+      linearizations,
+      warmUpEndUs,
+      healedUs,
+      endUs: virtualUs
+    }),
+    again(job)
+  )
 }

@@ -10,7 +10,7 @@ export const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)))
 export const SCENARIOS = join(ROOT, 'sim', 'scenarios')
 export const SEEDS = join(ROOT, 'sim', 'seeds')
 
-function findRoot (from: string): string {
+function findRoot(from: string): string {
   for (let at = from; ; at = dirname(at)) {
     if (existsSync(join(at, 'package.json'))) return at
     if (dirname(at) === at) return from
@@ -18,13 +18,16 @@ function findRoot (from: string): string {
 }
 
 /** The paths of the scenario files in a directory, sorted by name. */
-export function scenarioFiles (directory: string): string[] {
+export function scenarioFiles(directory: string): string[] {
   if (!existsSync(directory)) return []
-  return readdirSync(directory).filter((name) => name.endsWith('.yaml')).sort().map((name) => join(directory, name))
+  return readdirSync(directory)
+    .filter((name) => name.endsWith('.yaml'))
+    .sort()
+    .map((name) => join(directory, name))
 }
 
 /** Reads a scenario file. Returns the scenario, or one line per problem, in the form `file:line:column: what is wrong`. */
-export function loadScenario (path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
+export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
   let text: string
   try {
     text = readFileSync(path, 'utf8')
@@ -32,16 +35,20 @@ export function loadScenario (path: string): { readonly scenario: Scenario } | {
     return { problems: [`${path}: cannot be read: ${error instanceof Error ? error.message : String(error)}`] }
   }
   const result = readScenario(text, path)
-  return 'scenario' in result ? result : { problems: result.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
+  return 'scenario' in result
+    ? result
+    : { problems: result.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
 }
 
 /** The seed of a failing scenario that was saved in `SEEDS`: the file's name without `.yaml`. */
 export const seedOfFile = (path: string): string => basename(path, '.yaml')
 
 /** The short hash of the checked-out commit; `unknown` outside a checkout. */
-export function commitOf (): string {
+export function commitOf(): string {
   try {
-    return execFileSync('git', ['rev-parse', '--short=12', 'HEAD'], { cwd: ROOT, stdio: ['ignore', 'pipe', 'ignore'] }).toString().trim()
+    return execFileSync('git', ['rev-parse', '--short=12', 'HEAD'], { cwd: ROOT, stdio: ['ignore', 'pipe', 'ignore'] })
+      .toString()
+      .trim()
   } catch {
     return 'unknown' // git is missing, or this is not a checkout but an npm package
   }

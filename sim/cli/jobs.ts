@@ -1,5 +1,18 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, onSegments, revokingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
+import {
+  accessScenario,
+  drawScenario,
+  editingScenario,
+  leasingScenario,
+  losingScenario,
+  lyingScenario,
+  movingScenario,
+  onSegments,
+  revokingScenario,
+  scalingScenario,
+  steadyScenario,
+  storeScenario
+} from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
@@ -26,7 +39,19 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
  * - `store=KIND`: one of them.
  */
-export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'access' | 'revocations' | 'store' | `store=${Workload}`
+export type ScenarioKind =
+  | 'drawn'
+  | 'steady'
+  | 'lies'
+  | 'moving'
+  | 'scaling'
+  | 'leases'
+  | 'losses'
+  | 'edits'
+  | 'access'
+  | 'revocations'
+  | 'store'
+  | `store=${Workload}`
 
 /** The options of one run. */
 export interface Job {
@@ -58,12 +83,12 @@ export interface JobResult {
   readonly again: string
 }
 
-export function scenarioOf (job: Job): Scenario {
+export function scenarioOf(job: Job): Scenario {
   const scenario = loadOrDraw(job)
   return job.segments ? onSegments(job.seed, scenario) : scenario
 }
 
-function loadOrDraw (job: Job): Scenario {
+function loadOrDraw(job: Job): Scenario {
   if (job.file !== undefined) {
     const loaded = loadScenario(job.file)
     if ('problems' in loaded) throw new Error(loaded.problems.join('\n'))
@@ -71,43 +96,108 @@ function loadOrDraw (job: Job): Scenario {
   }
   const durationUs = job.timeUs ?? TIME_US_DEFAULT
   switch (job.scenarioKind) {
-    case 'steady': return steadyScenario(durationUs)
-    case 'moving': return movingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'scaling': return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'leases': return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'losses': return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'access': return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'revocations': return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    case 'edits': return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'lies': return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
-    case 'drawn': return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
-    default: return storeScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes }, WORKLOADS.find((name) => job.scenarioKind === `store=${name}`))
+    case 'steady':
+      return steadyScenario(durationUs)
+    case 'moving':
+      return movingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'scaling':
+      return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'leases':
+      return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'losses':
+      return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'access':
+      return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'revocations':
+      return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    case 'edits':
+      return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'lies':
+      return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'drawn':
+      return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    default:
+      return storeScenario(
+        job.seed,
+        { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes },
+        WORKLOADS.find((name) => job.scenarioKind === `store=${name}`)
+      )
   }
 }
 
-export async function runJob (job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
+export async function runJob(job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
   const scenario = scenarioOf(job)
   const sink = trace ? new TraceSink(process.stdout) : undefined
   const result = await runOnce(job, scenario, sink === undefined ? {} : { sink })
   return {
-    seed: job.seed, violations: result.violations.map(violationText), traceHash: result.traceHash, virtualUs: result.virtualUs, operations: result.operations,
-    totals: result.totals, options: optionsText(scenario), again: again(job)
+    seed: job.seed,
+    violations: result.violations.map(violationText),
+    traceHash: result.traceHash,
+    virtualUs: result.virtualUs,
+    operations: result.operations,
+    totals: result.totals,
+    options: optionsText(scenario),
+    again: again(job)
   }
 }
 
-export async function runOnce (job: Job, scenario: Scenario, options: Omit<RunOptions, 'seed'> & { readonly sink?: RunSink }): Promise<RunResult> {
+export async function runOnce(
+  job: Job,
+  scenario: Scenario,
+  options: Omit<RunOptions, 'seed'> & { readonly sink?: RunSink }
+): Promise<RunResult> {
   return await runScenario(scenario, { ...options, seed: job.seed })
 }
 
 export const violationText = ({ invariant, atUs, node, partition, text }: Violation): string =>
   `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (${partition === SYSTEM_PARTITION ? 'system' : `partition ${partition}`})`}: ${text}`
 
-function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, segments, turnUs, clocks, slowness, clients, store, durationUs, late, steps }: Scenario): string {
-  return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, segments, turnUs, clocks, slowness, clients, store, durationUs, late, steps: steps.length })
+function optionsText({
+  nodes,
+  partitions,
+  replicas,
+  groups,
+  tuning,
+  network,
+  disk,
+  segments,
+  turnUs,
+  clocks,
+  slowness,
+  clients,
+  store,
+  durationUs,
+  late,
+  steps
+}: Scenario): string {
+  return JSON.stringify({
+    nodes,
+    partitions,
+    replicas,
+    groups,
+    tuning,
+    network,
+    disk,
+    segments,
+    turnUs,
+    clocks,
+    slowness,
+    clients,
+    store,
+    durationUs,
+    late,
+    steps: steps.length
+  })
 }
 
-export function again ({ seed, file, scenarioKind, segments, timeUs, operationsPerSecond, nodes }: Job): string {
-  const parts = ['npm run sim --', ...(file === undefined ? [] : ['--scenario', file]), ...(scenarioKind === 'drawn' ? [] : [`--${scenarioKind}`]), '--seed', seed]
+export function again({ seed, file, scenarioKind, segments, timeUs, operationsPerSecond, nodes }: Job): string {
+  const parts = [
+    'npm run sim --',
+    ...(file === undefined ? [] : ['--scenario', file]),
+    ...(scenarioKind === 'drawn' ? [] : [`--${scenarioKind}`]),
+    '--seed',
+    seed
+  ]
   if (segments) parts.push('--segments')
   if (timeUs !== undefined) parts.push('--time', `${timeUs / 1000}ms`)
   if (operationsPerSecond !== undefined) parts.push('--ops', String(operationsPerSecond))

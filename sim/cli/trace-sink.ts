@@ -6,37 +6,37 @@ import type { RecordedFault, RecordedOperation, RunSink } from '../run/index.js'
 
 /** Writes a trace of a simulation run: one line per event, as it happens. Client operations are written last, at the end of the run. */
 export class TraceSink implements RunSink {
-  readonly #stream: { write (text: string): unknown }
+  readonly #stream: { write(text: string): unknown }
 
-  constructor (stream: { write (text: string): unknown }) {
+  constructor(stream: { write(text: string): unknown }) {
     this.#stream = stream
   }
 
-  fact (fact: Fact): void {
+  fact(fact: Fact): void {
     this.#line(formatFact(fact))
   }
 
-  sent (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  sent(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#line(formatLine(atUs, from, `→ ${to} ${channel}: ${describeFrame(channel, payload)}`))
   }
 
-  delivered (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  delivered(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#line(formatLine(atUs, to, `← ${from} ${channel}: ${describeFrame(channel, payload)}`))
   }
 
-  fault (fault: RecordedFault): void {
+  fault(fault: RecordedFault): void {
     this.#line(formatFault(fault))
   }
 
-  operation (operation: RecordedOperation): void {
+  operation(operation: RecordedOperation): void {
     this.#line(formatOperation(operation))
   }
 
-  violation (violation: Violation): void {
+  violation(violation: Violation): void {
     this.#line(formatViolation(violation))
   }
 
-  #line (line: string): void {
+  #line(line: string): void {
     this.#stream.write(`${line}\n`)
   }
 }

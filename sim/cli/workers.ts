@@ -9,16 +9,29 @@ export const WORKER = '--worker'
  * Runs jobs in `count` processes. `done` gets each result as soon as it is available, and returns whether to continue.
  * @throws {Error} if a process exits before its job is done
  */
-export async function runSideBySide (jobs: readonly Job[], count: number, done: (job: Job, result: JobResult) => boolean): Promise<void> {
+export async function runSideBySide(
+  jobs: readonly Job[],
+  count: number,
+  done: (job: Job, result: JobResult) => boolean
+): Promise<void> {
   const rest = [...jobs]
   let goesOn = true
-  const next = (): Job | undefined => goesOn ? rest.shift() : undefined
-  await Promise.all(Array.from({ length: Math.min(count, jobs.length) }, () => work(next, (job, result) => { if (goesOn && !done(job, result)) goesOn = false })))
+  const next = (): Job | undefined => (goesOn ? rest.shift() : undefined)
+  await Promise.all(
+    Array.from({ length: Math.min(count, jobs.length) }, () =>
+      work(next, (job, result) => {
+        if (goesOn && !done(job, result)) goesOn = false
+      })
+    )
+  )
 }
 
 /** Starts a worker process, and sends it one job after another until none is left. */
-async function work (next: () => Job | undefined, done: (job: Job, result: JobResult) => void): Promise<void> {
-  const child = fork(process.argv[1] as string, [WORKER], { execArgv: process.execArgv, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+async function work(next: () => Job | undefined, done: (job: Job, result: JobResult) => void): Promise<void> {
+  const child = fork(process.argv[1] as string, [WORKER], {
+    execArgv: process.execArgv,
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc']
+  })
   try {
     await new Promise<void>((resolve, reject) => {
       let job: Job | undefined
@@ -28,7 +41,11 @@ async function work (next: () => Job | undefined, done: (job: Job, result: JobRe
         else child.send(job)
       }
       child.on('error', reject)
-      child.on('exit', (code, signal) => { reject(new Error(`a worker ended with ${signal ?? `code ${code}`}${job === undefined ? '' : ` in seed ${job.seed}`}`)) })
+      child.on('exit', (code, signal) => {
+        reject(
+          new Error(`a worker ended with ${signal ?? `code ${code}`}${job === undefined ? '' : ` in seed ${job.seed}`}`)
+        )
+      })
       child.on('message', (result) => {
         if (job !== undefined) done(job, result as JobResult)
         give()
@@ -42,12 +59,17 @@ async function work (next: () => Job | undefined, done: (job: Job, result: JobRe
 }
 
 /** Runs in the worker process: runs each job that the parent process sends, until the connection to the parent is closed. */
-export async function serveJobs (): Promise<void> {
+export async function serveJobs(): Promise<void> {
   process.on('message', (job: Job) => {
-    runJob(job, { trace: false }).then((result) => process.send?.(result), (error: unknown) => {
-      process.stderr.write(`${error instanceof Error ? error.stack ?? error.message : String(error)}\n`)
-      process.exit(1)
-    })
+    runJob(job, { trace: false }).then(
+      (result) => process.send?.(result),
+      (error: unknown) => {
+        process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`)
+        process.exit(1)
+      }
+    )
   })
-  await new Promise((resolve) => { process.once('disconnect', resolve) })
+  await new Promise((resolve) => {
+    process.once('disconnect', resolve)
+  })
 }

@@ -15,9 +15,9 @@ interface Table {
 /** A read-only, point-in-time view of a `ByteMap`. */
 export interface ByteImage {
   readonly size: number
-  get (key: Uint8Array): Uint8Array | undefined
-  entries (range: KeyRange): DiskEntry[]
-  fork (): ByteMap
+  get(key: Uint8Array): Uint8Array | undefined
+  entries(range: KeyRange): DiskEntry[]
+  fork(): ByteMap
 }
 
 /**
@@ -28,24 +28,24 @@ export interface ByteImage {
 export class ByteMap implements ByteImage {
   #table: Table
 
-  constructor (table: Table = { entries: new Map(), order: undefined, owners: 0 }) {
+  constructor(table: Table = { entries: new Map(), order: undefined, owners: 0 }) {
     this.#table = table
     table.owners++
   }
 
-  get size (): number {
+  get size(): number {
     return this.#table.entries.size
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     return this.#table.entries.get(idOf(key))?.value
   }
 
   /** The entries of a range in byte order of the keys: the first `countMax` of them, or with `isFromEnd` the last ones. */
-  entries ({ from, to }: KeyRange, countMax = Infinity, isFromEnd = false): DiskEntry[] {
+  entries({ from, to }: KeyRange, countMax = Infinity, isFromEnd = false): DiskEntry[] {
     const table = this.#table
     // Each character of an id is one byte of the key, so the default string sort puts the ids in byte order.
-    const order = table.order ??= [...table.entries.keys()].sort()
+    const order = (table.order ??= [...table.entries.keys()].sort())
     const found: DiskEntry[] = []
     let [begin, end] = [lowerBound(order, idOf(from)), lowerBound(order, idOf(to))]
     if (isFromEnd) begin = Math.max(begin, end - countMax)
@@ -55,7 +55,7 @@ export class ByteMap implements ByteImage {
   }
 
   /** Applies these operations one after the other: the last one on a key wins. */
-  apply (operations: readonly DiskOperation[]): void {
+  apply(operations: readonly DiskOperation[]): void {
     if (operations.length === 0) return
     const table = this.#own()
     const { entries } = table
@@ -70,17 +70,17 @@ export class ByteMap implements ByteImage {
     }
   }
 
-  fork (): ByteMap {
+  fork(): ByteMap {
     return new ByteMap(this.#table)
   }
 
   /** Call once when this map is no longer used: maps that share its table then need not copy it. */
-  release (): void {
+  release(): void {
     this.#table.owners--
   }
 
   /** Returns a table that is safe to change, copying the current one first if other maps share it. */
-  #own (): Table {
+  #own(): Table {
     const shared = this.#table
     if (shared.owners === 1) return shared
     shared.owners--
@@ -90,12 +90,12 @@ export class ByteMap implements ByteImage {
 }
 
 /** Converts a key to latin1 text, which has the same equality and order as the bytes. */
-export function idOf (key: Uint8Array): string {
+export function idOf(key: Uint8Array): string {
   return (key instanceof Buffer ? key : Buffer.from(key.buffer, key.byteOffset, key.length)).toString('latin1')
 }
 
 /** The index of the first element that is greater than or equal to `id`. */
-function lowerBound (order: readonly string[], id: string): number {
+function lowerBound(order: readonly string[], id: string): number {
   let low = 0
   let high = order.length
   while (low < high) {

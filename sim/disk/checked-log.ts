@@ -1,6 +1,17 @@
 import { describeKey } from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeEntry, RangeRead, RangeResult, ValueHead } from '../../src/ports/index.js'
+import type {
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  KeyRange,
+  RangeEntry,
+  RangeRead,
+  RangeResult,
+  ValueHead
+} from '../../src/ports/index.js'
 import type { SegmentLog } from '../../src/segment-log/index.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
@@ -21,21 +32,25 @@ export interface LogHost {
   /** What readers must get. */
   readonly model: ByteMap
   /** Reads a range of the log without taking virtual time. @throws {DiskError} */
-  scan (range: KeyRange): DiskEntry[]
-  acknowledged (batch: Batch): void
+  scan(range: KeyRange): DiskEntry[]
+  acknowledged(batch: Batch): void
   /** Called with every error of the log. */
-  failed (error: DiskError): void
-  broken (text: string): void
-  count (thing: string): void
+  failed(error: DiskError): void
+  broken(text: string): void
+  count(thing: string): void
 }
 
-const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean => one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
+const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
+  one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
 
-const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): DiskEntry => ({ key, value: given?.isHead === true ? value.subarray(0, given.value.length) : value })
+const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): DiskEntry => ({
+  key,
+  value: given?.isHead === true ? value.subarray(0, given.value.length) : value
+})
 
 /** The first difference between two lists of entries as text, or undefined if they are equal. */
-export function difference (found: readonly DiskEntry[], expected: readonly DiskEntry[]): string | undefined {
-  const name = (entry: DiskEntry | undefined): string => entry === undefined ? 'nothing' : describeKey(entry.key)
+export function difference(found: readonly DiskEntry[], expected: readonly DiskEntry[]): string | undefined {
+  const name = (entry: DiskEntry | undefined): string => (entry === undefined ? 'nothing' : describeKey(entry.key))
   for (let at = 0; at < Math.max(found.length, expected.length); at++) {
     if (!isSame(found[at]?.key, expected[at]?.key)) return `${name(found[at])} in place of ${name(expected[at])}`
     if (!isSame(found[at]?.value, expected[at]?.value)) return `a wrong value for ${name(found[at])}`
@@ -53,44 +68,53 @@ export class CheckedLog implements OpenDisk {
   readonly #host: LogHost
   /** The batches that were not acknowledged, oldest first. */
   readonly #pending: Batch[] = []
-  readonly #snapshots = new WeakMap<DiskSnapshot, { readonly real: DiskSnapshot, readonly model: ByteMap }>()
+  readonly #snapshots = new WeakMap<DiskSnapshot, { readonly real: DiskSnapshot; readonly model: ByteMap }>()
   /** Each rejects a promise that waits for a file. */
   readonly #waiting = new Set<(error: DiskError) => void>()
   #ended: DiskError | undefined
 
-  constructor (log: SegmentLog, host: LogHost) {
+  constructor(log: SegmentLog, host: LogHost) {
     this.batchBytesMax = log.batchBytesMax
     this.#log = log
     this.#host = host
   }
 
   /** The process has ended. @returns the one batch that may be in the files although it was not acknowledged, if there is any */
-  end (): Batch | undefined {
+  end(): Batch | undefined {
     this.#ended = new DiskError('closed', 'the process has ended')
     for (const reject of this.#waiting) reject(this.#ended)
     return this.#pending[0]
   }
 
-  entries (range: KeyRange): DiskEntry[] {
+  entries(range: KeyRange): DiskEntry[] {
     const found = this.#read(() => this.#host.scan(range))
     this.#compare('a start', found, this.#host.model.entries(range))
     return found
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
-    return this.#checked(key, this.#read(() => this.#log.get(key)), this.#host.model)
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#checked(
+      key,
+      this.#read(() => this.#log.get(key)),
+      this.#host.model
+    )
   }
 
-  peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
+  peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const found = this.#read(() => this.#log.peek(key))
     if (found === undefined || found instanceof Uint8Array) return this.#checked(key, found, this.#host.model)
     this.#host.count('heads of values read')
-    if (!isSame(found.head, this.#host.model.get(key)?.subarray(0, -found.restBytes))) this.#host.broken(`the head or size of ${describeKey(key)} is wrong`)
+    if (!isSame(found.head, this.#host.model.get(key)?.subarray(0, -found.restBytes)))
+      this.#host.broken(`the head or size of ${describeKey(key)} is wrong`)
     return found
   }
 
-  write (operations: readonly DiskOperation[], done: DiskDone): void {
-    const copy = operations.map((each): DiskOperation => each.kind === 'put' ? { kind: 'put', key: Buffer.from(each.key), value: Buffer.from(each.value) } : { kind: 'delete', key: Buffer.from(each.key) })
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
+    const copy = operations.map((each): DiskOperation =>
+      each.kind === 'put'
+        ? { kind: 'put', key: Buffer.from(each.key), value: Buffer.from(each.value) }
+        : { kind: 'delete', key: Buffer.from(each.key) }
+    )
     const batch = { operations, copy }
     this.#pending.push(batch)
     this.#log.write(operations, (error) => {
@@ -101,7 +125,7 @@ export class CheckedLog implements OpenDisk {
     })
   }
 
-  clear (range: KeyRange, done: DiskDone): void {
+  clear(range: KeyRange, done: DiskDone): void {
     this.#log.clear(range, (error) => {
       if (error !== undefined) this.#host.failed(error)
       else this.#compare('a clear', this.#host.model.entries(range), [])
@@ -109,20 +133,30 @@ export class CheckedLog implements OpenDisk {
     })
   }
 
-  snapshot (): DiskSnapshot {
+  snapshot(): DiskSnapshot {
     const [real, model] = [this.#read(() => this.#log.snapshot()), this.#host.model.fork()]
     const snapshot: DiskSnapshot = {
-      get: (key) => this.#checked(key, this.#read(() => real.get(key)), model),
+      get: (key) =>
+        this.#checked(
+          key,
+          this.#read(() => real.get(key)),
+          model
+        ),
       range: (range, chunkBytes) => this.#chunks(real.range(range, chunkBytes), model.entries(range)),
       // The network closes a stream after its process has ended. That must not remove files of the next process.
-      close: () => { if (this.#ended === undefined) real.close() }
+      close: () => {
+        if (this.#ended === undefined) real.close()
+      }
     }
     this.#snapshots.set(snapshot, { real, model })
     this.#host.count('snapshots')
     return snapshot
   }
 
-  async * #chunks (chunks: AsyncIterator<readonly DiskEntry[], void>, expected: DiskEntry[]): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  async *#chunks(
+    chunks: AsyncIterator<readonly DiskEntry[], void>,
+    expected: DiskEntry[]
+  ): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     for (let next = await this.#next(chunks); next.done !== true; next = await this.#next(chunks)) {
       this.#compare('a snapshot', next.value, expected.splice(0, next.value.length))
       yield next.value
@@ -131,42 +165,66 @@ export class CheckedLog implements OpenDisk {
   }
 
   /** Fails when the process ends: its reads are never answered then, and the world would wait for this promise after every event. */
-  async #next<Item> (items: AsyncIterator<Item, void>): Promise<IteratorResult<Item, void>> {
+  async #next<Item>(items: AsyncIterator<Item, void>): Promise<IteratorResult<Item, void>> {
     return await new Promise((resolve, reject) => {
-      void this.#read(() => items.next()).then(resolve, (error: unknown) => { reject(this.#noted(error)) }).finally(() => this.#waiting.delete(reject))
+      void this.#read(() => items.next())
+        .then(resolve, (error: unknown) => {
+          reject(this.#noted(error))
+        })
+        .finally(() => this.#waiting.delete(reject))
       this.#waiting.add(reject)
     })
   }
 
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void {
     const frozen = snapshot && this.#snapshots.get(snapshot)
     const model = frozen?.model ?? this.#host.model
     const expected = readRanges(model, NO_FAULTS, reads).map(({ entries }, at) => {
       const read = reads[at] as RangeRead
-      return { entries, unlimited: read.headsSuffice === true ? readRanges(model, NO_FAULTS, [{ ...read, bytesMax: Infinity }])[0]?.entries : undefined }
-    })
-    this.#log.readRanges(reads, (found) => {
-      if (found instanceof DiskError) this.#host.failed(found)
-      else {
-        for (const [at, { entries, unlimited }] of expected.entries()) {
-          const given = found[at]?.entries ?? []
-          // Heads are small, so more of them may fit into a read.
-          this.#compare('a range read', given, unlimited?.slice(0, Math.max(given.length, entries.length)).map((entry, place) => cutLike(entry, given[place])) ?? entries)
-        }
+      return {
+        entries,
+        unlimited:
+          read.headsSuffice === true
+            ? readRanges(model, NO_FAULTS, [{ ...read, bytesMax: Infinity }])[0]?.entries
+            : undefined
       }
-      done(found)
-    }, frozen?.real)
+    })
+    this.#log.readRanges(
+      reads,
+      (found) => {
+        if (found instanceof DiskError) this.#host.failed(found)
+        else {
+          for (const [at, { entries, unlimited }] of expected.entries()) {
+            const given = found[at]?.entries ?? []
+            // Heads are small, so more of them may fit into a read.
+            this.#compare(
+              'a range read',
+              given,
+              unlimited
+                ?.slice(0, Math.max(given.length, entries.length))
+                .map((entry, place) => cutLike(entry, given[place])) ?? entries
+            )
+          }
+        }
+        done(found)
+      },
+      frozen?.real
+    )
   }
 
-  freeBytes (pendingBytes?: number): number {
+  freeBytes(pendingBytes?: number): number {
     return this.#log.freeBytes(pendingBytes)
   }
 
-  room (pendingBytes?: number): DiskRoom {
+  room(pendingBytes?: number): DiskRoom {
     return this.#log.room(pendingBytes)
   }
 
-  #read<Value> (read: () => Value): Value {
+  #read<Value>(read: () => Value): Value {
     if (this.#ended !== undefined) throw this.#ended
     try {
       return read()
@@ -175,18 +233,18 @@ export class CheckedLog implements OpenDisk {
     }
   }
 
-  #noted (error: unknown): Error {
+  #noted(error: unknown): Error {
     if (error instanceof DiskError) this.#host.failed(error)
     else this.#host.broken(`a read threw ${String(error)}`)
     return error as Error
   }
 
-  #checked (key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
+  #checked(key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
     if (!isSame(found, model.get(key))) this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
     return found
   }
 
-  #compare (what: string, found: readonly DiskEntry[], expected: readonly DiskEntry[]): void {
+  #compare(what: string, found: readonly DiskEntry[], expected: readonly DiskEntry[]): void {
     const wrong = difference(found, expected)
     if (wrong !== undefined) this.#host.broken(`${what} gives ${wrong}`)
   }

@@ -12,13 +12,13 @@ export interface Misdirection {
 }
 
 /** A random non-empty record of this class; undefined if there is none. */
-export function pickRecord (medium: Medium, recordClass: RecordClass, random: Prng): DiskEntry | undefined {
+export function pickRecord(medium: Medium, recordClass: RecordClass, random: Prng): DiskEntry | undefined {
   const records = recordsOf(medium.visible, recordClass)
   return records.length === 0 ? undefined : records[random.below(records.length)]
 }
 
 /** Flips one bit of a value. Bits are counted from the lowest bit of the first byte, modulo the number of bits. */
-export function flipBit (medium: Medium, { key, value }: DiskEntry, bit: number): void {
+export function flipBit(medium: Medium, { key, value }: DiskEntry, bit: number): void {
   const damaged = Buffer.from(value)
   const at = (bit >>> 3) % damaged.length
   damaged[at] = (damaged[at] as number) ^ (1 << (bit & 7))
@@ -26,11 +26,14 @@ export function flipBit (medium: Medium, { key, value }: DiskEntry, bit: number)
 }
 
 /** Moves a random record of a class to the key of another record, which is overwritten. Returns undefined if the class has fewer than two records. */
-export function misdirect (medium: Medium, recordClass: RecordClass, random: Prng): Misdirection | undefined {
+export function misdirect(medium: Medium, recordClass: RecordClass, random: Prng): Misdirection | undefined {
   const records = recordsOf(medium.visible, recordClass)
   if (records.length < 2) return undefined
   const [record] = records.splice(random.below(records.length), 1) as [DiskEntry]
   const over = records[random.below(records.length)] as DiskEntry
-  medium.damage(record.key, record.value, [{ kind: 'delete', key: record.key }, { kind: 'put', key: over.key, value: record.value }])
+  medium.damage(record.key, record.value, [
+    { kind: 'delete', key: record.key },
+    { kind: 'put', key: over.key, value: record.value }
+  ])
   return { missing: describeKey(record.key), overwritten: describeKey(over.key) }
 }

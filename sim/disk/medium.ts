@@ -33,21 +33,23 @@ export class Medium {
   #lies = false
   #nextFailure: Failure | undefined
   /** The data of a failed write that will be on the disk after a restart anyway. */
-  #writtenDespiteFailure: { readonly operations: readonly DiskOperation[], readonly cleared: readonly Uint8Array[] | undefined } | undefined
+  #writtenDespiteFailure:
+    | { readonly operations: readonly DiskOperation[]; readonly cleared: readonly Uint8Array[] | undefined }
+    | undefined
   /** While true, every write fails because there is no space. */
   isFull = false
   /** Set if the database's directory on this disk has disappeared. Every read and write then fails with this error. */
   lost: DiskError | undefined
 
-  constructor (hooks: MediumHooks) {
+  constructor(hooks: MediumHooks) {
     this.#hooks = hooks
   }
 
-  get visible (): ByteMap {
+  get visible(): ByteMap {
     return this.#visible
   }
 
-  get lies (): boolean {
+  get lies(): boolean {
     return this.#lies
   }
 
@@ -55,7 +57,7 @@ export class Medium {
    * Performs a write on behalf of a running process. If this write must fail, changes nothing and returns the error.
    * @param cleared the keys that `operations` deletes, if this is a part of deleting a range; undefined for a batch
    */
-  write (operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): DiskError | undefined {
+  write(operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): DiskError | undefined {
     const failure = this.#takeFailure()
     if (failure === undefined) {
       this.writeWithoutFault(operations, cleared)
@@ -66,30 +68,30 @@ export class Medium {
   }
 
   /** Writes like `write`, but never fails. */
-  writeWithoutFault (operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): void {
+  writeWithoutFault(operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): void {
     this.#apply(operations)
     if (cleared === undefined) this.#hooks.onDurable?.(operations)
     else this.#hooks.onCleared?.(cleared)
   }
 
   /** Simulates a torn write: `operations` is the part of a batch that survives a crash. Does not call the hooks. */
-  writePart (operations: readonly DiskOperation[]): void {
+  writePart(operations: readonly DiskOperation[]): void {
     this.#apply(operations)
   }
 
   /** Makes the next write fail. With `reachesDisk`, its data are on the disk after a restart anyway. */
-  failNext (error: DiskError, reachesDisk: boolean): void {
+  failNext(error: DiskError, reachesDisk: boolean): void {
     this.#nextFailure = { error, reachesDisk }
   }
 
   /** If `lies` is true, flushes from now on are acknowledged but do nothing. If it is false, new writes become durable again. */
-  lie (lies: boolean): void {
+  lie(lies: boolean): void {
     if (lies) this.#durable ??= this.#visible.fork()
     this.#lies = lies
   }
 
   /** To be called when the process has ended. If a failed write has reached the disk anyway, the next process sees its data. */
-  endProcess (): void {
+  endProcess(): void {
     const written = this.#writtenDespiteFailure
     this.#nextFailure = undefined
     this.#writtenDespiteFailure = undefined
@@ -97,7 +99,7 @@ export class Medium {
   }
 
   /** Simulates a power failure: data that the disk falsely reported as flushed are lost. */
-  losePower (): void {
+  losePower(): void {
     if (this.#durable === undefined) return
     this.#visible.release()
     this.#visible = this.#durable
@@ -105,7 +107,7 @@ export class Medium {
   }
 
   /** Replaces the whole content, durably. If the database was lost, it can be used again. */
-  replace (image: ByteImage): void {
+  replace(image: ByteImage): void {
     this.#visible.release()
     this.#durable?.release()
     this.#visible = image.fork()
@@ -117,19 +119,20 @@ export class Medium {
    * Damages a record without calling the hooks. If the record is not durable yet, the damage is not durable either.
    * @param value the visible value of `key` before the damage
    */
-  damage (key: Uint8Array, value: Uint8Array, operations: readonly DiskOperation[]): void {
+  damage(key: Uint8Array, value: Uint8Array, operations: readonly DiskOperation[]): void {
     this.#visible.apply(operations)
     if (this.#durable?.get(key) === value) this.#durable.apply(operations)
   }
 
-  #apply (operations: readonly DiskOperation[]): void {
+  #apply(operations: readonly DiskOperation[]): void {
     this.#visible.apply(operations)
     if (!this.#lies) this.#durable?.apply(operations)
   }
 
-  #takeFailure (): Failure | undefined {
+  #takeFailure(): Failure | undefined {
     if (this.lost !== undefined) return { error: this.lost, reachesDisk: false }
-    if (this.isFull) return { error: new DiskError('full', 'no space is left on the simulated disk'), reachesDisk: false }
+    if (this.isFull)
+      return { error: new DiskError('full', 'no space is left on the simulated disk'), reachesDisk: false }
     const failure = this.#nextFailure
     this.#nextFailure = undefined
     return failure

@@ -2,8 +2,8 @@ import { touches } from '../../src/ports/index.js'
 import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../../src/ports/index.js'
 
 type Job =
-  | { readonly kind: 'write', readonly operations: readonly DiskOperation[], readonly done: DiskDone }
-  | { readonly kind: 'clear', readonly range: KeyRange, readonly done: DiskDone }
+  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
+  | { readonly kind: 'clear'; readonly range: KeyRange; readonly done: DiskDone }
 
 /** A clear (the deletion of a range of keys) that is in progress. */
 interface Clear {
@@ -17,7 +17,10 @@ interface Clear {
 }
 
 /** Writes a batch or one chunk of a clear to the medium (the simulated disk). `cleared` lists a chunk's keys. Returns the error, if any. */
-export type WriteToMedium = (operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined) => DiskError | undefined
+export type WriteToMedium = (
+  operations: readonly DiskOperation[],
+  cleared: readonly Uint8Array[] | undefined
+) => DiskError | undefined
 
 /**
  * Writes and clears whose callbacks have not been called yet. Batches are written one at a time. A clear deletes a range of keys
@@ -31,33 +34,33 @@ export class PendingQueue {
   /** The clear in progress. */
   #clear: Clear | undefined
   /** Callbacks of writes and clears that are finished or have failed, in the order in which they must be called. */
-  #dueCallbacks: Array<{ readonly done: DiskDone, readonly error: DiskError | undefined }> = []
+  #dueCallbacks: Array<{ readonly done: DiskDone; readonly error: DiskError | undefined }> = []
   /** The error of the first failed write. All further writes and clears fail with this error until the process ends. */
   #failure: DiskError | undefined
 
   /** @param keysIn returns the keys of a range that are on the medium */
-  constructor (clearKeysMax: number, keysIn: (range: KeyRange) => Uint8Array[]) {
+  constructor(clearKeysMax: number, keysIn: (range: KeyRange) => Uint8Array[]) {
     this.#clearKeysMax = clearKeysMax
     this.#keysIn = keysIn
   }
 
   /** Number of writes and clears whose callbacks have not been called yet. */
-  get count (): number {
+  get count(): number {
     return this.#jobs.length + this.#dueCallbacks.length + (this.#clear === undefined ? 0 : 1)
   }
 
   /** Whether a write or clear has finished but its callback has not been called yet. Nothing else may be written until then. */
-  get hasDueCallback (): boolean {
+  get hasDueCallback(): boolean {
     return this.#dueCallbacks.length > 0
   }
 
-  add (job: Job): void {
+  add(job: Job): void {
     if (this.#failure === undefined) this.#jobs.push(job)
     else this.#dueCallbacks.push({ done: job.done, error: this.#failure })
   }
 
   /** Writes the next batch, or the next chunk of a clear. Returns false if there is none. */
-  writeNext (write: WriteToMedium): boolean {
+  writeNext(write: WriteToMedium): boolean {
     const clear = this.#clear
     const head = this.#jobs[0]
     if (clear !== undefined && !(clear.wroteLast && head?.kind === 'write' && !touches(head.operations, clear.range))) {
@@ -80,7 +83,7 @@ export class PendingQueue {
   }
 
   /** Calls the next callback. Returns false if there is none. */
-  callBack (): boolean {
+  callBack(): boolean {
     const outcome = this.#dueCallbacks.shift()
     outcome?.done(outcome.error)
     return outcome !== undefined
@@ -90,13 +93,13 @@ export class PendingQueue {
    * Empties the queue when the process has ended. `write` decides which pending writes still reach the disk. No callback is called, and an earlier
    * failure no longer counts.
    */
-  end (write: WriteToMedium): void {
+  end(write: WriteToMedium): void {
     do this.#dueCallbacks.length = 0
     while (this.writeNext(write))
     this.#failure = undefined
   }
 
-  #writeChunk (clear: Clear, write: WriteToMedium): void {
+  #writeChunk(clear: Clear, write: WriteToMedium): void {
     const keys = clear.keys.slice(clear.deletedCount, clear.deletedCount + this.#clearKeysMax)
     clear.wroteLast = true
     clear.deletedCount += keys.length
@@ -105,12 +108,15 @@ export class PendingQueue {
       this.#dueCallbacks.push({ done: clear.done, error: undefined })
       return
     }
-    const error = write(keys.map((key) => ({ kind: 'delete', key })), keys)
+    const error = write(
+      keys.map((key) => ({ kind: 'delete', key })),
+      keys
+    )
     if (error !== undefined) this.#fail(error, undefined)
   }
 
   /** Fails everything that is pending, in the order of the calls. */
-  #fail (error: DiskError, writing: DiskDone | undefined): void {
+  #fail(error: DiskError, writing: DiskDone | undefined): void {
     this.#failure = error
     const failed = [this.#clear?.done, writing, ...this.#jobs.map((job) => job.done)]
     this.#clear = undefined

@@ -22,10 +22,13 @@ export const EVERYTHING: KeyRange = { from: Buffer.alloc(0), to: BEHIND_ALL }
 const RANGES: Readonly<Record<RecordClass, readonly KeyRange[]>> = {
   log: [{ from: LOG_FROM, to: LOG_TO }],
   data: [{ from: META.to, to: BEHIND_ALL }],
-  meta: [{ from: META.from, to: LOG_FROM }, { from: LOG_TO, to: META.to }]
+  meta: [
+    { from: META.from, to: LOG_FROM },
+    { from: LOG_TO, to: META.to }
+  ]
 }
 
 /** The non-empty records of a class, in byte order of their keys. */
-export function recordsOf (image: ByteImage, recordClass: RecordClass): DiskEntry[] {
+export function recordsOf(image: ByteImage, recordClass: RecordClass): DiskEntry[] {
   return RANGES[recordClass].flatMap((range) => image.entries(range)).filter(({ value }) => value.length > 0)
 }

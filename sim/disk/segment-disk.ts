@@ -50,36 +50,50 @@ export class SegmentDisk extends VirtualDisk {
   /** Whether the model has a batch that may be only in the page cache, until the next process has written it again. */
   #hasCachedBatch = false
 
-  constructor (options: SegmentDiskOptions) {
+  constructor(options: SegmentDiskOptions) {
     super({
-      defer: (step, kind, factor) => { this.#deferDatabase(step, kind, factor) },
-      onDurable: (operations) => { if (this.#model === undefined) options.onDurable?.(operations) },
+      defer: (step, kind, factor) => {
+        this.#deferDatabase(step, kind, factor)
+      },
+      onDurable: (operations) => {
+        if (this.#model === undefined) options.onDurable?.(operations)
+      },
       onCleared: (keys) => {
         this.#model?.apply(keys.map((key) => ({ kind: 'delete', key })))
         options.onCleared?.(keys)
       }
     })
     this.#options = options
-    this.#files = new VirtualFiles((step, isRead) => { this.#deferFiles(step, isRead) }, options.random)
+    this.#files = new VirtualFiles((step, isRead) => {
+      this.#deferFiles(step, isRead)
+    }, options.random)
   }
 
   /** What has happened, and how often. */
-  get counts (): Readonly<Record<string, number>> {
+  get counts(): Readonly<Record<string, number>> {
     const { created, recycled, removed } = this.#files.counts
     return { ...this.#counts, 'files made': created, 'files recycled': recycled, 'files removed': removed }
   }
 
-  readonly #count = (thing: string): void => { this.#counts[thing] = (this.#counts[thing] ?? 0) + 1 }
+  readonly #count = (thing: string): void => {
+    this.#counts[thing] = (this.#counts[thing] ?? 0) + 1
+  }
 
-  override open (): OpenDisk {
+  override open(): OpenDisk {
     const { events, setup, broken } = this.#options
     const log = this.#openLog()
-    const process = this.#process = new CheckedLog(log, {
-      model: this.#model ??= super.image().fork(), broken, count: this.#count,
+    const process = (this.#process = new CheckedLog(log, {
+      model: (this.#model ??= super.image().fork()),
+      broken,
+      count: this.#count,
       scan: (range) => this.#scan(log, range),
-      acknowledged: (batch) => { this.#store(batch, false) },
-      failed: (error) => { if (error.code !== 'closed' && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`) }
-    })
+      acknowledged: (batch) => {
+        this.#store(batch, false)
+      },
+      failed: (error) => {
+        if (error.code !== 'closed' && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`)
+      }
+    }))
     const tick = (): void => {
       if (this.#process !== process) return
       log.tick(this.room() !== 'ample')
@@ -90,18 +104,33 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /** The sizes from which bytes stay in a segment are those of production, because nodes divide their records by them. @throws {DiskError} */
-  #openLog (): SegmentLog {
-    const { setup: { segmentBytes, checkpointBytes, youngCount }, random } = this.#options
-    return new SegmentLog({ database: this, files: this.#files, log: silentLogger, freshSalt: random.uint32() }, {
-      ...segmentLogOptions(AVAILABLE_BYTES, this.batchBytesMax),
-      segmentBytes, checkpointBytes, youngCount, overlayBytesMax: 8 * checkpointBytes, replayedSegmentsMax: 4, spareCountMax: 2, moveBytes: segmentBytes / 8, bulkCountMin: 8
-    })
+  #openLog(): SegmentLog {
+    const {
+      setup: { segmentBytes, checkpointBytes, youngCount },
+      random
+    } = this.#options
+    return new SegmentLog(
+      { database: this, files: this.#files, log: silentLogger, freshSalt: random.uint32() },
+      {
+        ...segmentLogOptions(AVAILABLE_BYTES, this.batchBytesMax),
+        segmentBytes,
+        checkpointBytes,
+        youngCount,
+        overlayBytesMax: 8 * checkpointBytes,
+        replayedSegmentsMax: 4,
+        spareCountMax: 2,
+        moveBytes: segmentBytes / 8,
+        bulkCountMin: 8
+      }
+    )
   }
 
-  #scan (log: SegmentLog, range: KeyRange): DiskEntry[] {
+  #scan(log: SegmentLog, range: KeyRange): DiskEntry[] {
     const outcomes: Array<readonly RangeResult[] | DiskError> = []
     this.#isScanning = true
-    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (outcome) => { outcomes.push(outcome) })
+    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (outcome) => {
+      outcomes.push(outcome)
+    })
     this.#isScanning = false
     const [outcome] = outcomes
     assert(outcome !== undefined, 'a scan has waited for something')
@@ -109,22 +138,22 @@ export class SegmentDisk extends VirtualDisk {
     return outcome.flatMap(({ entries }) => entries)
   }
 
-  #store ({ operations, copy }: Batch, isCached: boolean): void {
+  #store({ operations, copy }: Batch, isCached: boolean): void {
     this.#hasCachedBatch = isCached
     this.#model?.apply(copy)
     this.#options.onDurable?.(operations)
   }
 
-  override contents (range: KeyRange): DiskEntry[] {
+  override contents(range: KeyRange): DiskEntry[] {
     return this.#model?.entries(range) ?? super.contents(range)
   }
 
   /** A database that has all values itself, so that the start after `restore` needs no files. */
-  override image (): DiskImage {
+  override image(): DiskImage {
     return this.#model?.fork() ?? super.image()
   }
 
-  override restore (image: DiskImage): void {
+  override restore(image: DiskImage): void {
     super.restore(image)
     this.#files.wipe()
     this.#model = undefined
@@ -135,7 +164,7 @@ export class SegmentDisk extends VirtualDisk {
    * The power stays on while a batch that the hooks have reported is only cached, because they cannot take it back (`../segment-log` has that case).
    * @returns the outcome for the database
    */
-  override crash (loses: CrashLoss = 'everything'): CrashOutcome {
+  override crash(loses: CrashLoss = 'everything'): CrashOutcome {
     const { random } = this.#options
     const isKilled = this.#hasCachedBatch || loses === 'nothing' || (loses !== 'everything' && random.chance(1, 4))
     const unfinished = this.#process?.end()
@@ -148,13 +177,14 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /** Checks that a start would find all acknowledged batches, and the unfinished one completely or not at all. */
-  #examine (unfinished: Batch | undefined, isKilled: boolean): void {
+  #examine(unfinished: Batch | undefined, isKilled: boolean): void {
     const { readFailure } = this.#files
     this.failReads(undefined)
     try {
       const found = this.#scan(this.#openLog(), EVERYTHING)
       let wrong = difference(found, this.contents(EVERYTHING))
-      if (unfinished !== undefined) this.#count(wrong === undefined ? 'unfinished batches lost' : 'unfinished batches kept')
+      if (unfinished !== undefined)
+        this.#count(wrong === undefined ? 'unfinished batches lost' : 'unfinished batches kept')
       if (unfinished !== undefined && wrong !== undefined) {
         this.#store(unfinished, isKilled)
         wrong = difference(found, this.contents(EVERYTHING))
@@ -167,7 +197,7 @@ export class SegmentDisk extends VirtualDisk {
     this.failReads(readFailure)
   }
 
-  override stall (on: boolean): void {
+  override stall(on: boolean): void {
     super.stall(on)
     const steps = this.#stalled ?? []
     this.#stalled = on ? [] : undefined
@@ -175,27 +205,34 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /** Fails the next append and the next write of the database. Whether that append survives is up to the crash that follows. */
-  override failNextWrite (error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
+  override failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     super.failNextWrite(error, options)
     this.#files.nextWriteFailure = error
     this.#planted.add(error)
   }
 
-  override failReads (error: DiskError | undefined): void {
+  override failReads(error: DiskError | undefined): void {
     super.failReads(error)
     this.#files.readFailure = error
     this.#planted.add(error)
   }
 
-  #deferDatabase (step: () => void, kind: StepKind, factor: number): void {
+  #deferDatabase(step: () => void, kind: StepKind, factor: number): void {
     const { defer, events, random } = this.#options
     if (this.#isScanning) step()
     else if (this.#model === undefined || kind === 'notify' || random.chance(3, 4)) defer(step, kind, factor)
-    else defer(() => { events.after(random.below(DATABASE_LAG_US_MAX), step) }, kind, factor)
+    else
+      defer(
+        () => {
+          events.after(random.below(DATABASE_LAG_US_MAX), step)
+        },
+        kind,
+        factor
+      )
   }
 
   /** An append has two steps, which together take as long as a flush. */
-  #deferFiles (step: () => void, isRead: boolean): void {
+  #deferFiles(step: () => void, isRead: boolean): void {
     const unlessStalled = (): void => {
       if (isRead || this.#stalled === undefined) step()
       else this.#stalled.push(step)

@@ -19,14 +19,14 @@ export class StepTimer {
   #step: () => void
 
   /** @param run does one step, and calls `schedule` for the next one */
-  constructor (defer: DeferStep, run: () => void) {
+  constructor(defer: DeferStep, run: () => void) {
     this.#defer = defer
     this.#run = run
     this.#step = this.#newStep()
   }
 
   /** Schedules a step, unless one is scheduled already. */
-  schedule (kind: StepKind, factor: number): void {
+  schedule(kind: StepKind, factor: number): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
     this.#isDeferring = true
@@ -35,12 +35,12 @@ export class StepTimer {
   }
 
   /** To be called when the simulated node's process has ended. A step that is already scheduled will do nothing. */
-  reset (): void {
+  reset(): void {
     this.#isScheduled = false
     this.#step = this.#newStep()
   }
 
-  #newStep (): () => void {
+  #newStep(): () => void {
     const step = (): void => {
       assert(!this.#isDeferring, 'a disk step must run later than the call that caused it')
       if (step !== this.#step) return

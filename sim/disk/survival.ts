@@ -12,7 +12,7 @@ export interface CrashOutcome {
   /** Number of pending writes that were lost, including a torn one. */
   readonly lostCount: number
   /** A torn batch: only its first `count` operations are on the disk. Undefined if no batch was torn. */
-  readonly torn: { readonly operations: readonly DiskOperation[], readonly count: number } | undefined
+  readonly torn: { readonly operations: readonly DiskOperation[]; readonly count: number } | undefined
 }
 
 /**
@@ -38,8 +38,11 @@ export class Survival {
   #torn: CrashOutcome['torn']
 
   /** @param tears whether the first lost batch with several operations is torn, so that some of them survive */
-  constructor (medium: Medium, loses: CrashLoss, random: Prng | undefined, tears: boolean) {
-    assert(random !== undefined || (loses !== 'tail' && loses !== 'subset' && !tears), 'a crash that loses a random part needs a source of randomness')
+  constructor(medium: Medium, loses: CrashLoss, random: Prng | undefined, tears: boolean) {
+    assert(
+      random !== undefined || (loses !== 'tail' && loses !== 'subset' && !tears),
+      'a crash that loses a random part needs a source of randomness'
+    )
     assert(!(tears && loses === 'nothing'), 'a crash that loses nothing cannot tear a batch')
     this.#medium = medium
     this.#loses = loses
@@ -50,7 +53,7 @@ export class Survival {
     this.#prefixIsOver = medium.lies
   }
 
-  get outcome (): CrashOutcome {
+  get outcome(): CrashOutcome {
     return { keptCount: this.#keptCount, lostCount: this.#lostCount, torn: this.#torn }
   }
 
@@ -65,23 +68,27 @@ export class Survival {
     return undefined
   }
 
-  #survives (): boolean {
+  #survives(): boolean {
     switch (this.#loses) {
-      case 'everything': return false
-      case 'nothing': return true
-      case 'subset': return !this.#medium.lies && this.#flip()
+      case 'everything':
+        return false
+      case 'nothing':
+        return true
+      case 'subset':
+        return !this.#medium.lies && this.#flip()
       case 'tail':
         this.#prefixIsOver ||= !this.#flip()
         return !this.#prefixIsOver
-      default: return unreachable(this.#loses)
+      default:
+        return unreachable(this.#loses)
     }
   }
 
-  #flip (): boolean {
+  #flip(): boolean {
     return this.#random?.chance(1, 2) ?? false
   }
 
-  #tear (operations: readonly DiskOperation[]): void {
+  #tear(operations: readonly DiskOperation[]): void {
     this.#tears = false
     const count = this.#random?.between(1, operations.length - 1) ?? 1
     this.#medium.writePart(operations.slice(0, count))

@@ -2,7 +2,17 @@ import { assert } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  KeyRange,
+  RangeRead,
+  RangeResult
+} from '../../src/ports/index.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import { ByteMap } from './byte-map.js'
@@ -64,34 +74,36 @@ export class VirtualDisk implements Disk {
   #isStalled = false
   #session = 0
 
-  constructor (options: VirtualDiskOptions = {}) {
+  constructor(options: VirtualDiskOptions = {}) {
     this.#timer = options.defer === undefined ? undefined : new StepTimer(options.defer, this.#runStep)
     this.#defer = options.defer
     this.#medium = new Medium(options)
-    this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) => this.#medium.visible.entries(range).map(({ key }) => key))
+    this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) =>
+      this.#medium.visible.entries(range).map(({ key }) => key)
+    )
   }
 
   /** To be called when a process starts. @throws {DiskError} */
-  open (): OpenDisk {
+  open(): OpenDisk {
     return this
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     this.#checkReadable()
     return this.#reads.value(key, this.#medium.visible.get(key))
   }
 
-  write (operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
     this.#pending.add({ kind: 'write', operations, done })
     this.#schedule()
   }
 
-  clear (range: KeyRange, done: DiskDone): void {
+  clear(range: KeyRange, done: DiskDone): void {
     this.#pending.add({ kind: 'clear', range, done })
     this.#schedule()
   }
 
-  snapshot (): DiskSnapshot {
+  snapshot(): DiskSnapshot {
     const session = this.#session
     return new VirtualSnapshot(this.#medium.visible.fork(), this.#reads, () => {
       if (session !== this.#session) throw new DiskError('closed', 'the process that took this snapshot has ended')
@@ -100,35 +112,49 @@ export class VirtualDisk implements Disk {
   }
 
   /** Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`. */
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void {
     assert(this.#defer !== undefined, 'a disk without `defer` cannot read ranges')
     const session = this.#session
-    const outcome = this.#medium.lost ?? this.#reads.failure ?? (snapshot as VirtualSnapshot | undefined)?.readRanges(reads) ?? readRanges(this.#medium.visible, this.#reads, reads)
-    this.#defer(() => { if (session === this.#session) done(outcome) }, 'read', this.flushFactor)
+    const outcome =
+      this.#medium.lost ??
+      this.#reads.failure ??
+      (snapshot as VirtualSnapshot | undefined)?.readRanges(reads) ??
+      readRanges(this.#medium.visible, this.#reads, reads)
+    this.#defer(
+      () => {
+        if (session === this.#session) done(outcome)
+      },
+      'read',
+      this.flushFactor
+    )
   }
 
-  freeBytes (pendingBytes = 0): number {
+  freeBytes(pendingBytes = 0): number {
     return this.isFull ? 0 : Math.max(0, this.availableBytes - pendingBytes)
   }
 
-  room (pendingBytes = 0): DiskRoom {
+  room(pendingBytes = 0): DiskRoom {
     if (this.isFull || this.availableBytes < 0) return 'none'
     return this.availableBytes > pendingBytes ? 'ample' : 'short'
   }
 
   /** All entries of a range, as a process reads them at its start with `LevelDisk.scan`. @throws {DiskError} */
-  entries (range: KeyRange): DiskEntry[] {
+  entries(range: KeyRange): DiskEntry[] {
     this.#checkReadable()
     return this.#reads.entries(this.contents(range))
   }
 
   /** All entries of a range that are on the disk, even if a process could not read them; never throws. */
-  contents (range: KeyRange): DiskEntry[] {
+  contents(range: KeyRange): DiskEntry[] {
     return this.#medium.visible.entries(range)
   }
 
   /** A hash of a range, as 16 hex digits. Two disks with different content in the range have the same hash with a probability of 2^-64. */
-  digest (range: KeyRange = EVERYTHING): string {
+  digest(range: KeyRange = EVERYTHING): string {
     const hash = new TraceHash()
     for (const { key, value } of this.contents(range)) {
       hash.bytes(key)
@@ -138,22 +164,22 @@ export class VirtualDisk implements Disk {
   }
 
   /** Number of entries on the disk. */
-  get size (): number {
+  get size(): number {
     return this.#medium.visible.size
   }
 
   /** Number of writes and clears whose callbacks have not been called yet. */
-  get pendingCount (): number {
+  get pendingCount(): number {
     return this.#pending.count
   }
 
   /** Makes the next batch, or the next chunk of a `clear`, durable and visible without calling back. Returns false if nothing can be flushed. */
-  flushNext (): boolean {
+  flushNext(): boolean {
     return !this.#isStalled && !this.#pending.hasDueCallback && this.#pending.writeNext(this.#writeToMedium)
   }
 
   /** Flushes until a callback is due, and calls it. Returns false if no callback is due and nothing can be flushed. */
-  completeNext (): boolean {
+  completeNext(): boolean {
     while (!this.#pending.callBack()) {
       if (!this.flushNext()) return false
     }
@@ -167,7 +193,11 @@ export class VirtualDisk implements Disk {
    * @param random decides which writes survive; not needed for `everything` and `nothing`
    * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them survive
    */
-  crash (loses: CrashLoss = 'everything', random?: Prng, { tears = false }: { readonly tears?: boolean } = {}): CrashOutcome {
+  crash(
+    loses: CrashLoss = 'everything',
+    random?: Prng,
+    { tears = false }: { readonly tears?: boolean } = {}
+  ): CrashOutcome {
     const survival = new Survival(this.#medium, loses, random, tears)
     this.#medium.endProcess()
     this.#pending.end(survival.write)
@@ -178,17 +208,17 @@ export class VirtualDisk implements Disk {
   }
 
   /** Ends the process and deletes everything: the node starts again with an empty data directory. */
-  wipe (): void {
+  wipe(): void {
     this.restore(new ByteMap())
   }
 
   /** The current content. Later writes do not change the image: the table of entries is copy-on-write, and the values are shared. */
-  image (): DiskImage {
+  image(): DiskImage {
     return this.#medium.visible.fork()
   }
 
   /** Ends the process and replaces the content with an image. The image of another node's disk simulates swapped disks. */
-  restore (image: DiskImage): void {
+  restore(image: DiskImage): void {
     this.crash()
     this.#medium.replace(image)
   }
@@ -197,15 +227,18 @@ export class VirtualDisk implements Disk {
    * Ends the process and deletes the database, but keeps the marker file which shows that a database existed. Every later use then fails with `lost`,
    * as in `openLevelDisk`, until `wipe` or `restore` is called. If the disk is empty, only the process is ended.
    */
-  loseDirectory (): void {
+  loseDirectory(): void {
     this.crash()
     if (this.size === 0) return
     this.#medium.replace(new ByteMap())
-    this.#medium.lost = new DiskError('lost', 'the simulated database is lost: it was written to before, and is not there any more')
+    this.#medium.lost = new DiskError(
+      'lost',
+      'the simulated database is lost: it was written to before, and is not there any more'
+    )
   }
 
   /** While `on`, nothing is flushed. Callbacks of earlier flushes are still called. */
-  stall (on: boolean): void {
+  stall(on: boolean): void {
     this.#isStalled = on
     this.#schedule()
   }
@@ -215,31 +248,31 @@ export class VirtualDisk implements Disk {
    * `crash('nothing')`). Writes made after this fault has ended are durable, even though those made during it are not. A real disk does the same
    * after an ignored fsync error, when the kernel considers the pages clean (fsyncgate).
    */
-  lie (on: boolean): void {
+  lie(on: boolean): void {
     this.#medium.lie(on)
   }
 
   /** While true, there is no free space, and every write fails with `full`. To simulate little free space, set `availableBytes` instead. */
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.#medium.isFull
   }
 
-  set isFull (isFull: boolean) {
+  set isFull(isFull: boolean) {
     this.#medium.isFull = isFull
   }
 
   /** Makes the next write fail. With `reachesDisk`, its data are on the disk after a restart anyway, which can happen after a failed fsync. */
-  failNextWrite (error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
+  failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     this.#medium.failNext(error, options.reachesDisk ?? false)
   }
 
   /** Makes all reads fail with this error, until it is called with undefined. */
-  failReads (error: DiskError | undefined): void {
+  failReads(error: DiskError | undefined): void {
     this.#reads.failure = error
   }
 
   /** Flips one bit of a value. Returns false if the key is missing or its value is empty. */
-  corrupt (key: Uint8Array, bit = 0): boolean {
+  corrupt(key: Uint8Array, bit = 0): boolean {
     const value = this.#medium.visible.get(key)
     if (value === undefined || value.length === 0) return false
     flipBit(this.#medium, { key, value }, bit)
@@ -247,7 +280,7 @@ export class VirtualDisk implements Disk {
   }
 
   /** Flips a random bit of a random record in `recordClass`. Returns the record's key as readable text; undefined if the class has no record. */
-  rot (recordClass: RecordClass, random: Prng): string | undefined {
+  rot(recordClass: RecordClass, random: Prng): string | undefined {
     const record = pickRecord(this.#medium, recordClass, random)
     if (record === undefined) return undefined
     flipBit(this.#medium, record, random.below(record.value.length * 8))
@@ -258,7 +291,7 @@ export class VirtualDisk implements Disk {
    * Simulates a misdirected write: moves a random record in `recordClass` to the key of another record, which is overwritten. Returns undefined if
    * the class has fewer than two records.
    */
-  misdirect (recordClass: RecordClass, random: Prng): Misdirection | undefined {
+  misdirect(recordClass: RecordClass, random: Prng): Misdirection | undefined {
     return misdirect(this.#medium, recordClass, random)
   }
 
@@ -266,14 +299,14 @@ export class VirtualDisk implements Disk {
    * Until `endShortReads`, reads of one random record in `recordClass` return only a part of its value. Returns the record's key as readable text;
    * undefined if the class has no record.
    */
-  shorten (recordClass: RecordClass, random: Prng): string | undefined {
+  shorten(recordClass: RecordClass, random: Prng): string | undefined {
     const record = pickRecord(this.#medium, recordClass, random)
     if (record === undefined) return undefined
     this.#reads.shorten(record.key, random.below(record.value.length))
     return describeKey(record.key)
   }
 
-  endShortReads (): void {
+  endShortReads(): void {
     this.#reads.endShortReads()
   }
 
@@ -284,13 +317,13 @@ export class VirtualDisk implements Disk {
     this.#schedule()
   }
 
-  #schedule (): void {
+  #schedule(): void {
     if (this.#timer === undefined || this.#pending.count === 0) return
     if (this.#pending.hasDueCallback) this.#timer.schedule('notify', 1)
     else if (!this.#isStalled) this.#timer.schedule('flush', this.flushFactor)
   }
 
-  #checkReadable (): void {
+  #checkReadable(): void {
     if (this.#medium.lost !== undefined) throw this.#medium.lost
     if (this.#reads.failure !== undefined) throw this.#reads.failure
   }

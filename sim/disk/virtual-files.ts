@@ -7,8 +7,15 @@ import type { DiskDone, SegmentFiles, SegmentRead } from '../../src/ports/index.
 const SECTOR_BYTES = 64
 
 /** What a disk may do wrong without reporting it. The first two happen to the next write. */
-export const FILE_DAMAGES = ['lost-write', 'misdirected-write', 'stray-write', 'flipped-bit', 'cut-file', 'missing-file'] as const
-export type FileDamage = typeof FILE_DAMAGES[number]
+export const FILE_DAMAGES = [
+  'lost-write',
+  'misdirected-write',
+  'stray-write',
+  'flipped-bit',
+  'cut-file',
+  'missing-file'
+] as const
+export type FileDamage = (typeof FILE_DAMAGES)[number]
 
 class VirtualFile {
   /** What processes read, and what is left after a power failure. Both have the same length, which is at least `sizeBytes`. */
@@ -17,9 +24,10 @@ class VirtualFile {
   sizeBytes = 0
   durableSizeBytes = 0
 
-  put (offset: number, bytes: Uint8Array, isDurable: boolean): void {
+  put(offset: number, bytes: Uint8Array, isDurable: boolean): void {
     const end = offset + bytes.length
-    if (end > this.cached.length) [this.cached, this.durable] = [Buffer.concat([this.cached], 2 * end), Buffer.concat([this.durable], 2 * end)]
+    if (end > this.cached.length)
+      [this.cached, this.durable] = [Buffer.concat([this.cached], 2 * end), Buffer.concat([this.durable], 2 * end)]
     this.cached.set(bytes, offset)
     this.sizeBytes = Math.max(this.sizeBytes, end)
     if (!isDurable) return
@@ -28,15 +36,16 @@ class VirtualFile {
   }
 
   /** Any of the sectors that were not durable may be, and so may the new size. */
-  losePower (random: Prng): void {
+  losePower(random: Prng): void {
     const keptShare = random.below(9)
     if (!this.cached.equals(this.durable)) {
-      for (let at = 0; at < this.sizeBytes; at += SECTOR_BYTES) if (random.chance(keptShare, 8)) this.cached.copy(this.durable, at, at, at + SECTOR_BYTES)
+      for (let at = 0; at < this.sizeBytes; at += SECTOR_BYTES)
+        if (random.chance(keptShare, 8)) this.cached.copy(this.durable, at, at, at + SECTOR_BYTES)
     }
     this.cut(random.chance(3, 4) ? this.sizeBytes : random.between(this.durableSizeBytes, this.sizeBytes))
   }
 
-  cut (sizeBytes: number): void {
+  cut(sizeBytes: number): void {
     this.durable.fill(0, sizeBytes).copy(this.cached)
     this.sizeBytes = this.durableSizeBytes = sizeBytes
   }
@@ -57,7 +66,7 @@ export class VirtualFiles implements SegmentFiles {
   /** Each takes back a change of a name that is not durable yet. */
   #unsynced: Array<() => void> = []
   #nextDamage: FileDamage | undefined
-  #lastWrite: { readonly segment: number, readonly offset: number, readonly bytes: Buffer } | undefined
+  #lastWrite: { readonly segment: number; readonly offset: number; readonly bytes: Buffer } | undefined
   #bytesBefore: Buffer = Buffer.alloc(0)
   #isWriting = false
   /** The first step of the write in progress, until it is taken. */
@@ -65,52 +74,61 @@ export class VirtualFiles implements SegmentFiles {
   #session = 0
 
   /** @param defer runs a step later, in any order */
-  constructor (defer: (step: () => void, isRead: boolean) => void, random: Prng) {
+  constructor(defer: (step: () => void, isRead: boolean) => void, random: Prng) {
     this.#defer = defer
     this.#random = random
   }
 
-  list (): number[] {
+  list(): number[] {
     return [...this.#files.keys()].sort((one, other) => one - other)
   }
 
-  nameOf (segment: number): string {
+  nameOf(segment: number): string {
     return `segment ${segment}`
   }
 
-  sizeOf (segment: number): number {
+  sizeOf(segment: number): number {
     const file = this.#files.get(segment)
     if (file === undefined) throw this.#missing(segment)
     return file.sizeBytes
   }
 
-  #missing (segment: number): DiskError {
+  #missing(segment: number): DiskError {
     return new DiskError('corrupt', `${this.nameOf(segment)} is missing, or has lost its end`)
   }
 
-  read (read: SegmentRead): void {
+  read(read: SegmentRead): void {
     const error = this.#read(read)
     if (error !== undefined) throw error
   }
 
-  #read ({ segment, offset, into }: SegmentRead): DiskError | undefined {
+  #read({ segment, offset, into }: SegmentRead): DiskError | undefined {
     const file = this.#files.get(segment)
     if (file === undefined || offset + into.length > file.sizeBytes) return this.#missing(segment)
     if (this.readFailure === undefined) file.cached.copy(into, 0, offset, offset + into.length)
     return this.readFailure
   }
 
-  readLater (reads: readonly SegmentRead[], done: DiskDone): void {
-    this.#later(() => { done(reads.map((read) => this.#read(read)).find((error) => error !== undefined)) }, true)
+  readLater(reads: readonly SegmentRead[], done: DiskDone): void {
+    this.#later(() => {
+      done(reads.map((read) => this.#read(read)).find((error) => error !== undefined))
+    }, true)
   }
 
-  write (segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
+  write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
     assert(!this.#isWriting, 'one write at a time')
     this.#isWriting = true
     const [bytes, damage, file] = [Buffer.concat(parts), this.#nextDamage, this.#files.get(segment)]
     const failure = file === undefined ? this.#missing(segment) : this.nextWriteFailure
     this.#nextDamage = this.nextWriteFailure = undefined
-    if (damage === undefined) this.#toCache = () => { file?.put(offset, this.#random.chance(2, 3) ? bytes : bytes.subarray(0, this.#random.below(bytes.length)), false) }
+    if (damage === undefined)
+      this.#toCache = () => {
+        file?.put(
+          offset,
+          this.#random.chance(2, 3) ? bytes : bytes.subarray(0, this.#random.below(bytes.length)),
+          false
+        )
+      }
     this.#withSpace(() => {
       this.cacheWrite()
       this.#withSpace(() => {
@@ -128,19 +146,22 @@ export class VirtualFiles implements SegmentFiles {
   }
 
   /** Lets the write in progress, or a part of it, reach the cache now, unless it has. */
-  cacheWrite (): void {
+  cacheWrite(): void {
     this.#toCache?.()
     this.#toCache = undefined
   }
 
   /** Half of the time onto the previous record, where it looks most like the right one. */
-  #misdirect (bytes: Buffer): void {
+  #misdirect(bytes: Buffer): void {
     const [segment, file] = this.#anyFile()
-    const to = this.#lastWrite !== undefined && this.#random.chance(1, 2) ? this.#lastWrite : { segment, offset: this.#random.below(file.sizeBytes + 1) }
+    const to =
+      this.#lastWrite !== undefined && this.#random.chance(1, 2)
+        ? this.#lastWrite
+        : { segment, offset: this.#random.below(file.sizeBytes + 1) }
     this.#files.get(to.segment)?.put(to.offset, bytes, true)
   }
 
-  create (segment: number, recycled: number | undefined, done: DiskDone): void {
+  create(segment: number, recycled: number | undefined, done: DiskDone): void {
     this.#withSpace(() => {
       assert(!this.#files.has(segment), `${this.nameOf(segment)} is made twice`)
       const old = recycled === undefined ? undefined : this.#files.get(recycled)
@@ -158,18 +179,23 @@ export class VirtualFiles implements SegmentFiles {
     })
   }
 
-  remove (segment: number, done: DiskDone): void {
+  remove(segment: number, done: DiskDone): void {
     this.#later(() => {
       const file = this.#files.get(segment)
       this.#files.delete(segment)
       this.counts.removed++
-      if (file !== undefined) this.#unsynced.push(() => { this.#files.set(segment, file) })
-      this.#later(() => { done(undefined) })
+      if (file !== undefined)
+        this.#unsynced.push(() => {
+          this.#files.set(segment, file)
+        })
+      this.#later(() => {
+        done(undefined)
+      })
     })
   }
 
   /** Ends the process. If it was only killed, its unfinished write stays in the cache, and the next power failure may still take it. */
-  crash (how: 'killed' | 'without power'): void {
+  crash(how: 'killed' | 'without power'): void {
     this.#session++
     this.#isWriting = false
     this.nextWriteFailure = this.#toCache = undefined
@@ -180,47 +206,56 @@ export class VirtualFiles implements SegmentFiles {
   }
 
   /** Deletes all files. No process may be running. */
-  wipe (): void {
+  wipe(): void {
     this.#files.clear()
   }
 
-  damage (damage: FileDamage): void {
+  damage(damage: FileDamage): void {
     const [segment, file] = this.#anyFile()
     const at = this.#random.below(file.sizeBytes + 1)
     if (damage === 'missing-file') this.#files.delete(segment)
     else if (damage === 'cut-file') file.cut(at)
-    else if (damage === 'flipped-bit') file.put(at, Buffer.of((file.cached[at] ?? 0) ^ (1 << this.#random.below(8))), true)
+    else if (damage === 'flipped-bit')
+      file.put(at, Buffer.of((file.cached[at] ?? 0) ^ (1 << this.#random.below(8))), true)
     else if (damage === 'stray-write') this.#stray()
     else this.#nextDamage = damage
   }
 
   /** An earlier record lands once more, where the next one belongs. */
-  #stray (): void {
+  #stray(): void {
     const last = this.#lastWrite
     if (last !== undefined) this.#files.get(last.segment)?.put(last.offset + last.bytes.length, this.#bytesBefore, true)
   }
 
   /** Whether the last acknowledged write is not as it was written, although its file is there. Nothing on this disk tells that from a torn write. */
-  get isTailDamaged (): boolean {
+  get isTailDamaged(): boolean {
     if (this.#lastWrite === undefined) return false
     const { segment, offset, bytes } = this.#lastWrite
     const file = this.#files.get(segment)
-    return file !== undefined && !file.cached.subarray(0, file.sizeBytes).subarray(offset, offset + bytes.length).equals(bytes)
+    return (
+      file !== undefined &&
+      !file.cached
+        .subarray(0, file.sizeBytes)
+        .subarray(offset, offset + bytes.length)
+        .equals(bytes)
+    )
   }
 
   /** Half of the time the one that is being written. */
-  #anyFile (): readonly [number, VirtualFile] {
+  #anyFile(): readonly [number, VirtualFile] {
     const all = [...this.#files]
     const head = this.#random.chance(1, 2) ? all.find(([segment]) => segment === this.#lastWrite?.segment) : undefined
     return head ?? all[this.#random.below(Math.max(1, all.length))] ?? [0, new VirtualFile()]
   }
 
-  #later (step: () => void, isRead = false): void {
+  #later(step: () => void, isRead = false): void {
     const session = this.#session
-    this.#defer(() => { if (session === this.#session) step() }, isRead)
+    this.#defer(() => {
+      if (session === this.#session) step()
+    }, isRead)
   }
 
-  #withSpace (step: () => void): void {
+  #withSpace(step: () => void): void {
     this.#later(() => {
       if (this.isFull) this.#withSpace(step)
       else step()

@@ -15,18 +15,18 @@ export class VirtualSnapshot implements DiskSnapshot {
    * @param map a copy-on-write copy of the disk's contents, used only by this snapshot
    * @param checkDisk throws if the disk cannot be read, or the process that took the snapshot has ended
    */
-  constructor (map: ByteMap, faults: ReadFaults, checkDisk: () => void) {
+  constructor(map: ByteMap, faults: ReadFaults, checkDisk: () => void) {
     this.#map = map
     this.#faults = faults
     this.#checkDisk = checkDisk
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     this.#check()
     return this.#faults.value(key, this.#map.get(key))
   }
 
-  async * range (range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  async *range(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     this.#check()
     let chunk: DiskEntry[] = []
     let sizeBytes = 0
@@ -43,16 +43,16 @@ export class VirtualSnapshot implements DiskSnapshot {
   }
 
   /** For `Disk.readRanges`. */
-  readRanges (reads: readonly RangeRead[]): readonly RangeResult[] | DiskError {
+  readRanges(reads: readonly RangeRead[]): readonly RangeResult[] | DiskError {
     return this.#open ? readRanges(this.#map, this.#faults, reads) : new DiskError('closed', 'the snapshot is closed')
   }
 
-  close (): void {
+  close(): void {
     if (this.#open) this.#map.release()
     this.#open = false
   }
 
-  #check (): void {
+  #check(): void {
     if (!this.#open) throw new DiskError('closed', 'the snapshot is closed')
     this.#checkDisk()
   }

@@ -16,37 +16,58 @@ export class AccessChecks {
   /** The hashes of the tokens that have left the map. */
   readonly #revokedTokens = new Set<string>()
 
-  constructor (reporter: ViolationReporter) {
+  constructor(reporter: ViolationReporter) {
     this.#reporter = reporter
   }
 
   /** To be called when a peer gets the invite with this key. */
-  invited (peer: PeerId, key: PeerId): void {
-    this.#held.set(peer, [...this.#held.get(peer) ?? [], key])
+  invited(peer: PeerId, key: PeerId): void {
+    this.#held.set(peer, [...(this.#held.get(peer) ?? []), key])
   }
 
   /** A map has become durable on a node. */
-  stored (node: string, map: MapView): void {
+  stored(node: string, map: MapView): void {
     const before = this.newest ?? map
     if (map.epoch < before.epoch) return
     this.newest = map
-    for (const { hash } of before.tokens) if (!map.tokens.some((token) => token.hash === hash)) this.#revokedTokens.add(hash)
+    for (const { hash } of before.tokens)
+      if (!map.tokens.some((token) => token.hash === hash)) this.#revokedTokens.add(hash)
     const back = map.tokens.find(({ hash }) => this.#revokedTokens.has(hash))
-    if (back !== undefined) this.#reporter.report('token-stays-revoked', node, undefined, `the revoked token ${back.name} is back in epoch ${map.epoch}`)
+    if (back !== undefined)
+      this.#reporter.report(
+        'token-stays-revoked',
+        node,
+        undefined,
+        `the revoked token ${back.name} is back in epoch ${map.epoch}`
+      )
     if (before.admission?.closedEpoch === undefined) return
     const known = new Set(before.peers.values())
     for (const peer of map.peers.values()) if (!known.has(peer)) this.#checkAdmission(node, peer, map)
   }
 
-  #checkAdmission (node: string, peer: PeerId, { admission, epoch }: MapView): void {
-    const keys = (this.#held.get(peer) ?? []).filter((key) => admission?.invites.find((invite) => invite.key === key)?.state !== 'cancelled')
+  #checkAdmission(node: string, peer: PeerId, { admission, epoch }: MapView): void {
+    const keys = (this.#held.get(peer) ?? []).filter(
+      (key) => admission?.invites.find((invite) => invite.key === key)?.state !== 'cancelled'
+    )
     this.#held.set(peer, keys)
-    if (keys.length === 0) this.#reporter.report('invited-only', node, undefined, `${peer} is a member in epoch ${epoch}, but had no valid invite`)
-    else if (!this.#assign(peer, new Set())) this.#reporter.report('invite-once', node, undefined, `${peer} is a member in epoch ${epoch} by an invite that has admitted another peer`)
+    if (keys.length === 0)
+      this.#reporter.report(
+        'invited-only',
+        node,
+        undefined,
+        `${peer} is a member in epoch ${epoch}, but had no valid invite`
+      )
+    else if (!this.#assign(peer, new Set()))
+      this.#reporter.report(
+        'invite-once',
+        node,
+        undefined,
+        `${peer} is a member in epoch ${epoch} by an invite that has admitted another peer`
+      )
   }
 
   /** The map does not say which of its invites a peer has used. So this looks for any way to give each peer its own (bipartite matching). */
-  #assign (peer: PeerId, tried: Set<PeerId>): boolean {
+  #assign(peer: PeerId, tried: Set<PeerId>): boolean {
     for (const key of this.#held.get(peer) ?? []) {
       if (tried.has(key)) continue
       tried.add(key)
@@ -59,9 +80,18 @@ export class AccessChecks {
   }
 
   /** A node has passed a frame to its transport. */
-  sent ({ name, map }: NodeModel, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  sent({ name, map }: NodeModel, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     if (map?.admission?.revoked.includes(to) !== true) return
-    const what = channel === 'cluster' ? decodeClusterFrame(payload).find(({ kind }) => kind !== 'hello' && kind !== 'refuse')?.kind : channel
-    if (what !== undefined) this.#reporter.report('revoked-shut-out', name, undefined, `it sends a ${what} message to ${to}, which its map of epoch ${map.epoch} has revoked`)
+    const what =
+      channel === 'cluster'
+        ? decodeClusterFrame(payload).find(({ kind }) => kind !== 'hello' && kind !== 'refuse')?.kind
+        : channel
+    if (what !== undefined)
+      this.#reporter.report(
+        'revoked-shut-out',
+        name,
+        undefined,
+        `it sends a ${what} message to ${to}, which its map of epoch ${map.epoch} has revoked`
+      )
   }
 }

@@ -23,20 +23,20 @@ export class BucketTable {
   readonly #holders = new Array<ReplicaModel | undefined>(BUCKET_COUNT).fill(undefined)
 
   /** A record's hash, or undefined if there is no such record. */
-  record (key: number): number | undefined {
+  record(key: number): number | undefined {
     return this.#records.get(key)
   }
 
-  countOf (bucket: number): number {
+  countOf(bucket: number): number {
     return this.#counts[this.#place(bucket)] as number
   }
 
-  #place (bucket: number, isBack = this.#sides[bucket]): number {
+  #place(bucket: number, isBack = this.#sides[bucket]): number {
     return isBack === true ? BUCKET_COUNT + bucket : bucket
   }
 
   /** Changes which side of each bucket is current. @returns the replicas whose data have changed */
-  turn (sides: Sides): ReadonlySet<ReplicaModel> {
+  turn(sides: Sides): ReadonlySet<ReplicaModel> {
     const changed = new Set<ReplicaModel>()
     for (const [bucket, isBack] of sides.entries()) {
       const holder = this.#holders[bucket]
@@ -48,7 +48,7 @@ export class BucketTable {
   }
 
   /** The replica that owns a bucket. Undefined if no replica does, in which case any data in the bucket are leftovers. */
-  holder (bucket: number): ReplicaModel | undefined {
+  holder(bucket: number): ReplicaModel | undefined {
     return this.#holders[bucket]
   }
 
@@ -56,7 +56,7 @@ export class BucketTable {
    * @param hash the record's hash, or 0 if the record was deleted
    * @returns the replica that the record belongs to
    */
-  put (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): ReplicaModel | undefined {
+  put(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): ReplicaModel | undefined {
     const before = this.#records.get(key)
     const holder = isBack === this.#sides[bucket] ? this.#holders[bucket] : undefined
     const count = isKey ? (hash === 0 ? 0 : 1) - (before === undefined ? 0 : 1) : 0
@@ -82,18 +82,19 @@ export class BucketTable {
    * Assigns a range of buckets to a replica in place of its previous range. Other replicas lose these buckets.
    * @param range undefined if the replica gets no buckets
    */
-  hold (replica: ReplicaModel, range: BucketRange | undefined): void {
+  hold(replica: ReplicaModel, range: BucketRange | undefined): void {
     const before = replica.range
     if (before?.first === range?.first && before?.last === range?.last) return
     for (let bucket: number = before?.first ?? 0; before !== undefined && bucket <= before.last; bucket++) {
       if (this.#holders[bucket] === replica) this.#holders[bucket] = undefined
     }
     replica.range = range
-    for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) this.#holders[bucket] = replica
+    for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++)
+      this.#holders[bucket] = replica
     this.#sum(replica)
   }
 
-  #sum (replica: ReplicaModel): void {
+  #sum(replica: ReplicaModel): void {
     const { range } = replica
     replica.dataHash = replica.dataCount = 0
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {
@@ -103,7 +104,7 @@ export class BucketTable {
   }
 
   /** Another replica that has taken over a bucket in the range of `replica`, or undefined if there is none. */
-  rival (replica: ReplicaModel): ReplicaModel | undefined {
+  rival(replica: ReplicaModel): ReplicaModel | undefined {
     const { range } = replica
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {
       const holder = this.#holders[bucket]

@@ -14,7 +14,7 @@ export class SeenConfigurations {
   /** Ascending by index. */
   readonly #seen: SeenConfiguration[] = []
 
-  see (configuration: SeenConfiguration): void {
+  see(configuration: SeenConfiguration): void {
     if (this.#seen.some(({ index, term }) => index === configuration.index && term === configuration.term)) return
     this.#seen.push(configuration)
     this.#seen.sort((a, b) => a.index - b.index || a.term - b.term)
@@ -24,7 +24,7 @@ export class SeenConfigurations {
    * The member ids of the voters in force at index `upTo` of `log`. Undefined if the group's initial voters are still in force. Entries that `log`
    * has compacted are looked up in `committed`.
    */
-  at (log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {
+  at(log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {
     let found: readonly number[] | undefined
     for (const { index, term, voters } of this.#seen) {
       if (index > upTo) break
@@ -40,17 +40,17 @@ export class MemberNames {
   readonly #names = new Map<number, string>()
   readonly #peers = new Map<number, PeerId>()
 
-  learn (map: MapView): void {
+  learn(map: MapView): void {
     for (const [id, name] of map.members) this.#names.set(id, name)
     for (const [id, peer] of map.peers) this.#peers.set(id, peer)
   }
 
   /** Returns undefined if the member's node has not joined yet. */
-  peerOf (member: number): PeerId | undefined {
+  peerOf(member: number): PeerId | undefined {
     return this.#peers.get(member)
   }
 
-  of (members: readonly number[]): readonly string[] {
+  of(members: readonly number[]): readonly string[] {
     return members.map((member) => this.#names.get(member) ?? `member ${member}`)
   }
 }

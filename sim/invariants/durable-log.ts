@@ -25,16 +25,16 @@ export class DurableLog {
   #startTerm = 0
   #isStale = false
 
-  get recordCount (): number {
+  get recordCount(): number {
     return this.#records.length
   }
 
   /** If the log ends at `index`, the term of its last entry. Undefined if it ends elsewhere, or if entries were replaced since the last `settle`. */
-  lastTermAt (index: number): number | undefined {
+  lastTermAt(index: number): number | undefined {
     return !this.#isStale && this.runs.last === index ? this.runs.lastTerm : undefined
   }
 
-  put (record: LogRecord): void {
+  put(record: LogRecord): void {
     const records = this.#records
     const newest = records[records.length - 1]
     if (newest === undefined || newest.first < record.first) {
@@ -48,17 +48,18 @@ export class DurableLog {
     records.splice(at, records[at]?.first === record.first ? 1 : 0, record)
   }
 
-  delete (first: number): void {
+  delete(first: number): void {
     const records = this.#records
     const at = this.#find(first)
     const record = records[at]
     if (record?.first !== first) return
     records.splice(at, 1)
-    if (at === 0 && (record.last <= this.#start || (records[0] !== undefined && records[0].first <= this.#start + 1))) return
+    if (at === 0 && (record.last <= this.#start || (records[0] !== undefined && records[0].first <= this.#start + 1)))
+      return
     this.#isStale = true
   }
 
-  startAt (index: number, term: number): void {
+  startAt(index: number, term: number): void {
     this.#start = index
     this.#startTerm = term
     if (this.#isStale) return
@@ -67,7 +68,7 @@ export class DurableLog {
   }
 
   /** @returns the log before the change, if entries were replaced or removed; undefined if it was only extended or compacted */
-  settle (): TermRuns | undefined {
+  settle(): TermRuns | undefined {
     if (!this.#isStale) return undefined
     this.#isStale = false
     const before = this.runs
@@ -87,7 +88,7 @@ export class DurableLog {
   }
 
   /** The first record whose first index is not below `first`. */
-  #find (first: number): number {
+  #find(first: number): number {
     let low = 0
     let high = this.#records.length
     while (low < high) {
@@ -99,7 +100,7 @@ export class DurableLog {
   }
 }
 
-function appendRecord (runs: TermRuns, record: LogRecord, start: number): void {
+function appendRecord(runs: TermRuns, record: LogRecord, start: number): void {
   for (let at = 0; at < record.runs.length; at += 2) {
     const last = (record.runs[at + 2] ?? record.last + 1) - 1
     if (last > start) runs.extend(last, record.runs[at + 1] as number)

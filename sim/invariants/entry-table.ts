@@ -19,7 +19,7 @@ export class EntryTable {
   #highest = 0
   #prunedAt = 0
 
-  get size (): number {
+  get size(): number {
     return this.#byIndex.size
   }
 
@@ -27,7 +27,7 @@ export class EntryTable {
    * @param previousTerm the term of the preceding entry, or -1 if it is not known
    * @returns how the entry differs from the first one seen with this index and term, or undefined if it does not differ
    */
-  see (index: number, term: number, previousTerm: number, hash: number): string | undefined {
+  see(index: number, term: number, previousTerm: number, hash: number): string | undefined {
     const first = this.#byIndex.get(index)
     for (let entry = first; entry !== undefined; entry = entry.next) {
       if (entry.term !== term) continue
@@ -43,12 +43,12 @@ export class EntryTable {
   }
 
   /** Whether `prune` should be called. */
-  get isPruneDue (): boolean {
+  get isPruneDue(): boolean {
     return this.#highest - this.#prunedAt >= PRUNE_EVERY
   }
 
   /** Drops entries up to `index`, which all replicas have compacted. */
-  prune (index: number): void {
+  prune(index: number): void {
     this.#prunedAt = this.#highest
     const upTo = Math.max(index, this.#highest - ENTRIES_MAX)
     if (upTo - this.#lowest > this.#byIndex.size) {

@@ -7,7 +7,7 @@ import type { SeenMessage } from './seen-message.js'
 /** What the checks of messages need to know about the cluster. `ClusterChecks` implements this interface. */
 export interface ClusterHistory {
   readonly nodes: ReadonlyMap<string, NodeModel>
-  history (partition: number): PartitionHistory
+  history(partition: number): PartitionHistory
 }
 
 /** Compares each replication message, when it is sent, with the durable content of the sender's disk and with earlier messages. */
@@ -15,23 +15,32 @@ export class MessageChecks {
   readonly #checks: ClusterHistory
   readonly #reporter: ViolationReporter
 
-  constructor (checks: ClusterHistory, reporter: ViolationReporter) {
+  constructor(checks: ClusterHistory, reporter: ViolationReporter) {
     this.#checks = checks
     this.#reporter = reporter
   }
 
-  sent (node: NodeModel, replica: ReplicaModel, to: string, message: SeenMessage): void {
+  sent(node: NodeModel, replica: ReplicaModel, to: string, message: SeenMessage): void {
     // Pre-vote requests, and replies that grant one, name a term that the sender has not entered.
-    const bindsTerm = message.kind === 'vote-request' ? !message.preVote : message.kind !== 'vote-reply' || !message.preVote || !message.granted
+    const bindsTerm =
+      message.kind === 'vote-request'
+        ? !message.preVote
+        : message.kind !== 'vote-reply' || !message.preVote || !message.granted
     if (bindsTerm && message.term > replica.term) {
-      this.#reporter.report('term-durability', node.name, replica.partition, `it sends ${message.kind} in term ${message.term} to ${to}, but its disk is in term ${replica.term}`)
+      this.#reporter.report(
+        'term-durability',
+        node.name,
+        replica.partition,
+        `it sends ${message.kind} in term ${message.term} to ${to}, but its disk is in term ${replica.term}`
+      )
     }
     if (message.kind === 'append') this.#append(node, replica, message)
     else if (message.kind === 'append-reply' && message.accepted) this.#acknowledgement(replica, to, message)
-    else if (message.kind === 'vote-reply' && message.granted && !message.preVote) this.#vote(node, replica, to, message)
+    else if (message.kind === 'vote-reply' && message.granted && !message.preVote)
+      this.#vote(node, replica, to, message)
   }
 
-  #append (node: NodeModel, replica: ReplicaModel, message: SeenMessage): void {
+  #append(node: NodeModel, replica: ReplicaModel, message: SeenMessage): void {
     const { partition } = replica
     const { term, prevIndex, prevTerm, commitIndex, entryCount, entryTerms, entryHashes } = message
     const history = this.#checks.history(partition)
@@ -47,7 +56,8 @@ export class MessageChecks {
       const index = prevIndex + 1 + at
       const entryTerm = entryTerms[at] as number
       if (index > log.last) log.extend(index, entryTerm)
-      else if (index > log.base && log.termAt(index) !== entryTerm) this.#rewritten(leadership, partition, index, entryTerm)
+      else if (index > log.base && log.termAt(index) !== entryTerm)
+        this.#rewritten(leadership, partition, index, entryTerm)
       const problem = history.entries.see(index, entryTerm, previousTerm, entryHashes[at] as number)
       if (problem !== undefined) this.#reporter.report('log-matching', node.name, partition, `it sends ${problem}`)
       previousTerm = entryTerm
@@ -55,51 +65,91 @@ export class MessageChecks {
     this.claim(history, leadership, node, commitIndex)
   }
 
-  #rewritten (leadership: Leadership, partition: number, index: number, term: number): void {
-    this.#reporter.report('leader-append-only', leadership.node, partition, `the master of term ${leadership.term} sends entry ${index} of term ${term}, but had one of term ${leadership.log.termAt(index)}`)
+  #rewritten(leadership: Leadership, partition: number, index: number, term: number): void {
+    this.#reporter.report(
+      'leader-append-only',
+      leadership.node,
+      partition,
+      `the master of term ${leadership.term} sends entry ${index} of term ${term}, but had one of term ${leadership.log.termAt(index)}`
+    )
   }
 
   /** Checks the commit index that a master (Raft leader) has sent or reported. */
-  claim (history: PartitionHistory, leadership: Leadership, node: NodeModel, commitIndex: number): void {
+  claim(history: PartitionHistory, leadership: Leadership, node: NodeModel, commitIndex: number): void {
     if (commitIndex <= leadership.claimedCommit) return
     const { log, term } = leadership
     if (commitIndex > history.committed.last && commitIndex <= log.last && log.termAt(commitIndex) !== term) {
-      this.#reporter.report('commit-own-term', node.name, history.partition, `the master of term ${term} commits entry ${commitIndex} of term ${log.termAt(commitIndex)}, which was not committed before`)
+      this.#reporter.report(
+        'commit-own-term',
+        node.name,
+        history.partition,
+        `the master of term ${term} commits entry ${commitIndex} of term ${log.termAt(commitIndex)}, which was not committed before`
+      )
     }
     history.commits(node.name, log, commitIndex, node.map, this.#checks.nodes, leadership.claimedCommit)
     if (commitIndex <= log.last) leadership.claimedCommit = commitIndex
   }
 
-  #acknowledgement (replica: ReplicaModel, to: string, { term, index }: SeenMessage): void {
-    const { node, partition, log: { runs } } = replica
+  #acknowledgement(replica: ReplicaModel, to: string, { term, index }: SeenMessage): void {
+    const {
+      node,
+      partition,
+      log: { runs }
+    } = replica
     // If the sender's disk already has a later term, the entries may have been replaced since. The acknowledgement is then correct, only late.
     const isLate = replica.term > term
     if (index > runs.last && !isLate) {
-      this.#reporter.report('append-durability', node, partition, `it acknowledges entry ${index} to ${to}, but its log on the disk ends at ${runs.last}`)
+      this.#reporter.report(
+        'append-durability',
+        node,
+        partition,
+        `it acknowledges entry ${index} to ${to}, but its log on the disk ends at ${runs.last}`
+      )
       return
     }
     const leadership = this.#checks.history(partition).leadership(term)
     if (leadership === undefined) return
     const { log } = leadership
     if (index > log.last) {
-      this.#reporter.report('append-durability', node, partition, `it acknowledges entry ${index} in term ${term}, but the master's log ends at ${log.last}`)
+      this.#reporter.report(
+        'append-durability',
+        node,
+        partition,
+        `it acknowledges entry ${index} in term ${term}, but the master's log ends at ${log.last}`
+      )
       return
     }
     const own = runs.termAt(index)
     const masters = log.termAt(index)
     if (!isLate && own !== -1 && masters !== -1 && own !== masters) {
-      this.#reporter.report('append-durability', node, partition, `it acknowledges entry ${index} of term ${masters} to ${to}, but on its disk that entry is of term ${own}`)
+      this.#reporter.report(
+        'append-durability',
+        node,
+        partition,
+        `it acknowledges entry ${index} of term ${masters} to ${to}, but on its disk that entry is of term ${own}`
+      )
     }
   }
 
-  #vote (node: NodeModel, replica: ReplicaModel, to: string, { term }: SeenMessage): void {
+  #vote(node: NodeModel, replica: ReplicaModel, to: string, { term }: SeenMessage): void {
     const { partition } = replica
     const before = replica.voteFor(term, to)
-    if (before !== undefined && before !== to) this.#reporter.report('vote-once', node.name, partition, `it votes for ${to} in term ${term}, but has already voted for ${before}`)
+    if (before !== undefined && before !== to)
+      this.#reporter.report(
+        'vote-once',
+        node.name,
+        partition,
+        `it votes for ${to} in term ${term}, but has already voted for ${before}`
+      )
     if (replica.term > term) return // the disk already has a later term, which also prevents a second vote in this one
     const votedFor = replica.vote === 0 ? 'no candidate' : node.map?.nameOf(replica.vote)
     if (replica.term < term || (votedFor !== undefined && votedFor !== to)) {
-      this.#reporter.report('vote-durability', node.name, partition, `it votes for ${to} in term ${term}, but its disk has ${votedFor === undefined ? 'no vote' : `a vote for ${votedFor}`} in term ${replica.term}`)
+      this.#reporter.report(
+        'vote-durability',
+        node.name,
+        partition,
+        `it votes for ${to} in term ${term}, but its disk has ${votedFor === undefined ? 'no vote' : `a vote for ${votedFor}`} in term ${replica.term}`
+      )
     }
   }
 }

@@ -7,7 +7,7 @@ export const INVARIANTS = {
   'vote-durability': 'a granted vote is durable before it is sent',
   'term-durability': 'a term is durable before any message of it is sent',
   /** A replica acknowledges an entry to the master only after it has stored the entry, unchanged, on its own disk. */
-  'append-durability': 'an acknowledged entry is durable, and equal to the master\'s',
+  'append-durability': "an acknowledged entry is durable, and equal to the master's",
   'leader-append-only': 'a master only appends to its log',
   /** Index and term identify an entry, its bytes and all entries before it. */
   'log-matching': 'entries with the same index and term are equal everywhere',
@@ -19,9 +19,9 @@ export const INVARIANTS = {
   'committed-prefix': 'one committed entry per index, ever',
   'leader-completeness': 'a master has every committed entry',
   /** A node's term only grows, on disk and in what it reports. */
-  'term-monotonic': 'a node\'s term never decreases',
+  'term-monotonic': "a node's term never decreases",
   /** A node's commit index only grows, on disk and within a process. */
-  'commit-monotonic': 'a node\'s commit index never decreases',
+  'commit-monotonic': "a node's commit index never decreases",
   'vote-stability': 'a vote changes only with the term',
   'applied-within-commit': 'applied entries are committed',
   /** A committed entry is never removed from a disk except by compaction. */
@@ -44,7 +44,7 @@ export const INVARIANTS = {
   'nothing-left': 'a replica is deleted completely',
   /** Disk batches are numbered from 1 without gaps, and every batch has a number. */
   'batch-sequence': 'batches are numbered without gaps',
-  'bootable': 'a restart can continue from every durable state',
+  bootable: 'a restart can continue from every durable state',
   'frame-readable': 'every frame sent can be decoded',
   'invite-once': 'an invite admits at most one peer',
   /** The first invite or revocation closes a cluster. A cancelled invite counts as none. */
@@ -102,13 +102,14 @@ export const RUN_PROMISES = {
 /** The promises of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
   /** Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an `unknown` one at most once. */
-  'store-answers': 'every answer is the model\'s, at a point between the call and the answer',
+  'store-answers': "every answer is the model's, at a point between the call and the answer",
   /** Keys, revisions, ends, counts and the logged time on each disk are compared with the model's at the replica's applied index. */
   'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
   expiry: 'no key ends early, comes back, or is seen too long',
   watch: 'no change is missed, doubled or out of order in a watch',
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',
-  backup: 'a snapshot for a backup has exactly the keys of one point of its partition\'s log, which is after all earlier answers',
+  backup:
+    "a snapshot for a backup has exactly the keys of one point of its partition's log, which is after all earlier answers",
   counter: 'a counter raised N times shows N, whatever was repeated',
   fencing: 'no write with an old fencing token is applied',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */

@@ -16,14 +16,14 @@ export interface MapView {
   /** The invites and revoked peers. Undefined if there have never been any. */
   readonly admission: MapAdmission | undefined
   readonly tokens: readonly MapToken[]
-  nameOf (member: number): string | undefined
+  nameOf(member: number): string | undefined
   readonly members: ReadonlyMap<number, string>
   /** The members' peer ids, by member id. Members whose node has not joined yet are missing. */
   readonly peers: ReadonlyMap<number, PeerId>
   /** The initial voters of a partition's group, by member id. */
-  initial (partition: number): readonly number[]
+  initial(partition: number): readonly number[]
   /** The names of a partition's replicas; empty if the map has no such partition. */
-  replicas (partition: number): readonly string[]
+  replicas(partition: number): readonly string[]
 }
 
 /** The invariant checks' model of one node: what is durable on its disk, independent of the running process. */
@@ -49,12 +49,12 @@ export class NodeModel {
   isReportUrgent = false
   #newest: ReplicaModel | undefined
 
-  constructor (name: string) {
+  constructor(name: string) {
     this.name = name
   }
 
   /** The model of a partition's replica, created if missing. The last result is cached, because consecutive calls nearly always need the same one. */
-  replica (partition: number): ReplicaModel {
+  replica(partition: number): ReplicaModel {
     if (this.#newest?.partition === partition) return this.#newest
     let replica = this.replicas.get(partition)
     if (replica === undefined) {
@@ -66,7 +66,7 @@ export class NodeModel {
   }
 
   /** Takes over a replica from an earlier model of the same disk. */
-  adopt (replica: ReplicaModel): void {
+  adopt(replica: ReplicaModel): void {
     this.drop(replica.partition)
     this.replicas.set(replica.partition, replica)
     const { range } = replica
@@ -74,7 +74,7 @@ export class NodeModel {
     this.data.hold(replica, range)
   }
 
-  drop (partition: number): void {
+  drop(partition: number): void {
     const replica = this.replicas.get(partition)
     if (replica !== undefined) this.data.hold(replica, undefined)
     this.replicas.delete(partition)

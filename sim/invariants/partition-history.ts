@@ -36,7 +36,10 @@ export class PartitionHistory {
   /** The committed log, as far as any node has ever reported it. */
   readonly committed: TermRuns
   /** The partition's state when it was sealed (closed for reads and writes before a merge), keyed by the seal's epoch (cluster map version). */
-  readonly #seals = new Map<number, { readonly node: string, readonly revision: number, readonly dataHash: number, readonly recordHash: number }>()
+  readonly #seals = new Map<
+    number,
+    { readonly node: string; readonly revision: number; readonly dataHash: number; readonly recordHash: number }
+  >()
   readonly #isBornOfSplit: boolean
   /**
    * The initial voters of a partition that was created by a split, from the replicas' own records. Undefined if the cluster map names the initial
@@ -52,7 +55,9 @@ export class PartitionHistory {
    * A doubtful commit: a master has committed an entry that is not durable on a majority of the known voters. That may still be correct, if the
    * master counted the voters of a configuration that is only in its memory so far.
    */
-  #doubt: { readonly node: string, readonly text: string, readonly holds: (voters: readonly string[]) => boolean } | undefined
+  #doubt:
+    | { readonly node: string; readonly text: string; readonly holds: (voters: readonly string[]) => boolean }
+    | undefined
   /** The voters in the last configuration entry that the newest master has appended, or undefined if it has appended none. */
   #mastersVoters: readonly number[] | undefined
 
@@ -60,7 +65,7 @@ export class PartitionHistory {
    * @param isBornOfSplit whether a split created the partition. Its first entry then stands for its initial state, and the node that proposed
    * the split is the master of term 2.
    */
-  constructor (partition: number, reporter: ViolationReporter, names: MemberNames, isBornOfSplit: boolean) {
+  constructor(partition: number, reporter: ViolationReporter, names: MemberNames, isBornOfSplit: boolean) {
     this.#names = names
     this.#isBornOfSplit = isBornOfSplit
     this.committed = isBornOfSplit ? new TermRuns(BIRTH.index, BIRTH.term) : new TermRuns()
@@ -68,36 +73,61 @@ export class PartitionHistory {
     this.#reporter = reporter
   }
 
-  leadership (term: number): Leadership | undefined {
+  leadership(term: number): Leadership | undefined {
     return this.#newest?.term === term ? this.#newest : this.#leaderships.get(term)
   }
 
   /** All replicas of a partition that was created by a split must have been created with the same voters. */
-  checkInitialVoters (node: string, index: number, term: number, voters: readonly number[]): void {
+  checkInitialVoters(node: string, index: number, term: number, voters: readonly number[]): void {
     if (!this.#isBornOfSplit || index !== BIRTH.index || term !== BIRTH.term) return
     this.#bornVoters ??= voters
-    if (voters.length !== this.#bornVoters.length || voters.some((voter) => this.#bornVoters?.includes(voter) === false)) this.#reporter.report('born-alike', node, this.partition, `it was created with the voters ${voters.join()}, but elsewhere with ${this.#bornVoters.join()}`)
+    if (
+      voters.length !== this.#bornVoters.length ||
+      voters.some((voter) => this.#bornVoters?.includes(voter) === false)
+    )
+      this.#reporter.report(
+        'born-alike',
+        node,
+        this.partition,
+        `it was created with the voters ${voters.join()}, but elsewhere with ${this.#bornVoters.join()}`
+      )
   }
 
   /** All replicas of a partition that was created by a split must vote for the same first master. */
-  checkFirstVote ({ node, term, vote }: ReplicaModel): void {
+  checkFirstVote({ node, term, vote }: ReplicaModel): void {
     if (!this.#isBornOfSplit || term !== BIRTH.firstTerm || vote === 0) return
     if (this.#firstMaster === 0) this.#firstMaster = vote
-    if (vote !== this.#firstMaster) this.#reporter.report('born-alike', node, this.partition, `it was created with a vote for member ${vote}, but elsewhere with one for ${this.#firstMaster}`)
+    if (vote !== this.#firstMaster)
+      this.#reporter.report(
+        'born-alike',
+        node,
+        this.partition,
+        `it was created with a vote for member ${vote}, but elsewhere with one for ${this.#firstMaster}`
+      )
   }
 
   /** A sealed replica on a disk must be equal to all other replicas that were sealed in the same map epoch. */
-  checkSealed ({ node, sealed, revision, dataHash, recordHash }: ReplicaModel): void {
+  checkSealed({ node, sealed, revision, dataHash, recordHash }: ReplicaModel): void {
     const first = this.#seals.get(sealed)
     if (first === undefined) this.#seals.set(sealed, { node, revision, dataHash, recordHash })
     else if (first.revision !== revision || first.dataHash !== dataHash || first.recordHash !== recordHash) {
-      const what = first.revision === revision ? first.dataHash === dataHash ? 'other sessions' : 'other data' : `revision ${revision} instead of ${first.revision}`
-      this.#reporter.report('sealed-untouched', node, this.partition, `sealed by epoch ${sealed}, it differs from ${first.node}: ${what}`)
+      const what =
+        first.revision === revision
+          ? first.dataHash === dataHash
+            ? 'other sessions'
+            : 'other data'
+          : `revision ${revision} instead of ${first.revision}`
+      this.#reporter.report(
+        'sealed-untouched',
+        node,
+        this.partition,
+        `sealed by epoch ${sealed}, it differs from ${first.node}: ${what}`
+      )
     }
   }
 
   /** A master uses a new configuration as soon as it has appended the entry in memory, before the entry is durable or sent. */
-  inMemory (node: string, configuration: SeenConfiguration): void {
+  inMemory(node: string, configuration: SeenConfiguration): void {
     this.configurations.see(configuration)
     if (this.#newest?.node !== node || this.#newest.term !== configuration.term) return
     this.#mastersVoters = configuration.voters
@@ -108,19 +138,19 @@ export class PartitionHistory {
    * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubt`) that no configuration in this
    * batch has explained, that commit is reported as a violation.
    */
-  settleDoubt (node: string): void {
+  settleDoubt(node: string): void {
     if (this.#doubt?.node !== node) return
     this.#reporter.report('commit-durability', node, this.partition, this.#doubt.text)
     this.#doubt = undefined
   }
 
   /** The master's process has ended. A configuration that may have explained the doubtful commit is lost with its memory. */
-  forgetDoubt (node: string): void {
+  forgetDoubt(node: string): void {
     if (this.#doubt?.node === node) this.#doubt = undefined
   }
 
   /** The mastership with the greatest term. */
-  get newest (): Leadership | undefined {
+  get newest(): Leadership | undefined {
     return this.#newest
   }
 
@@ -128,17 +158,33 @@ export class PartitionHistory {
    * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. Its disk already
    * holds the whole log with which it was elected, because a candidate's last entries reach its disk no later than its vote for itself.
    */
-  leads (replica: ReplicaModel, term: number): Leadership {
+  leads(replica: ReplicaModel, term: number): Leadership {
     const known = this.leadership(term)
     if (known !== undefined) {
       if (known.node !== replica.node) {
-        this.#reporter.report('election-safety', replica.node, this.partition, `${replica.node} is master in term ${term}, but ${known.node} was master in that term`)
+        this.#reporter.report(
+          'election-safety',
+          replica.node,
+          this.partition,
+          `${replica.node} is master in term ${term}, but ${known.node} was master in that term`
+        )
       } else if (known.process !== replica.process) {
-        this.#reporter.report('election-safety', replica.node, this.partition, `a new process of ${replica.node} is master in term ${term}, like the previous process`)
+        this.#reporter.report(
+          'election-safety',
+          replica.node,
+          this.partition,
+          `a new process of ${replica.node} is master in term ${term}, like the previous process`
+        )
       }
       return known
     }
-    const leadership: Leadership = { term, node: replica.node, process: replica.process, log: replica.log.runs.clone(), claimedCommit: 0 }
+    const leadership: Leadership = {
+      term,
+      node: replica.node,
+      process: replica.process,
+      log: replica.log.runs.clone(),
+      claimedCommit: 0
+    }
     this.#leaderships.set(term, leadership)
     if (this.#newest === undefined || term > this.#newest.term) {
       this.#newest = leadership
@@ -154,18 +200,28 @@ export class PartitionHistory {
     return leadership
   }
 
-  #checkComplete (leadership: Leadership): void {
+  #checkComplete(leadership: Leadership): void {
     const { log, node, term } = leadership
     const { committed } = this
     // This master need not have entries that were committed in a later term.
     if (committed.lastTerm > term) return
     if (log.last < committed.last) {
-      this.#reporter.report('leader-completeness', node, this.partition, `the master of term ${term} has entries up to ${log.last}, but ${committed.last} is committed`)
+      this.#reporter.report(
+        'leader-completeness',
+        node,
+        this.partition,
+        `the master of term ${term} has entries up to ${log.last}, but ${committed.last} is committed`
+      )
       return
     }
     const different = firstDifference(log, committed, 0, committed.last)
     if (different >= 0) {
-      this.#reporter.report('leader-completeness', node, this.partition, `the master of term ${term} has entry ${different} of term ${log.termAt(different)}, but the committed one is of term ${committed.termAt(different)}`)
+      this.#reporter.report(
+        'leader-completeness',
+        node,
+        this.partition,
+        `the master of term ${term} has entry ${different} of term ${log.termAt(different)}, but the committed one is of term ${committed.termAt(different)}`
+      )
     }
   }
 
@@ -174,11 +230,23 @@ export class PartitionHistory {
    * newly committed entries must be durable on a majority of the voters.
    * @param from the index up to which `log` has already been compared
    */
-  commits (node: string, log: TermRuns, index: number, map: MapView | undefined, nodes: ReadonlyMap<string, NodeModel>, from = 0): void {
+  commits(
+    node: string,
+    log: TermRuns,
+    index: number,
+    map: MapView | undefined,
+    nodes: ReadonlyMap<string, NodeModel>,
+    from = 0
+  ): void {
     const { committed, partition } = this
     const different = firstDifference(log, committed, from, index)
     if (different >= 0) {
-      this.#reporter.report('committed-prefix', node, partition, `entry ${different} of term ${log.termAt(different)} is committed here, but the one of term ${committed.termAt(different)} was committed before`)
+      this.#reporter.report(
+        'committed-prefix',
+        node,
+        partition,
+        `entry ${different} of term ${log.termAt(different)} is committed here, but the one of term ${committed.termAt(different)} was committed before`
+      )
       return
     }
     if (index <= committed.last || index > log.last) return
@@ -187,29 +255,34 @@ export class PartitionHistory {
     committed.extendBy(log, index)
     const newest = this.#newest
     if (newest !== undefined && newest.term > term && newest.log.base <= index && newest.log.termAt(index) !== term) {
-      this.#reporter.report('leader-completeness', newest.node, partition, `entry ${index} of term ${term} is committed, but the master of term ${newest.term} does not have it`)
+      this.#reporter.report(
+        'leader-completeness',
+        newest.node,
+        partition,
+        `entry ${index} of term ${term} is committed, but the master of term ${newest.term} does not have it`
+      )
     }
   }
 
   /** The names of the voters in force at an entry of a log. */
-  votersAt (log: TermRuns, index: number, map: MapView): readonly string[] {
+  votersAt(log: TermRuns, index: number, map: MapView): readonly string[] {
     this.#names.learn(map)
     return this.#names.of(this.membersAt(log, index, map))
   }
 
   /** The member ids of the voters in force at an entry of a log. */
-  membersAt (log: TermRuns, index: number, map: MapView): readonly number[] {
+  membersAt(log: TermRuns, index: number, map: MapView): readonly number[] {
     return this.configurations.at(log, index, this.committed) ?? this.#bornVoters ?? map.initial(this.partition)
   }
 
   /** Whether a committed entry is durable on a majority of the voters that were in force at that entry. */
-  isOnMajority (index: number, term: number, map: MapView | undefined, nodes: ReadonlyMap<string, NodeModel>): boolean {
+  isOnMajority(index: number, term: number, map: MapView | undefined, nodes: ReadonlyMap<string, NodeModel>): boolean {
     if (map === undefined) return false
     const voters = this.votersAt(this.committed, index, map)
     return this.#holders(voters, index, term, nodes).length * 2 > voters.length
   }
 
-  #holders (voters: readonly string[], index: number, term: number, nodes: ReadonlyMap<string, NodeModel>): string[] {
+  #holders(voters: readonly string[], index: number, term: number, nodes: ReadonlyMap<string, NodeModel>): string[] {
     return voters.filter((name) => {
       const model = nodes.get(name)
       const log = model?.replicas.get(this.partition)?.log.runs
@@ -219,13 +292,26 @@ export class PartitionHistory {
   }
 
   /** Checks that an entry is durable on a majority, either of the voters in force at the entry or of the voters that the master now counts. */
-  #checkMajority (node: string, log: TermRuns, index: number, term: number, map: MapView | undefined, nodes: ReadonlyMap<string, NodeModel>): void {
+  #checkMajority(
+    node: string,
+    log: TermRuns,
+    index: number,
+    term: number,
+    map: MapView | undefined,
+    nodes: ReadonlyMap<string, NodeModel>
+  ): void {
     if (map === undefined) return
     const voters = this.votersAt(log, index, map)
     if (voters.length === 0) return
-    const isMajority = (some: readonly string[]): boolean => this.#holders(some, index, term, nodes).length * 2 > some.length
+    const isMajority = (some: readonly string[]): boolean =>
+      this.#holders(some, index, term, nodes).length * 2 > some.length
     const masters = this.#newest?.log ?? log
-    if (isMajority(voters) || isMajority(this.votersAt(log, log.last, map)) || isMajority(this.votersAt(masters, masters.last, map))) return
+    if (
+      isMajority(voters) ||
+      isMajority(this.votersAt(log, log.last, map)) ||
+      isMajority(this.votersAt(masters, masters.last, map))
+    )
+      return
     if (this.#mastersVoters !== undefined && isMajority(this.#names.of(this.#mastersVoters))) return
     const text = `entry ${index} of term ${term} is reported as committed, but of ${voters.join(', ')} it is durable only on ${this.#holders(voters, index, term, nodes).join(', ') || 'none'}`
     if (node === this.#newest?.node) this.#doubt ??= { node, text, holds: (some) => isMajority(some) }

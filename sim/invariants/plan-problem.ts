@@ -6,13 +6,19 @@ import type { MapView } from './node-model.js'
  * partitions must match the outcome of the last plan, and all partitions must have the same number of buckets (hash slots). Describes the problem, or
  * returns undefined if there is none.
  */
-export function planProblem ({ partitions, plan }: MapView): string | undefined {
-  if (plan?.state === 'running' || plan?.state === 'cancelling') return `the plan from ${plan.from.partitionCount} to ${plan.to.partitionCount} partitions is still ${plan.state}, with ${partitions.length} of them`
+export function planProblem({ partitions, plan }: MapView): string | undefined {
+  if (plan?.state === 'running' || plan?.state === 'cancelling')
+    return `the plan from ${plan.from.partitionCount} to ${plan.to.partitionCount} partitions is still ${plan.state}, with ${partitions.length} of them`
   const merging = partitions.find(({ merge }) => merge !== undefined)
   if (merging !== undefined) return `no plan is running, but partition ${merging.id} is being merged`
   const goal = plan?.state === 'done' ? plan.to.partitionCount : plan?.from.partitionCount
-  if (goal !== undefined && partitions.length !== goal) return `the last plan led to ${goal} partitions, but there are ${partitions.length}`
+  if (goal !== undefined && partitions.length !== goal)
+    return `the last plan led to ${goal} partitions, but there are ${partitions.length}`
   const size = BUCKET_COUNT / partitions.length
-  const odd = partitions.find(({ range }, place) => range.first !== place * size || range.last !== (place + 1) * size - 1)
-  return odd === undefined ? undefined : `partition ${odd.id} has buckets ${odd.range.first} to ${odd.range.last}, which is not its range when there are ${partitions.length} equal partitions`
+  const odd = partitions.find(
+    ({ range }, place) => range.first !== place * size || range.last !== (place + 1) * size - 1
+  )
+  return odd === undefined
+    ? undefined
+    : `partition ${odd.id} has buckets ${odd.range.first} to ${odd.range.last}, which is not its range when there are ${partitions.length} equal partitions`
 }

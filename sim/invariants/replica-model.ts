@@ -66,8 +66,8 @@ export class ReplicaModel {
   /** The newest term in which it is known to have won an election. */
   wonTerm = 0
   /** Entries that change the map or the partition's buckets, and are not known to be committed. */
-  readonly commands: Array<{ readonly index: number, readonly command: CommandName }> = []
-  submittedSlice: { readonly last: number, readonly sealed: number } | undefined
+  readonly commands: Array<{ readonly index: number; readonly command: CommandName }> = []
+  submittedSlice: { readonly last: number; readonly sealed: number } | undefined
   // Reported by the running process:
   reportedTerm = 0
   reportedCommit = 0
@@ -75,14 +75,14 @@ export class ReplicaModel {
   /** The number of the node's current process. */
   process: number
 
-  constructor (node: string, partition: number, process: number) {
+  constructor(node: string, partition: number, process: number) {
     this.node = node
     this.partition = partition
     this.process = process
   }
 
   /** The group has removed the replica: deletes everything except term and vote. */
-  retire (): void {
+  retire(): void {
     this.isRetired = true
     this.hasStart = false
     this.log = new DurableLog()
@@ -95,16 +95,19 @@ export class ReplicaModel {
   }
 
   /** Describes the records that the replica still has on the disk, other than its key-value data. Empty if there are none. */
-  get leftovers (): readonly string[] {
+  get leftovers(): readonly string[] {
     return [
-      this.hasStart ? 'the start of its log' : '', this.log.recordCount > 0 ? `${this.log.recordCount} records of its log` : '',
-      this.stateRecord === undefined ? '' : 'its state', this.installing ? 'the marker of an installation' : '',
-      this.records.size > 0 ? `${this.records.size} sessions` : '', this.hasRetiredRecord ? 'that it is retired' : ''
+      this.hasStart ? 'the start of its log' : '',
+      this.log.recordCount > 0 ? `${this.log.recordCount} records of its log` : '',
+      this.stateRecord === undefined ? '' : 'its state',
+      this.installing ? 'the marker of an installation' : '',
+      this.records.size > 0 ? `${this.records.size} sessions` : '',
+      this.hasRetiredRecord ? 'that it is retired' : ''
     ].filter((each) => each !== '')
   }
 
   /** @param added the record's hash, or 0 if the record was deleted */
-  putRecord (key: number, added: number): void {
+  putRecord(key: number, added: number): void {
     const before = this.records.get(key)
     if (before !== undefined) this.recordHash = subtract(this.recordHash, before)
     if (added === 0) {
@@ -116,7 +119,7 @@ export class ReplicaModel {
   }
 
   /** @returns the candidate that it has already voted for in this term, if any */
-  voteFor (term: number, candidate: string): string | undefined {
+  voteFor(term: number, candidate: string): string | undefined {
     const before = this.votes.get(term)
     if (before !== undefined) return before
     this.votes.set(term, candidate)
@@ -130,7 +133,7 @@ export class ReplicaModel {
   }
 
   /** After a restart, copies the values that cannot be read from the disk. @param before this replica's model from before the restart */
-  follow (before: ReplicaModel): void {
+  follow(before: ReplicaModel): void {
     this.votes = before.votes
     this.wonTerm = before.wonTerm
     this.knownCommit = before.knownCommit
@@ -138,7 +141,7 @@ export class ReplicaModel {
   }
 
   /** A new process has started. It must agree with what is on the disk, but need not agree with what the previous process reported. */
-  beginProcess (process: number): void {
+  beginProcess(process: number): void {
     this.process = process
     this.commands.length = 0
     this.submittedSlice = this.range === undefined ? undefined : { last: this.range.last, sealed: this.sealed }
@@ -154,4 +157,10 @@ export class ReplicaModel {
 }
 
 /** Which parts of a replica a batch changed. */
-export const CHANGED = { hardState: 1, log: 2, state: 4, /** Its buckets have changed. */ range: 8, /** Term and vote were deleted. */ gone: 16 } as const
+export const CHANGED = {
+  hardState: 1,
+  log: 2,
+  state: 4,
+  /** Its buckets have changed. */ range: 8,
+  /** Term and vote were deleted. */ gone: 16
+} as const

@@ -1,8 +1,22 @@
 import { DecodeError, SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { BucketRange, PartitionId, Slice } from '../../src/base/index.js'
 import {
-  ALL_FRONT, dataKeyOn, dataRange, decodeReplicaState, decodeSides, describeKey, installingKey, metaRange, parseMetaKey, replicaStateKey, sessionRange, sideRuns, sidesKey, systemMapRange,
-  type KeyRange, type Sides
+  ALL_FRONT,
+  dataKeyOn,
+  dataRange,
+  decodeReplicaState,
+  decodeSides,
+  describeKey,
+  installingKey,
+  metaRange,
+  parseMetaKey,
+  replicaStateKey,
+  sessionRange,
+  sideRuns,
+  sidesKey,
+  systemMapRange,
+  type KeyRange,
+  type Sides
 } from '../../src/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import type { MapView } from './node-model.js'
@@ -29,27 +43,39 @@ interface Position {
  * up.
  * @param disks the disks of the nodes to compare; replicas on other nodes are ignored
  */
-export function compareReplicas (map: MapView, disks: ReadonlyMap<string, ReadDisk>): ReplicaDifference[] {
+export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDisk>): ReplicaDifference[] {
   const differences: ReplicaDifference[] = []
-  for (const { id, range, merge } of [...map.partitions, { id: SYSTEM_PARTITION, range: undefined, merge: undefined }]) {
-    let first: { readonly node: string, readonly position: string, readonly entries: readonly DiskEntry[] } | undefined
+  for (const { id, range, merge } of [
+    ...map.partitions,
+    { id: SYSTEM_PARTITION, range: undefined, merge: undefined }
+  ]) {
+    let first: { readonly node: string; readonly position: string; readonly entries: readonly DiskEntry[] } | undefined
     for (const node of map.replicas(id)) {
       const read = disks.get(node)
       if (read === undefined) continue
-      const report = (text: string): void => { differences.push({ partition: id, node, text }) }
+      const report = (text: string): void => {
+        differences.push({ partition: id, node, text })
+      }
       if (read(single(installingKey(id))).length > 0) {
         report('a snapshot is still being installed')
         continue
       }
       const { text: position, slice } = positionOf(id, read(single(replicaStateKey(id)))[0]?.value)
-      if (slice !== undefined && (slice.range.first !== range?.first || slice.range.last !== range.last)) report(`it has buckets ${slice.range.first} to ${slice.range.last}, but the map gives it buckets ${range?.first} to ${range?.last}`)
-      if (slice !== undefined && slice.sealed !== undefined && merge === undefined) report(`it is sealed by epoch ${slice.sealed}, but not about to be merged`)
+      if (slice !== undefined && (slice.range.first !== range?.first || slice.range.last !== range.last))
+        report(
+          `it has buckets ${slice.range.first} to ${slice.range.last}, but the map gives it buckets ${range?.first} to ${range?.last}`
+        )
+      if (slice !== undefined && slice.sealed !== undefined && merge === undefined)
+        report(`it is sealed by epoch ${slice.sealed}, but not about to be merged`)
       const entries = range === undefined ? read(systemMapRange()) : [...dataOf(read, range), ...read(sessionRange(id))]
       if (first === undefined) {
         first = { node, position, entries }
         continue
       }
-      const text = position === first.position ? difference(first.entries, entries) : `it is at ${position} instead of ${first.position}`
+      const text =
+        position === first.position
+          ? difference(first.entries, entries)
+          : `it is at ${position} instead of ${first.position}`
       if (text !== undefined) report(`compared with ${first.node}, ${text}`)
     }
   }
@@ -58,24 +84,43 @@ export function compareReplicas (map: MapView, disks: ReadonlyMap<string, ReadDi
 }
 
 /** Finds leftovers on a node's disk: records of partitions that no longer exist, and data that belong to none of its replicas. */
-function findRemains (map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
+function findRemains(map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
   const over = new Map<PartitionId, string>()
   for (const { key } of read(metaRange())) {
     const meta = parseMetaKey(key)
-    if (!('partition' in meta) || meta.partition === SYSTEM_PARTITION || map.partitions.some(({ id }) => id === meta.partition)) continue
+    if (
+      !('partition' in meta) ||
+      meta.partition === SYSTEM_PARTITION ||
+      map.partitions.some(({ id }) => id === meta.partition)
+    )
+      continue
     over.set(meta.partition, describeKey(key))
   }
-  const remains = [...over].map(([partition, what]) => ({ partition, node, text: `its partition no longer exists, but there still is ${what}` }))
+  const remains = [...over].map(([partition, what]) => ({
+    partition,
+    node,
+    text: `its partition no longer exists, but there still is ${what}`
+  }))
   for (const { id, range } of map.partitions) {
     const [stray] = map.replicas(id).includes(node) ? [] : dataOf(read, range)
-    if (stray !== undefined) remains.push({ partition: id, node, text: `it has no replica, but there still is ${describeKey(stray.key)}` })
-    const [replaced] = dataOf(read, range, sidesOf(read).map((isBack) => !isBack))
-    if (replaced !== undefined) remains.push({ partition: id, node, text: `its data were replaced, but there still is ${describeKey(replaced.key)}` })
+    if (stray !== undefined)
+      remains.push({ partition: id, node, text: `it has no replica, but there still is ${describeKey(stray.key)}` })
+    const [replaced] = dataOf(
+      read,
+      range,
+      sidesOf(read).map((isBack) => !isBack)
+    )
+    if (replaced !== undefined)
+      remains.push({
+        partition: id,
+        node,
+        text: `its data were replaced, but there still is ${describeKey(replaced.key)}`
+      })
   }
   return remains
 }
 
-function sidesOf (read: ReadDisk): Sides {
+function sidesOf(read: ReadDisk): Sides {
   const [record] = read(single(sidesKey()))
   return record === undefined ? ALL_FRONT : decodeSides(record.value)
 }
@@ -86,23 +131,28 @@ function sidesOf (read: ReadDisk): Sides {
  * @param sides which side to read for each bucket; by default, the side that holds the current data
  */
 const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>
-  sideRuns(range, sides).flatMap((run) => read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value })))
+  sideRuns(range, sides).flatMap((run) =>
+    read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value }))
+  )
 
 const single = (key: Buffer): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
-function positionOf (partition: PartitionId, record: Uint8Array | undefined): Position {
+function positionOf(partition: PartitionId, record: Uint8Array | undefined): Position {
   if (record === undefined) return { text: 'the very beginning', slice: undefined }
   try {
     const { appliedIndex, appliedTerm, revision, keyCount, slice } = decodeReplicaState(partition, record)
     const bytes = slice === undefined ? '' : ` of ${slice.sizeBytes} bytes`
-    return { text: `applied index ${appliedIndex} of term ${appliedTerm} with revision ${revision} and ${keyCount} keys${bytes}`, slice }
+    return {
+      text: `applied index ${appliedIndex} of term ${appliedTerm} with revision ${revision} and ${keyCount} keys${bytes}`,
+      slice
+    }
   } catch (error) {
     if (error instanceof DecodeError) return { text: `nothing readable (${error.message})`, slice: undefined }
     throw error
   }
 }
 
-function difference (left: readonly DiskEntry[], right: readonly DiskEntry[]): string | undefined {
+function difference(left: readonly DiskEntry[], right: readonly DiskEntry[]): string | undefined {
   for (let at = 0; at < Math.max(left.length, right.length); at++) {
     const one = left[at]
     const other = right[at]

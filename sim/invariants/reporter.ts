@@ -13,12 +13,12 @@ export class ViolationReporter {
   readonly #said = new Set<string>()
 
   /** @param enabled the invariants to report, or undefined to report all of them */
-  constructor (onViolation: (violation: Violation) => void, enabled: ReadonlySet<InvariantName> | undefined) {
+  constructor(onViolation: (violation: Violation) => void, enabled: ReadonlySet<InvariantName> | undefined) {
     this.#onViolation = onViolation
     this.#enabled = enabled
   }
 
-  report (invariant: InvariantName, node: string | undefined, partition: number | undefined, text: string): void {
+  report(invariant: InvariantName, node: string | undefined, partition: number | undefined, text: string): void {
     if (this.#enabled !== undefined && !this.#enabled.has(invariant)) return
     const key = `${invariant}/${node ?? ''}/${partition ?? ''}`
     if (this.#said.size >= VIOLATIONS_MAX || this.#said.has(key)) return

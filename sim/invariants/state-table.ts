@@ -22,19 +22,27 @@ export class StateTable {
   readonly #byApplied = new Map<number, ReplicaStateDigest>()
   #sincePrune = 0
 
-  get size (): number {
+  get size(): number {
     return this.#byApplied.size
   }
 
   /** @returns how the state differs from the first one at this index, or undefined if they are equal */
-  see (applied: number, state: ReplicaStateDigest): string | undefined {
+  see(applied: number, state: ReplicaStateDigest): string | undefined {
     const first = this.#byApplied.get(applied)
     if (first === undefined) {
       this.#byApplied.set(applied, state)
       this.#sincePrune++
       return undefined
     }
-    if (first.dataHash === state.dataHash && first.recordHash === state.recordHash && first.sliceHash === state.sliceHash && first.revision === state.revision && first.keyCount === state.keyCount && first.appliedTerm === state.appliedTerm) return undefined
+    if (
+      first.dataHash === state.dataHash &&
+      first.recordHash === state.recordHash &&
+      first.sliceHash === state.sliceHash &&
+      first.revision === state.revision &&
+      first.keyCount === state.keyCount &&
+      first.appliedTerm === state.appliedTerm
+    )
+      return undefined
     const what = [
       first.dataHash === state.dataHash ? '' : 'other data',
       first.recordHash === state.recordHash ? '' : 'other sessions',
@@ -46,12 +54,12 @@ export class StateTable {
     return `at applied index ${applied} it differs from ${first.node}: ${what.filter((each) => each !== '').join(', ')}`
   }
 
-  get isPruneDue (): boolean {
+  get isPruneDue(): boolean {
     return this.#sincePrune >= PRUNE_EVERY
   }
 
   /** Drops the states below the index `applied`, which all replicas have reached. */
-  prune (applied: number): void {
+  prune(applied: number): void {
     this.#sincePrune = 0
     let surplus = this.#byApplied.size - STATES_MAX
     for (const each of this.#byApplied.keys()) {

@@ -10,52 +10,52 @@ export class TermRuns {
   #firsts: number[] = []
   #terms: number[] = []
 
-  constructor (base = 0, baseTerm = 0) {
+  constructor(base = 0, baseTerm = 0) {
     this.#base = base
     this.#baseTerm = baseTerm
     this.#last = base
   }
 
   /** The position before the first run. Entries up to it are not known here. */
-  get base (): number {
+  get base(): number {
     return this.#base
   }
 
-  get baseTerm (): number {
+  get baseTerm(): number {
     return this.#baseTerm
   }
 
   /** The last index; the base if there are no entries. */
-  get last (): number {
+  get last(): number {
     return this.#last
   }
 
-  get lastTerm (): number {
+  get lastTerm(): number {
     return this.#terms[this.#terms.length - 1] ?? this.#baseTerm
   }
 
   /** The term at an index; -1 if it is not known or there is no such entry. */
-  termAt (index: number): number {
+  termAt(index: number): number {
     if (index > this.#last || index < this.#base) return -1
     const run = this.#runOf(index)
-    return run < 0 ? this.#baseTerm : this.#terms[run] as number
+    return run < 0 ? this.#baseTerm : (this.#terms[run] as number)
   }
 
   /** The last index of the run that holds `index`; if `index` is the base, the base itself. */
-  runEnd (index: number): number {
+  runEnd(index: number): number {
     const run = this.#runOf(index)
     return run < 0 ? this.#base : (this.#firsts[run + 1] ?? this.#last + 1) - 1
   }
 
   /** Searches from the end, because most lookups are for recent entries. */
-  #runOf (index: number): number {
+  #runOf(index: number): number {
     let run = this.#firsts.length - 1
     while (run >= 0 && (this.#firsts[run] as number) > index) run--
     return run
   }
 
   /** Adds entries after the last one, up to `last`, all of `term`. */
-  extend (last: number, term: number): void {
+  extend(last: number, term: number): void {
     if (last <= this.#last) return
     if (this.#terms.length === 0 || this.#terms[this.#terms.length - 1] !== term) {
       this.#firsts.push(this.#last + 1)
@@ -68,7 +68,7 @@ export class TermRuns {
    * Appends the entries of `other` whose index is above `this.last`. If that would leave a gap (`other.base > this.last`), this log is first emptied
    * and restarts at `other.base`.
    */
-  extendBy (other: TermRuns, upTo = other.last): void {
+  extendBy(other: TermRuns, upTo = other.last): void {
     const end = Math.min(upTo, other.last)
     if (other.base > this.#last) this.reset(other.base, other.baseTerm)
     while (this.#last < end) {
@@ -78,7 +78,7 @@ export class TermRuns {
   }
 
   /** Drops `from` and everything after it. */
-  truncate (from: number): void {
+  truncate(from: number): void {
     if (from > this.#last) return
     while (this.#firsts.length > 0 && (this.#firsts[this.#firsts.length - 1] as number) >= from) {
       this.#firsts.pop()
@@ -88,7 +88,7 @@ export class TermRuns {
   }
 
   /** Drops the entries up to `to`, which becomes the base. */
-  compact (to: number): void {
+  compact(to: number): void {
     if (to <= this.#base) return
     const term = this.termAt(Math.min(to, this.#last))
     let drop = 0
@@ -101,7 +101,7 @@ export class TermRuns {
     if (this.#last < to) this.#last = to
   }
 
-  reset (base: number, baseTerm: number): void {
+  reset(base: number, baseTerm: number): void {
     this.#base = base
     this.#baseTerm = baseTerm
     this.#last = base
@@ -109,7 +109,7 @@ export class TermRuns {
     this.#terms = []
   }
 
-  clone (): TermRuns {
+  clone(): TermRuns {
     const copy = new TermRuns(this.#base, this.#baseTerm)
     copy.#last = this.#last
     copy.#firsts = [...this.#firsts]
@@ -119,7 +119,7 @@ export class TermRuns {
 }
 
 /** The first index between `from` and `to` at which the two logs have different entries; -1 if there is none. */
-export function firstDifference (left: TermRuns, right: TermRuns, from: number, to: number): number {
+export function firstDifference(left: TermRuns, right: TermRuns, from: number, to: number): number {
   let index = Math.max(from, left.base, right.base)
   const end = Math.min(to, left.last, right.last)
   while (index <= end) {

@@ -10,25 +10,25 @@ export class KeyedChance {
   readonly #b: number
 
   /** @param seed equal seeds give equal choices */
-  constructor (seed: string) {
+  constructor(seed: string) {
     const seeding = new Prng(seed)
     this.#a = seeding.uint32()
     this.#b = seeding.uint32()
   }
 
   /** Uniform in 0 … 2^32 - 1. `event` is below 2^32; `purpose` is a small number that distinguishes the choices of one event. */
-  uint32 (event: number, purpose: number): number {
+  uint32(event: number, purpose: number): number {
     const mixed = finish(Math.imul(event, 0x9e3779b1) ^ this.#a)
     return finish(mixed ^ Math.imul(purpose + 1, 0x85ebca6b) ^ this.#b)
   }
 
   /** True for one in `count` events on average; never if `count` is 0. */
-  oneIn (count: number, event: number, purpose: number): boolean {
-    return count > 0 && Math.floor(this.uint32(event, purpose) / 0x100000000 * count) === 0
+  oneIn(count: number, event: number, purpose: number): boolean {
+    return count > 0 && Math.floor((this.uint32(event, purpose) / 0x100000000) * count) === 0
   }
 }
 
-function finish (word: number): number {
+function finish(word: number): number {
   word = Math.imul(word ^ (word >>> 16), 0x85ebca6b)
   word = Math.imul(word ^ (word >>> 13), 0xc2b2ae35)
   return (word ^ (word >>> 16)) >>> 0
@@ -46,7 +46,7 @@ const EXPONENTIAL: Int32Array = quantiles()
 const BEYOND = EXPONENTIAL[STEPS - 1] as number
 
 /** Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that the result is exact. */
-export function exponential (mean: number, random: number): number {
+export function exponential(mean: number, random: number): number {
   let total = 0
   let rest = random
   for (let level = 0; level < 32 / STEP_BITS; level++) {
@@ -55,12 +55,12 @@ export function exponential (mean: number, random: number): number {
     if (step < STEPS - 1) {
       const low = EXPONENTIAL[step] as number
       const fraction = rest >>> 16
-      total += low + Math.floor(((EXPONENTIAL[step + 1] as number) - low) * fraction / UNIT)
+      total += low + Math.floor((((EXPONENTIAL[step + 1] as number) - low) * fraction) / UNIT)
       break
     }
     total += BEYOND
   }
-  return Math.floor(mean * total / UNIT)
+  return Math.floor((mean * total) / UNIT)
 }
 
 const TAIL_BITS = 12
@@ -71,13 +71,13 @@ const TAIL_ROOT = 8
  * Turns a uniform random number of 32 bits into a heavy-tailed one between `max` / 64 and `max`: a truncated Pareto distribution with exponent 1/2.
  * Half of the values are below `max` / 20, and one in 17 is above `max` / 2. `max` must be below 2^29, so that the result is exact.
  */
-export function heavyTail (max: number, random: number): number {
+export function heavyTail(max: number, random: number): number {
   const unit = 2 ** TAIL_BITS
   const divisor = TAIL_ROOT * unit - (TAIL_ROOT - 1) * (random >>> (32 - TAIL_BITS))
-  return Math.floor(max * unit * unit / (divisor * divisor))
+  return Math.floor((max * unit * unit) / (divisor * divisor))
 }
 
-function quantiles (): Int32Array {
+function quantiles(): Int32Array {
   const table = new Int32Array(STEPS)
   for (let step = 0; step < STEPS; step++) table[step] = Math.round(UNIT * logOfRatio(STEPS, STEPS - step))
   return table
@@ -88,13 +88,13 @@ function quantiles (): Int32Array {
  * 2 * (x + x^3 / 3 + x^5 / 5 + …) with x = 1 / (2k - 1). This needs only basic arithmetic, which every engine rounds in the same way, unlike
  * `Math.log`.
  */
-function logOfRatio (above: number, below: number): number {
+function logOfRatio(above: number, below: number): number {
   let sum = 0
   for (let k = below + 1; k <= above; k++) {
     const odd = 1 / (2 * k - 1)
     let power = odd
     for (let exponent = 1; exponent < 60; exponent += 2) {
-      sum += 2 * power / exponent
+      sum += (2 * power) / exponent
       power *= odd * odd
     }
   }

@@ -9,21 +9,23 @@ interface Event {
 
 /** Virtual time with scheduled events, independent of any real clock. The class works with any unit of time. */
 export class Timeline {
-  readonly #events = new BinaryHeap<Event>((one, other) => one.at < other.at || (one.at === other.at && one.order < other.order))
+  readonly #events = new BinaryHeap<Event>(
+    (one, other) => one.at < other.at || (one.at === other.at && one.order < other.order)
+  )
   #scheduledCount = 0
   #now = 0
 
-  get now (): number {
+  get now(): number {
     return this.#now
   }
 
   /** Schedules `run` for this time, or for now if the time has passed. */
-  at (time: number, run: () => void): void {
+  at(time: number, run: () => void): void {
     this.#events.push({ at: Math.max(time, this.#now), order: this.#scheduledCount++, run })
   }
 
   /** Runs the next event if it is due by `until`; otherwise advances time to `until` and returns false. */
-  step (until: number): boolean {
+  step(until: number): boolean {
     const { first: next } = this.#events
     if (next === undefined || next.at > until) {
       this.#now = Math.max(this.#now, until)
@@ -38,16 +40,16 @@ export class Timeline {
 
 /** Virtual time in integer microseconds. */
 export class EventQueue extends Timeline {
-  get nowUs (): number {
+  get nowUs(): number {
     return this.now
   }
 
-  get nowMs (): number {
+  get nowMs(): number {
     return this.now / 1000
   }
 
   /** Runs `run` after `delayUs` (rounded up to whole microseconds, at least 0). */
-  after (delayUs: number, run: () => void): void {
+  after(delayUs: number, run: () => void): void {
     this.at(this.now + Math.ceil(delayUs), run)
   }
 }

@@ -25,14 +25,20 @@ const GUARDED: readonly Guarded[] = [
  * only on the simulation's seed.
  * @throws {LeakError} if `step` uses one of them
  */
-export function guarded<Result> (step: () => Result): Result {
+export function guarded<Result>(step: () => Result): Result {
   const originals = GUARDED.map(({ holder, name }) => Object.getOwnPropertyDescriptor(holder, name))
   const OriginalDate = Date
   for (const { holder, name, what } of GUARDED) {
-    Object.defineProperty(holder, name, { configurable: true, writable: true, value: () => { throw new LeakError(`${what} was used inside a simulated run`) } })
+    Object.defineProperty(holder, name, {
+      configurable: true,
+      writable: true,
+      value: () => {
+        throw new LeakError(`${what} was used inside a simulated run`)
+      }
+    })
   }
   globalThis.Date = new Proxy(OriginalDate, {
-    construct (target, parameters: unknown[]) {
+    construct(target, parameters: unknown[]) {
       if (parameters.length === 0) throw new LeakError('the clock (new Date) was used inside a simulated run')
       return Reflect.construct(target, parameters) as Date
     }

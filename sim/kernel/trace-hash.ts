@@ -8,24 +8,28 @@ export class TraceHash {
   #count = 0
 
   /** Number of values that were mixed in so far. */
-  get count (): number {
+  get count(): number {
     return this.#count
   }
 
   /** Mixes in an integer of up to 53 bits. */
-  number (value: number): void {
+  number(value: number): void {
     const low = value | 0
     this.#mix(low)
     if (low !== value) this.#mix(Math.floor(value / 0x100000000) | 0)
   }
 
-  bytes (bytes: Uint8Array): void {
+  bytes(bytes: Uint8Array): void {
     this.#mix(bytes.length)
     let at = 0
     let a = this.#a
     let b = this.#b
     for (; at + 4 <= bytes.length; at += 4) {
-      const word = (bytes[at] as number) | (bytes[at + 1] as number) << 8 | (bytes[at + 2] as number) << 16 | (bytes[at + 3] as number) << 24
+      const word =
+        (bytes[at] as number) |
+        ((bytes[at + 1] as number) << 8) |
+        ((bytes[at + 2] as number) << 16) |
+        ((bytes[at + 3] as number) << 24)
       a = Math.imul(a ^ word, 0x5bd1e995)
       a ^= a >>> 15
       b = Math.imul(b, 33) ^ word
@@ -38,12 +42,12 @@ export class TraceHash {
     this.#b = b
   }
 
-  text (text: string): void {
+  text(text: string): void {
     this.#mix(text.length)
     for (let at = 0; at < text.length; at++) this.#mix(text.charCodeAt(at))
   }
 
-  #mix (word: number): void {
+  #mix(word: number): void {
     this.#count++
     let a = Math.imul(word, 0xcc9e2d51)
     a = (a << 15) | (a >>> 17)
@@ -54,12 +58,12 @@ export class TraceHash {
   }
 
   /** 16 hex digits. */
-  digest (): string {
+  digest(): string {
     return hex(finish(this.#a)) + hex(finish(this.#b))
   }
 }
 
-function finish (lane: number): number {
+function finish(lane: number): number {
   lane = Math.imul(lane ^ (lane >>> 16), 0x85ebca6b)
   lane = Math.imul(lane ^ (lane >>> 13), 0xc2b2ae35)
   return (lane ^ (lane >>> 16)) >>> 0

@@ -26,7 +26,7 @@ export interface Block {
  * possible that they never took effect.
  * @returns undefined if a value was set twice
  */
-export function toBlocks (history: readonly RegisterOperation[]): Block[] | undefined {
+export function toBlocks(history: readonly RegisterOperation[]): Block[] | undefined {
   const blocks: Block[] = []
   const values = new Map<string, Value>()
   const byValue = (value: string): Value => {
@@ -43,7 +43,14 @@ export function toBlocks (history: readonly RegisterOperation[]): Block[] | unde
     if (isGet && returnedAt === Infinity) continue
     const value = isGet ? operation.value : written(operation)
     if (value === undefined) {
-      blocks.push({ kind: isGet ? 'missing' : 'delete', lastCall: calledAt, firstReturn: returnedAt, positions: [position], isPossible: true, isPlaced: false })
+      blocks.push({
+        kind: isGet ? 'missing' : 'delete',
+        lastCall: calledAt,
+        firstReturn: returnedAt,
+        positions: [position],
+        isPossible: true,
+        isPlaced: false
+      })
       continue
     }
     const found = byValue(value)
@@ -51,7 +58,8 @@ export function toBlocks (history: readonly RegisterOperation[]): Block[] | unde
     else if (found.set === undefined) found.set = position
     else return undefined
   }
-  for (const value of values.values()) if (value.gets.length > 0 || returned(history, value.set) !== Infinity) blocks.push(valueBlock(history, value))
+  for (const value of values.values())
+    if (value.gets.length > 0 || returned(history, value.set) !== Infinity) blocks.push(valueBlock(history, value))
   return blocks
 }
 
@@ -60,7 +68,7 @@ interface Value {
   readonly gets: number[]
 }
 
-function valueBlock (history: readonly RegisterOperation[], { set, gets }: Value): Block {
+function valueBlock(history: readonly RegisterOperation[], { set, gets }: Value): Block {
   let lastCall = called(history, set)
   let firstReturn = returned(history, set)
   for (const get of gets) {
@@ -69,15 +77,19 @@ function valueBlock (history: readonly RegisterOperation[], { set, gets }: Value
   }
   gets.sort((a, b) => called(history, a) - called(history, b))
   return {
-    kind: 'value', lastCall, firstReturn, positions: set === undefined ? gets : [set, ...gets],
-    isPossible: set !== undefined && firstReturn >= called(history, set), isPlaced: false
+    kind: 'value',
+    lastCall,
+    firstReturn,
+    positions: set === undefined ? gets : [set, ...gets],
+    isPossible: set !== undefined && firstReturn >= called(history, set),
+    isPlaced: false
   }
 }
 
-function called (history: readonly RegisterOperation[], position: number | undefined): number {
+function called(history: readonly RegisterOperation[], position: number | undefined): number {
   return position === undefined ? -Infinity : (history[position] as RegisterOperation).calledAt
 }
 
-function returned (history: readonly RegisterOperation[], position: number | undefined): number {
+function returned(history: readonly RegisterOperation[], position: number | undefined): number {
   return position === undefined ? Infinity : (history[position] as RegisterOperation).returnedAt
 }

@@ -23,12 +23,15 @@ export interface KeysResult {
 }
 
 /** Whether one key's history is linearizable. Positions in the result are those of `history`. */
-export function checkRegisterHistory (history: readonly RegisterOperation[], limits: CheckLimits = DEFAULT_CHECK_LIMITS): CheckResult {
+export function checkRegisterHistory(
+  history: readonly RegisterOperation[],
+  limits: CheckLimits = DEFAULT_CHECK_LIMITS
+): CheckResult {
   return orderUniqueWrites(history) ?? searchRegister(history, limits)
 }
 
 /** The verdict on one key's history. */
-export function checkRegister (history: readonly RegisterOperation[]): Verdict {
+export function checkRegister(history: readonly RegisterOperation[]): Verdict {
   return checkRegisterHistory(history).verdict
 }
 
@@ -38,7 +41,10 @@ export function checkRegister (history: readonly RegisterOperation[]): Verdict {
  * with more steps in each round, until one is found to be illegal. This way, a hard key does not delay finding an easy violation. An operation
  * without an answer counts as one with unknown outcome.
  */
-export function checkByKey (histories: ReadonlyMap<string, readonly RegisterOperation[]>, limits: CheckLimits = DEFAULT_CHECK_LIMITS): KeysResult {
+export function checkByKey(
+  histories: ReadonlyMap<string, readonly RegisterOperation[]>,
+  limits: CheckLimits = DEFAULT_CHECK_LIMITS
+): KeysResult {
   const decided = new Map<string, CheckResult>()
   for (const [key, history] of histories) {
     const result = orderUniqueWrites(history)
@@ -51,21 +57,29 @@ export function checkByKey (histories: ReadonlyMap<string, readonly RegisterOper
  * Like `checkByKey`, but for any `model`, not just registers. Each history belongs to one independent part of the system under test, such as one key.
  * Searches in rounds until one history is found to be illegal.
  */
-export function checkParts<State extends string | number | undefined, Operation extends Interval> (
-  model: Model<State, Operation>, histories: ReadonlyMap<string, readonly Operation[]>, limits: CheckLimits = DEFAULT_CHECK_LIMITS
+export function checkParts<State extends string | number | undefined, Operation extends Interval>(
+  model: Model<State, Operation>,
+  histories: ReadonlyMap<string, readonly Operation[]>,
+  limits: CheckLimits = DEFAULT_CHECK_LIMITS
 ): KeysResult {
-  return searchInRounds(histories, new Map(), limits, (history, roundLimits) => searchLinearization(model, history, roundLimits))
+  return searchInRounds(histories, new Map(), limits, (history, roundLimits) =>
+    searchLinearization(model, history, roundLimits)
+  )
 }
 
 /** Searches for a linearization. Writes with unknown outcome are left out if their value was never read, because they may never have taken effect. */
-function searchRegister (history: readonly RegisterOperation[], limits: CheckLimits): CheckResult {
+function searchRegister(history: readonly RegisterOperation[], limits: CheckLimits): CheckResult {
   const seen = new Set<string | undefined>()
   for (const { kind, value, returnedAt } of history) if (kind === 'get' && returnedAt !== Infinity) seen.add(value)
   const positions = [...history.keys()].filter((position) => {
     const operation = history[position] as RegisterOperation
     return operation.returnedAt !== Infinity || (operation.kind !== 'get' && seen.has(written(operation)))
   })
-  const result = searchLinearization(registerModel, positions.map((position) => history[position] as RegisterOperation), limits)
+  const result = searchLinearization(
+    registerModel,
+    positions.map((position) => history[position] as RegisterOperation),
+    limits
+  )
   return {
     ...result,
     order: result.order.map((i) => positions[i] as number),
@@ -74,8 +88,10 @@ function searchRegister (history: readonly RegisterOperation[], limits: CheckLim
 }
 
 /** @param decided results that are already known; this function adds the new results */
-function searchInRounds<Operation> (
-  histories: ReadonlyMap<string, readonly Operation[]>, decided: Map<string, CheckResult>, limits: CheckLimits,
+function searchInRounds<Operation>(
+  histories: ReadonlyMap<string, readonly Operation[]>,
+  decided: Map<string, CheckResult>,
+  limits: CheckLimits,
   search: (history: readonly Operation[], limits: CheckLimits) => CheckResult
 ): KeysResult {
   let open = [...histories].filter(([key]) => !decided.has(key))
@@ -95,7 +111,7 @@ function searchInRounds<Operation> (
   return summarise(histories, decided)
 }
 
-function summarise (histories: ReadonlyMap<string, unknown>, decided: ReadonlyMap<string, CheckResult>): KeysResult {
+function summarise(histories: ReadonlyMap<string, unknown>, decided: ReadonlyMap<string, CheckResult>): KeysResult {
   const perKey = new Map<string, CheckResult>()
   for (const key of histories.keys()) {
     const result = decided.get(key)

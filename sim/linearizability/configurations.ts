@@ -21,7 +21,7 @@ export class Configurations {
   #count = 0
   #hash = 0
 
-  constructor (operationCount: number, memoryBytesMax: number) {
+  constructor(operationCount: number, memoryBytesMax: number) {
     this.#bits = new Uint32Array(Math.ceil(operationCount / 32))
     this.#rowWords = this.#bits.length + 1
     this.#memoryBytesMax = memoryBytesMax
@@ -30,7 +30,7 @@ export class Configurations {
   }
 
   /** Adds an operation to the current set, or removes it if it is already there. */
-  toggle (operation: number): void {
+  toggle(operation: number): void {
     const word = operation >>> 5
     this.#bits[word] = (this.#bits[word] as number) ^ (1 << (operation & 31))
     this.#hash ^= mix(operation + 1)
@@ -40,7 +40,7 @@ export class Configurations {
    * Stores the current configuration.
    * @param otherBytes memory used elsewhere, which counts towards the limit
    */
-  add (state: number, otherBytes: number): 'new' | 'known' | 'full' {
+  add(state: number, otherBytes: number): 'new' | 'known' | 'full' {
     const hash = (this.#hash ^ mix(~state)) >>> 0
     const mask = this.#slots.length - 1
     let slot = hash & mask
@@ -57,13 +57,13 @@ export class Configurations {
     return 'new'
   }
 
-  #isCurrent (at: number, hash: number): boolean {
+  #isCurrent(at: number, hash: number): boolean {
     if (this.#rows[at] !== hash) return false
     for (let i = 0; i < this.#bits.length; i++) if (this.#rows[at + 1 + i] !== this.#bits[i]) return false
     return true
   }
 
-  #grow (otherBytes: number): boolean {
+  #grow(otherBytes: number): boolean {
     if ((this.#rows.length + this.#slots.length) * 2 * WORD_BYTES + otherBytes > this.#memoryBytesMax) return false
     const rows = new Uint32Array(this.#rows.length * 2)
     rows.set(this.#rows)
@@ -81,7 +81,7 @@ export class Configurations {
 }
 
 /** The finaliser of MurmurHash3, 32 bits: a bijection. */
-function mix (value: number): number {
+function mix(value: number): number {
   let hash = Math.imul(value ^ (value >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return hash ^ (hash >>> 16)

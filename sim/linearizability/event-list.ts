@@ -14,7 +14,7 @@ export class EventList {
   readonly #previous: Int32Array
 
   /** @param intervals sorted by `calledAt` */
-  constructor (intervals: readonly Interval[]) {
+  constructor(intervals: readonly Interval[]) {
     const count = intervals.length
     this.#count = count
     this.#next = new Int32Array(2 * count + 2)
@@ -36,56 +36,56 @@ export class EventList {
     append(2 * count + 1)
   }
 
-  get first (): number {
+  get first(): number {
     return this.#next[HEAD] as number
   }
 
-  next (node: number): number {
+  next(node: number): number {
     return this.#next[node] as number
   }
 
   /** If the node is a call, returns the index of its operation. Otherwise returns -1. */
-  called (node: number): number {
+  called(node: number): number {
     return node <= this.#count ? node - 1 : -1
   }
 
   /** If the node is a return, gives the index of its operation. Otherwise the result is out of range. */
-  returned (node: number): number {
+  returned(node: number): number {
     return node - 1 - this.#count
   }
 
   /** The node of an operation's call. */
-  call (operation: number): number {
+  call(operation: number): number {
     return 1 + operation
   }
 
   /** Removes the call of an operation, and its return if it has one. */
-  lift (operation: number): void {
+  lift(operation: number): void {
     this.#unlink(1 + operation)
     const node = 1 + this.#count + operation
     if (this.#next[node] !== 0) this.#unlink(node)
   }
 
   /** Restores the operation that was lifted last. */
-  unlift (operation: number): void {
+  unlift(operation: number): void {
     const node = 1 + this.#count + operation
     if (this.#next[node] !== 0) this.#link(node)
     this.#link(1 + operation)
   }
 
-  #unlink (node: number): void {
+  #unlink(node: number): void {
     const next = this.#next[node] as number
     const previous = this.#previous[node] as number
     this.#next[previous] = next
     this.#previous[next] = previous
   }
 
-  #link (node: number): void {
+  #link(node: number): void {
     this.#next[this.#previous[node] as number] = node
     this.#previous[this.#next[node] as number] = node
   }
 }
 
-function returnedAt (intervals: readonly Interval[], i: number): number {
+function returnedAt(intervals: readonly Interval[], i: number): number {
   return (intervals[i] as Interval).returnedAt
 }

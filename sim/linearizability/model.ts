@@ -15,9 +15,9 @@ export interface Model<State extends string | number | undefined, Operation exte
    * The state after the operation, or `REFUSED`. If the operation's outcome is unknown, this method assumes that it took effect. The search covers
    * the other case by leaving the operation out.
    */
-  apply (state: State, operation: Operation): State | typeof REFUSED
+  apply(state: State, operation: Operation): State | typeof REFUSED
   /** Whether the operation never changes the state. The search places such operations as early as possible in the linearization. */
-  isRead (operation: Operation): boolean
+  isRead(operation: Operation): boolean
 }
 
 /** `unknown` means that the search reached a limit. */

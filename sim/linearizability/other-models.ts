@@ -2,20 +2,29 @@ import { REFUSED } from './model.js'
 import type { Interval, Model } from './model.js'
 
 /** One operation on a compare-and-set register, as in Jepsen's tests of etcd. */
-export type CasOperation = Interval & (
-  | { readonly kind: 'read', /** Undefined if never written. */ readonly value: number | undefined }
-  | { readonly kind: 'write', readonly value: number }
-  | { readonly kind: 'cas', readonly from: number, readonly to: number, /** True also if the outcome is unknown. */ readonly swapped: boolean }
-)
+export type CasOperation = Interval &
+  (
+    | { readonly kind: 'read'; /** Undefined if never written. */ readonly value: number | undefined }
+    | { readonly kind: 'write'; readonly value: number }
+    | {
+        readonly kind: 'cas'
+        readonly from: number
+        readonly to: number
+        /** True also if the outcome is unknown. */ readonly swapped: boolean
+      }
+  )
 
 /** A compare-and-set register, which is unwritten at first. */
 export const casRegisterModel: Model<number | undefined, CasOperation> = {
   initial: undefined,
-  apply (state, operation) {
+  apply(state, operation) {
     switch (operation.kind) {
-      case 'read': return operation.value === state ? state : REFUSED
-      case 'write': return operation.value
-      case 'cas': return (operation.from === state) !== operation.swapped ? REFUSED : operation.swapped ? operation.to : state
+      case 'read':
+        return operation.value === state ? state : REFUSED
+      case 'write':
+        return operation.value
+      case 'cas':
+        return (operation.from === state) !== operation.swapped ? REFUSED : operation.swapped ? operation.to : state
     }
   },
   isRead: (operation) => operation.kind === 'read' || (operation.kind === 'cas' && !operation.swapped)
@@ -31,11 +40,14 @@ export interface AppendOperation extends Interval {
 /** A string, empty at first, that can be replaced or appended to. */
 export const appendModel: Model<string, AppendOperation> = {
   initial: '',
-  apply (state, { kind, value }) {
+  apply(state, { kind, value }) {
     switch (kind) {
-      case 'get': return value === state ? state : REFUSED
-      case 'put': return value
-      case 'append': return state + value
+      case 'get':
+        return value === state ? state : REFUSED
+      case 'put':
+        return value
+      case 'append':
+        return state + value
     }
   },
   isRead: ({ kind }) => kind === 'get'

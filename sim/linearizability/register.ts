@@ -11,11 +11,12 @@ export interface RegisterOperation extends Interval {
 /** Models one key of the store as a register. Its state is undefined (the key is missing) initially and after a delete. */
 export const registerModel: Model<string | undefined, RegisterOperation> = {
   initial: undefined,
-  apply: (state, operation) => operation.kind === 'get' ? (operation.value === state ? state : REFUSED) : written(operation),
+  apply: (state, operation) =>
+    operation.kind === 'get' ? (operation.value === state ? state : REFUSED) : written(operation),
   isRead: ({ kind }) => kind === 'get'
 }
 
 /** The key's value after this write. */
-export function written ({ kind, value }: RegisterOperation): string | undefined {
+export function written({ kind, value }: RegisterOperation): string | undefined {
   return kind === 'set' ? value : undefined
 }

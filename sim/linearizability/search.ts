@@ -12,8 +12,10 @@ import { StateTable } from './state-table.js'
  * Operations whose outcome is unknown need not be placed. A read is placed as soon as its result matches the state, and that choice is never
  * reconsidered (`DESIGN.md`, "Anything else: a search").
  */
-export function searchLinearization<State extends string | number | undefined, Operation extends Interval> (
-  model: Model<State, Operation>, history: readonly Operation[], limits: CheckLimits
+export function searchLinearization<State extends string | number | undefined, Operation extends Interval>(
+  model: Model<State, Operation>,
+  history: readonly Operation[],
+  limits: CheckLimits
 ): CheckResult {
   return new Search(model, history, limits).run()
 }
@@ -41,15 +43,17 @@ class Search<State extends string | number | undefined, Operation extends Interv
   #longest = new Int32Array(0)
   #offender: number | undefined
 
-  constructor (model: Model<State, Operation>, history: readonly Operation[], limits: CheckLimits) {
+  constructor(model: Model<State, Operation>, history: readonly Operation[], limits: CheckLimits) {
     this.#model = model
     this.#limits = limits
-    for (const { calledAt, returnedAt } of history) assert(calledAt <= returnedAt, `an operation called at ${calledAt} returned at ${returnedAt}`)
-    this.#positions = history.map((_, i) => i)
+    for (const { calledAt, returnedAt } of history)
+      assert(calledAt <= returnedAt, `an operation called at ${calledAt} returned at ${returnedAt}`)
+    this.#positions = history
+      .map((_, i) => i)
       .filter((i) => at(history, i).returnedAt !== Infinity || !model.isRead(at(history, i)))
       .sort((a, b) => at(history, a).calledAt - at(history, b).calledAt)
     this.#operations = this.#positions.map((i) => at(history, i))
-    this.#isRead = Uint8Array.from(this.#operations, (operation) => model.isRead(operation) ? 1 : 0)
+    this.#isRead = Uint8Array.from(this.#operations, (operation) => (model.isRead(operation) ? 1 : 0))
     for (const { returnedAt } of this.#operations) if (returnedAt !== Infinity) this.#unplacedCount++
     this.#events = new EventList(this.#operations)
     this.#configurations = new Configurations(this.#operations.length, limits.memoryBytesMax)
@@ -58,7 +62,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     this.#state = this.#states.number(model.initial)
   }
 
-  run (): CheckResult {
+  run(): CheckResult {
     this.#placeReads()
     let node = this.#events.first
     while (this.#unplacedCount > 0) {
@@ -81,7 +85,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 
   /** Places a write and the reads that match the new state, unless the resulting configuration was visited before. */
-  #try (operation: number): 'placed' | 'refused' | 'full' {
+  #try(operation: number): 'placed' | 'refused' | 'full' {
     this.#steps++
     const after = this.#model.apply(this.#states.state(this.#state), at(this.#operations, operation))
     if (after === REFUSED) return 'refused'
@@ -98,7 +102,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 
   /** Places every read that is allowed to come next and whose result matches the current state. */
-  #placeReads (): void {
+  #placeReads(): void {
     const state = this.#states.state(this.#state)
     let node = this.#events.first
     for (let operation = this.#events.called(node); operation >= 0; operation = this.#events.called(node)) {
@@ -112,7 +116,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     }
   }
 
-  #place (operation: number, state: number): void {
+  #place(operation: number, state: number): void {
     this.#placed[this.#depth] = operation
     this.#stateBefore[this.#depth] = this.#state
     this.#depth++
@@ -123,7 +127,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 
   /** Removes the last write and the reads after it. @returns the write; undefined if there is none */
-  #takeBack (): number | undefined {
+  #takeBack(): number | undefined {
     while (this.#depth > 0) {
       this.#depth--
       const operation = this.#placed[this.#depth] as number
@@ -136,14 +140,16 @@ class Search<State extends string | number | undefined, Operation extends Interv
     return undefined
   }
 
-  #remember (node: number): void {
-    if (this.#depth < this.#longest.length || (this.#depth === this.#longest.length && this.#offender !== undefined)) return
+  #remember(node: number): void {
+    if (this.#depth < this.#longest.length || (this.#depth === this.#longest.length && this.#offender !== undefined))
+      return
     this.#longest = this.#placed.slice(0, this.#depth)
     this.#offender = this.#events.returned(node)
   }
 
-  #end (verdict: CheckResult['verdict'], exhausted: CheckResult['exhausted']): CheckResult {
-    const order = verdict === 'ok' || this.#depth > this.#longest.length ? this.#placed.subarray(0, this.#depth) : this.#longest
+  #end(verdict: CheckResult['verdict'], exhausted: CheckResult['exhausted']): CheckResult {
+    const order =
+      verdict === 'ok' || this.#depth > this.#longest.length ? this.#placed.subarray(0, this.#depth) : this.#longest
     return {
       verdict,
       order: Array.from(order, (operation) => this.#positions[operation] as number),
@@ -153,6 +159,6 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 }
 
-function at<Item> (items: readonly Item[], i: number): Item {
+function at<Item>(items: readonly Item[], i: number): Item {
   return items[i] as Item
 }

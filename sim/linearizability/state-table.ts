@@ -8,11 +8,11 @@ export class StateTable<State extends string | number | undefined> {
   #sizeBytes = 0
 
   /** Estimated size of the table in bytes. */
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#sizeBytes
   }
 
-  number (state: State): number {
+  number(state: State): number {
     let number = this.#numbers.get(state)
     if (number === undefined) {
       number = this.#states.length
@@ -23,7 +23,7 @@ export class StateTable<State extends string | number | undefined> {
     return number
   }
 
-  state (number: number): State {
+  state(number: number): State {
     return this.#states[number] as State
   }
 }

@@ -10,8 +10,9 @@ import type { RegisterOperation } from './register.js'
  * empty. The proof is in `DESIGN.md`, "Unique values: no choice can turn out wrong".
  * @returns undefined if a value was set twice
  */
-export function orderUniqueWrites (history: readonly RegisterOperation[]): CheckResult | undefined {
-  for (const { calledAt, returnedAt } of history) assert(calledAt <= returnedAt, `an operation called at ${calledAt} returned at ${returnedAt}`)
+export function orderUniqueWrites(history: readonly RegisterOperation[]): CheckResult | undefined {
+  for (const { calledAt, returnedAt } of history)
+    assert(calledAt <= returnedAt, `an operation called at ${calledAt} returned at ${returnedAt}`)
   const blocks = toBlocks(history)
   if (blocks === undefined) return undefined
   const order = orderBlocks(blocks)
@@ -25,7 +26,7 @@ export function orderUniqueWrites (history: readonly RegisterOperation[]): Check
  * that found the key missing; and a `set` together with all gets that returned its value.
  * @returns undefined if no block can come next, although there are still blocks that must be placed
  */
-function orderBlocks (blocks: readonly Block[]): number[] | undefined {
+function orderBlocks(blocks: readonly Block[]): number[] | undefined {
   const queue = new BlockQueue(blocks)
   const order: number[] = []
   const place = (block: Block): void => {
@@ -60,8 +61,8 @@ class BlockQueue {
   /** Number of blocks that must still be placed. */
   unplacedCount = 0
 
-  constructor (blocks: readonly Block[]) {
-    this.#byReturn = [...blocks].sort((a, b) => a.firstReturn === b.firstReturn ? 0 : a.firstReturn - b.firstReturn)
+  constructor(blocks: readonly Block[]) {
+    this.#byReturn = [...blocks].sort((a, b) => (a.firstReturn === b.firstReturn ? 0 : a.firstReturn - b.firstReturn))
     const byCall = blocks.filter(({ isPossible }) => isPossible).sort((a, b) => a.lastCall - b.lastCall)
     this.#missing = byCall.filter(({ kind }) => kind === 'missing')
     this.#values = byCall.filter(({ kind, lastCall, firstReturn }) => kind === 'value' && lastCall <= firstReturn)
@@ -69,25 +70,28 @@ class BlockQueue {
     for (const { firstReturn } of blocks) if (firstReturn !== Infinity) this.unplacedCount++
   }
 
-  nextMissing (): Block | undefined {
+  nextMissing(): Block | undefined {
     return this.#isReady(this.#missing[this.#missingIndex]) ? this.#missing[this.#missingIndex++] : undefined
   }
 
-  nextValue (): Block | undefined {
+  nextValue(): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
     // The other candidates are blocks in which one operation returned before another was called (the paper's "forward zone"); `#values` omits them.
     // Such a block can come next only if its last call is no later than every return in the other unplaced blocks.
     const block = this.#byReturn[this.#first]
-    return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second) ? block : undefined
+    return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second)
+      ? block
+      : undefined
   }
 
   /** Of the deletes that are ready, the one with the earliest return. */
-  nextDelete (): Block | undefined {
-    while (this.#isReady(this.#deletes[this.#deleteIndex])) this.#readyDeletes.push(this.#deletes[this.#deleteIndex++] as Block)
+  nextDelete(): Block | undefined {
+    while (this.#isReady(this.#deletes[this.#deleteIndex]))
+      this.#readyDeletes.push(this.#deletes[this.#deleteIndex++] as Block)
     return this.#readyDeletes.pop()
   }
 
-  place (block: Block): void {
+  place(block: Block): void {
     block.isPlaced = true
     if (block.firstReturn !== Infinity) this.unplacedCount--
     while (this.#byReturn[this.#first]?.isPlaced === true) this.#first++
@@ -95,11 +99,11 @@ class BlockQueue {
     while (this.#byReturn[this.#second]?.isPlaced === true) this.#second++
   }
 
-  #isReady (block: Block | undefined): boolean {
+  #isReady(block: Block | undefined): boolean {
     return block !== undefined && block.lastCall <= this.#returnAt(this.#first)
   }
 
-  #returnAt (index: number): number {
+  #returnAt(index: number): number {
     return this.#byReturn[index]?.firstReturn ?? Infinity
   }
 }
@@ -108,7 +112,10 @@ class BlockQueue {
  * For a history that is not linearizable: a linearization of its longest linearizable prefix (by time), and the operation
  * whose return ends that prefix. Prefixes of linearizable histories are linearizable, so a binary search finds the longest one.
  */
-function longestBeginning (history: readonly RegisterOperation[]): { readonly order: readonly number[], readonly offender: number | undefined } {
+function longestBeginning(history: readonly RegisterOperation[]): {
+  readonly order: readonly number[]
+  readonly offender: number | undefined
+} {
   const at = (position: number): RegisterOperation => history[position] as RegisterOperation
   const returns = [...history.keys()].filter((position) => at(position).returnedAt !== Infinity)
   returns.sort((a, b) => at(a).returnedAt - at(b).returnedAt)
@@ -117,7 +124,9 @@ function longestBeginning (history: readonly RegisterOperation[]): { readonly or
     const endsAt = last === undefined ? -Infinity : at(last).returnedAt
     const returned = new Set(returns.slice(0, returnCount))
     const positions = [...history.keys()].filter((position) => at(position).calledAt <= endsAt)
-    const blocks = toBlocks(positions.map((position) => returned.has(position) ? at(position) : { ...at(position), returnedAt: Infinity }))
+    const blocks = toBlocks(
+      positions.map((position) => (returned.has(position) ? at(position) : { ...at(position), returnedAt: Infinity }))
+    )
     assert(blocks !== undefined, 'if no value is set twice in a history, none is set twice in a prefix of it')
     return orderBlocks(blocks)?.map((i) => positions[i] as number)
   }

@@ -9,7 +9,7 @@ import type { Mode } from './modes.js'
  * their records in batches. After each batch, it is pinged until its answers no longer carry gossip about that batch. The answers are dropped.
  * Without this function, every simulation would begin with all members gossiping about all others, which takes half a minute with a thousand members.
  */
-export function acquaint (core: Membership, others: readonly MemberRecord[], mode: Mode, nowMs: number): void {
+export function acquaint(core: Membership, others: readonly MemberRecord[], mode: Mode, nowMs: number): void {
   const [first] = others
   if (first === undefined) return
   const answers = mode.options.retransmitMultiplier * Math.ceil(Math.log10(others.length + 2))
@@ -17,7 +17,11 @@ export function acquaint (core: Membership, others: readonly MemberRecord[], mod
   for (let from = 0; from < others.length; from += PROBE_UPDATE_COUNT_MAX) {
     core.step(first.peer, { kind: 'sync', records: others.slice(from, from + PROBE_UPDATE_COUNT_MAX) }, nowMs)
     for (let i = 0; i < answers; i++) {
-      core.step(first.peer, { kind: 'ping', sequence: ++sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates: [] }, nowMs)
+      core.step(
+        first.peer,
+        { kind: 'ping', sequence: ++sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates: [] },
+        nowMs
+      )
     }
     core.takeEffects()
   }

@@ -24,26 +24,26 @@ export class Anomaly {
   #isStalled = false
 
   /** Whether the probe loop is blocked in a send. */
-  get isStalled (): boolean {
+  get isStalled(): boolean {
     return this.#isStalled
   }
 
-  holdOutgoing (sends: readonly Outgoing[]): void {
+  holdOutgoing(sends: readonly Outgoing[]): void {
     for (const send of sends) {
       this.#outgoing.push(send)
       if (send.message.kind === 'ping' || send.message.kind === 'ping-request') this.#isStalled = true
     }
   }
 
-  holdIncoming (handle: () => void): void {
+  holdIncoming(handle: () => void): void {
     this.#incoming.push(handle)
   }
 
-  get outgoing (): readonly Outgoing[] {
+  get outgoing(): readonly Outgoing[] {
     return this.#outgoing
   }
 
-  get incoming (): ReadonlyArray<() => void> {
+  get incoming(): ReadonlyArray<() => void> {
     return this.#incoming
   }
 }

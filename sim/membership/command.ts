@@ -20,16 +20,16 @@ const BAD_USAGE = 2
 
 /** The output of a command. */
 export interface Outlet {
-  out (text: string): void
+  out(text: string): void
   /** Output that differs between runs, such as the speed. */
-  log (text: string): void
+  log(text: string): void
 }
 
 /**
  * `npm run sim -- membership`: measures the membership protocol, and compares the results with published ones.
  * @returns the exit code; 1 if a target is missed
  */
-export function runMembershipCommand (args: readonly string[], outlet: Outlet): number {
+export function runMembershipCommand(args: readonly string[], outlet: Outlet): number {
   const parsed = parse(args)
   if ('problem' in parsed) {
     outlet.log(`${parsed.problem}\n\n${MEMBERSHIP_USAGE}`)
@@ -42,8 +42,14 @@ export function runMembershipCommand (args: readonly string[], outlet: Outlet): 
     const report = workload.run(parsed.request)
     const seconds = (performance.now() - beganMs) / 1000
     areAllMet &&= report.rows.every((row) => row.isMet !== false)
-    outlet.out(parsed.markdown ? markdownRows(workload.id, report.rows) : `${workload.id} ${workload.title}\n${alignedTable(report.rows)}\n`)
-    outlet.log(`${workload.id}: ${report.virtualS.toFixed(0)} virtual seconds in ${seconds.toFixed(1)} s: ${(report.virtualS / seconds).toFixed(1)} virtual seconds per second\n`)
+    outlet.out(
+      parsed.markdown
+        ? markdownRows(workload.id, report.rows)
+        : `${workload.id} ${workload.title}\n${alignedTable(report.rows)}\n`
+    )
+    outlet.log(
+      `${workload.id}: ${report.virtualS.toFixed(0)} virtual seconds in ${seconds.toFixed(1)} s: ${(report.virtualS / seconds).toFixed(1)} virtual seconds per second\n`
+    )
   }
   return areAllMet ? OK : FAILED
 }
@@ -57,7 +63,7 @@ interface Parsed {
 const FLAGS = new Set(['--full', '--markdown'])
 const VALUES = new Set(['--workload', '--seed', '--seeds', '--mode', '--alpha', '--beta'])
 
-function parse (args: readonly string[]): Parsed | { readonly problem: string } {
+function parse(args: readonly string[]): Parsed | { readonly problem: string } {
   const flags = new Set<string>()
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
@@ -78,11 +84,16 @@ function parse (args: readonly string[]): Parsed | { readonly problem: string } 
   const mode = values.get('--mode')
   if (mode !== undefined && !isModeName(mode)) return { problem: `--mode: ${mode} is none of ${MODES.join(', ')}` }
   const counts = new Map<string, number>()
-  for (const [name, max] of [['--seeds', 1000], ['--alpha', 100], ['--beta', 100]] as const) {
+  for (const [name, max] of [
+    ['--seeds', 1000],
+    ['--alpha', 100],
+    ['--beta', 100]
+  ] as const) {
     const text = values.get(name)
     if (text === undefined) continue
     const count = Number(text)
-    if (!Number.isInteger(count) || count < 1 || count > max) return { problem: `${name}: ${text} is no whole number from 1 to ${max}` }
+    if (!Number.isInteger(count) || count < 1 || count > max)
+      return { problem: `${name}: ${text} is no whole number from 1 to ${max}` }
     counts.set(name, count)
   }
   return {

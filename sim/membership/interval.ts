@@ -32,14 +32,25 @@ export interface IntervalTotals {
   virtualS: number
 }
 
-export const noTotals = (): IntervalTotals => ({ falsePositives: 0, falsePositivesAtHealthy: 0, messages: 0, bytes: 0, virtualS: 0 })
+export const noTotals = (): IntervalTotals => ({
+  falsePositives: 0,
+  falsePositivesAtHealthy: 0,
+  messages: 0,
+  bytes: 0,
+  virtualS: 0
+})
 
 /**
  * One run of workload W2 (src/membership/DESIGN.md): the same members repeatedly block for `durationMs` and work normally for `pauseMs`. Traffic is
  * counted from the first anomaly on.
  */
-export function runInterval (cell: IntervalCell, into: IntervalTotals): void {
-  const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode, measuresBytes: cell.measuresBytes === true })
+export function runInterval(cell: IntervalCell, into: IntervalTotals): void {
+  const world = quietWorld({
+    seed: cell.seed,
+    size: cell.size ?? LIFEGUARD_SIZE,
+    mode: cell.mode,
+    measuresBytes: cell.measuresBytes === true
+  })
   const anomalous = new Set(drawMembers(world, cell.anomalous, cell.seed))
   world.onEvent = (observer, subject, { kind }) => {
     if (kind !== 'died' || anomalous.has(subject)) return

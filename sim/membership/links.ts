@@ -9,11 +9,11 @@ export const LOOPBACK_US = 250
  */
 export interface Links {
   /** How long a message that is sent now takes to arrive, in µs. Undefined if the message never arrives, in which case its stream is reset. */
-  delayUs (from: number, to: number, nowUs: number): number | undefined
+  delayUs(from: number, to: number, nowUs: number): number | undefined
   /** If a message never arrives: how long after it was sent both sides learn that the stream is broken, in µs. */
   readonly resetAfterUs: number
   /** How long a dial (a connection attempt) takes, in µs, or undefined if it fails. The member that dials is not notified of a failure. */
-  dialUs (from: number, to: number, nowUs: number): number | undefined
+  dialUs(from: number, to: number, nowUs: number): number | undefined
 }
 
 /** Number of one-way delays from dialling to the first message: for TCP, protocol negotiation, the noise handshake and the muxer. */
@@ -25,11 +25,11 @@ const RESET_AFTER_US = 15_000_000
 export class SteadyLinks implements Links {
   readonly resetAfterUs = RESET_AFTER_US
 
-  delayUs (): number {
+  delayUs(): number {
     return LOOPBACK_US
   }
 
-  dialUs (): number {
+  dialUs(): number {
     return DIAL_DELAYS * LOOPBACK_US
   }
 }
@@ -41,17 +41,17 @@ export class RoughLinks implements Links {
   readonly #resets: boolean
 
   /** @param resets whether, in addition, one message in ten is lost and resets its stream */
-  constructor (seed: string, resets: boolean) {
+  constructor(seed: string, resets: boolean) {
     this.#random = new Prng(`${seed} rough links`)
     this.#resets = resets
   }
 
-  delayUs (): number | undefined {
+  delayUs(): number | undefined {
     if (this.#resets && this.#random.chance(1, 10)) return undefined
     return LOOPBACK_US + (this.#random.chance(1, 10) ? this.#random.between(200_000, 400_000) : 0)
   }
 
-  dialUs (): number {
+  dialUs(): number {
     return DIAL_DELAYS * LOOPBACK_US
   }
 }
@@ -77,12 +77,12 @@ export class LossyLinks implements Links {
   readonly #random: Prng
   readonly #lossPerMille: Loss
 
-  constructor (seed: string, lossPerMille: Loss) {
+  constructor(seed: string, lossPerMille: Loss) {
     this.#random = new Prng(`${seed} lossy links`)
     this.#lossPerMille = lossPerMille
   }
 
-  delayUs (from: number, to: number, nowUs: number): number | undefined {
+  delayUs(from: number, to: number, nowUs: number): number | undefined {
     let waitUs = 0
     for (let pauseUs = RETRANSMIT_US; waitUs < RESET_AFTER_US; pauseUs *= 2) {
       if (this.#passes(from, to, nowUs + waitUs)) return waitUs + LOOPBACK_US
@@ -91,16 +91,17 @@ export class LossyLinks implements Links {
     return undefined
   }
 
-  dialUs (from: number, to: number, nowUs: number): number | undefined {
+  dialUs(from: number, to: number, nowUs: number): number | undefined {
     let waitUs = 0
     for (let pauseUs = DIAL_AGAIN_US; waitUs < DIAL_TIMEOUT_US; pauseUs *= 2) {
-      if (this.#passes(from, to, nowUs + waitUs) && this.#passes(to, from, nowUs + waitUs)) return waitUs + DIAL_DELAYS * LOOPBACK_US
+      if (this.#passes(from, to, nowUs + waitUs) && this.#passes(to, from, nowUs + waitUs))
+        return waitUs + DIAL_DELAYS * LOOPBACK_US
       waitUs += pauseUs
     }
     return undefined
   }
 
-  #passes (from: number, to: number, atUs: number): boolean {
+  #passes(from: number, to: number, atUs: number): boolean {
     const lost = this.#lossPerMille(from, to, atUs)
     return lost <= 0 || (lost < 1000 && !this.#random.chance(lost, 1000))
   }

@@ -1,7 +1,7 @@
 import { assert } from '../../src/base/index.js'
 
 /** The nearest-rank quantile of the values (a `share` of 0.5 gives the median), or NaN if there are no values. */
-export function quantile (values: readonly number[], share: number): number {
+export function quantile(values: readonly number[], share: number): number {
   if (values.length === 0) return NaN
   const sorted = values.toSorted((a, b) => a - b)
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] as number
@@ -24,9 +24,9 @@ export interface Row {
 
 /** The target for one figure. */
 export type Target =
-  | { readonly kind: 'within', readonly value: number, readonly tolerance: number }
-  | { readonly kind: 'at most', readonly value: number }
-  | { readonly kind: 'exactly', readonly value: number }
+  | { readonly kind: 'within'; readonly value: number; readonly tolerance: number }
+  | { readonly kind: 'at most'; readonly value: number }
+  | { readonly kind: 'exactly'; readonly value: number }
   | { readonly kind: 'nothing' }
 
 export interface Figure {
@@ -41,10 +41,11 @@ export interface Figure {
 }
 
 /** The row of one figure; a figure that could not be measured (NaN) misses its target. */
-export function row (figure: Figure): Row {
+export function row(figure: Figure): Row {
   const { target, value } = figure
   const unit = figure.unit ?? ''
-  const text = (number: number): string => Number.isNaN(number) ? 'none' : `${number.toFixed(figure.decimals ?? 2)}${unit}`
+  const text = (number: number): string =>
+    Number.isNaN(number) ? 'none' : `${number.toFixed(figure.decimals ?? 2)}${unit}`
   return {
     metric: figure.metric,
     published: figure.published ?? '',
@@ -54,22 +55,29 @@ export function row (figure: Figure): Row {
   }
 }
 
-function describe (target: Target, text: (number: number) => string): string {
+function describe(target: Target, text: (number: number) => string): string {
   switch (target.kind) {
-    case 'within': return `${text(target.value)} ±${Math.round(target.tolerance * 100)} %`
-    case 'at most': return `<= ${text(target.value)}`
-    case 'exactly': return text(target.value)
-    case 'nothing': return ''
+    case 'within':
+      return `${text(target.value)} ±${Math.round(target.tolerance * 100)} %`
+    case 'at most':
+      return `<= ${text(target.value)}`
+    case 'exactly':
+      return text(target.value)
+    case 'nothing':
+      return ''
   }
 }
 
-export function meetsTarget (target: Target, value: number): boolean | undefined {
+export function meetsTarget(target: Target, value: number): boolean | undefined {
   switch (target.kind) {
     case 'within':
       assert(target.tolerance > 0, 'a tolerance is positive')
       return Math.abs(value - target.value) <= target.tolerance * target.value
-    case 'at most': return value <= target.value
-    case 'exactly': return value === target.value
-    case 'nothing': return undefined
+    case 'at most':
+      return value <= target.value
+    case 'exactly':
+      return value === target.value
+    case 'nothing':
+      return undefined
   }
 }

@@ -7,7 +7,7 @@ import type { MembershipOptions } from '../../src/membership/index.js'
  * was paused itself), which is not in the paper.
  */
 export const MODES = ['swim', 'lha-probe', 'lha-suspicion', 'buddy', 'lifeguard', 'gokeydb'] as const
-export type ModeName = typeof MODES[number]
+export type ModeName = (typeof MODES)[number]
 
 /** How the membership protocol is configured in a simulation. */
 export interface Mode {
@@ -23,11 +23,15 @@ const LOCAL_HEALTH_MAX = 8
 const NEVER_STALLED_MS = 1_000_000_000
 
 /** @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the paper, or 4 and 6 for `gokeydb`. */
-export function modeOf (name: ModeName, tuning: { readonly alpha?: number | undefined, readonly beta?: number | undefined } = {}): Mode {
+export function modeOf(
+  name: ModeName,
+  tuning: { readonly alpha?: number | undefined; readonly beta?: number | undefined } = {}
+): Mode {
   const isOurs = name === 'gokeydb'
   const isWhole = isOurs || name === 'lifeguard'
   const alpha = tuning.alpha ?? (isOurs ? defaultMembershipOptions.suspicionMultiplier : 5)
-  const beta = isWhole || name === 'lha-suspicion' ? tuning.beta ?? defaultMembershipOptions.suspicionMaxMultiplier : 1
+  const beta =
+    isWhole || name === 'lha-suspicion' ? (tuning.beta ?? defaultMembershipOptions.suspicionMaxMultiplier) : 1
   return {
     name: `${name} ${alpha}/${beta}`,
     hasBuddies: isWhole || name === 'buddy',

@@ -20,7 +20,7 @@ export class NewsLedger {
   readonly #options: MembershipOptions
   readonly #entries = new Map<PeerId, Entry>()
 
-  constructor (self: PeerId, options: MembershipOptions) {
+  constructor(self: PeerId, options: MembershipOptions) {
     this.#self = self
     this.#options = options
   }
@@ -29,19 +29,23 @@ export class NewsLedger {
    * Returns the message without the suspicions that only the buddy system would have attached.
    * @param memberCount the number of members that the sender knows
    */
-  strip (to: PeerId, message: MembershipMessage, memberCount: number): MembershipMessage {
+  strip(to: PeerId, message: MembershipMessage, memberCount: number): MembershipMessage {
     if (message.kind === 'sync' || message.kind === 'digest' || message.updates.length === 0) return message
     const limit = this.#options.retransmitMultiplier * Math.ceil(Math.log10(memberCount + 1))
     const target = message.kind === 'ping-request' ? message.target : undefined
-    const kept = message.updates.filter((update) => this.#note(update) <= limit || update.health === 'alive' || (update.peer !== to && update.peer !== target))
+    const kept = message.updates.filter(
+      (update) =>
+        this.#note(update) <= limit || update.health === 'alive' || (update.peer !== to && update.peer !== target)
+    )
     return kept.length === message.updates.length ? message : { ...message, updates: kept }
   }
 
   /** How often this update has been sent, including now. */
-  #note (update: MemberRecord): number {
+  #note(update: MemberRecord): number {
     if (update.peer === this.#self) return 0
     const entry = this.#entries.get(update.peer)
-    if (entry !== undefined && entry.health === update.health && entry.incarnation === update.incarnation) return ++entry.sentCount
+    if (entry !== undefined && entry.health === update.health && entry.incarnation === update.incarnation)
+      return ++entry.sentCount
     this.#entries.set(update.peer, { health: update.health, incarnation: update.incarnation, sentCount: 1 })
     return 1
   }

@@ -39,7 +39,7 @@ export class MemberNode {
   sentBytes = 0
   receivedBytes = 0
 
-  constructor (index: number, size: number, mode: Mode) {
+  constructor(index: number, size: number, mode: Mode) {
     this.index = index
     this.peer = peerOf(index)
     this.sessions = new Uint32Array(size)
@@ -48,19 +48,25 @@ export class MemberNode {
   }
 
   /** The core; throws if the member is not running. */
-  get running (): Membership {
+  get running(): Membership {
     if (this.core === undefined) throw new Error(`member ${this.index} is not running`)
     return this.core
   }
 
-  start (seed: string, mode: Mode, nowMs: number): void {
-    this.core = new Membership({
-      peer: this.peer,
-      name: toNodeName(`node${this.index}`),
-      generation: toGeneration(1),
-      multiaddrs: [addressOf(this.index)],
-      http: `http://10.0.${this.index >> 8}.${this.index & 255}:8080`
-    }, mode.options, new Prng(`${seed} member ${this.index}`), nowMs, honestSignatures)
+  start(seed: string, mode: Mode, nowMs: number): void {
+    this.core = new Membership(
+      {
+        peer: this.peer,
+        name: toNodeName(`node${this.index}`),
+        generation: toGeneration(1),
+        multiaddrs: [addressOf(this.index)],
+        http: `http://10.0.${this.index >> 8}.${this.index & 255}:8080`
+      },
+      mode.options,
+      new Prng(`${seed} member ${this.index}`),
+      nowMs,
+      honestSignatures
+    )
   }
 }
 
@@ -74,11 +80,12 @@ const PEER_ID_LENGTH = 52
 const PEER_ID_PREFIX = '12D3KooW'
 
 /** A peer id of full length for the member with this index. The ids of different members differ in their first characters. */
-function peerOf (index: number): PeerId {
+function peerOf(index: number): PeerId {
   const random = new Prng(`peer ${index}`)
   let id = `${PEER_ID_PREFIX}${BASE58[Math.floor(index / 58) % 58]}${BASE58[index % 58]}`
   while (id.length < PEER_ID_LENGTH) id += BASE58[random.below(58)]
   return toPeerId(id)
 }
 
-export const addressOf = (index: number, port = 9080): Multiaddr => `/ip4/10.0.${index >> 8}.${index & 255}/tcp/${port}` as Multiaddr
+export const addressOf = (index: number, port = 9080): Multiaddr =>
+  `/ip4/10.0.${index >> 8}.${index & 255}/tcp/${port}` as Multiaddr

@@ -18,8 +18,14 @@ export interface Removals {
 }
 
 /** Counts removals from now on. */
-export function watchRemovals (world: MembershipWorld, faulty: ReadonlySet<MemberNode>): Removals {
-  const removals: Removals = { healthyRemoved: 0, healthyRemovedAtFaulty: 0, faultyRemoved: 0, faultyReturned: 0, returns: 0 }
+export function watchRemovals(world: MembershipWorld, faulty: ReadonlySet<MemberNode>): Removals {
+  const removals: Removals = {
+    healthyRemoved: 0,
+    healthyRemovedAtFaulty: 0,
+    faultyRemoved: 0,
+    faultyReturned: 0,
+    returns: 0
+  }
   const holders = new Map<MemberNode, Set<MemberNode>>([...faulty].map((node) => [node, new Set()]))
   const removed = new Set<MemberNode>()
   const returned = new Set<MemberNode>()

@@ -10,7 +10,7 @@ import type { MemberNode } from './node.js'
 export interface StreamsHost {
   readonly queue: EventQueue
   /** Passes an input to a member's core (its membership protocol), or holds the input back while the member is blocked ("anomalous"). */
-  input (node: MemberNode, input: (core: Membership) => void): void
+  input(node: MemberNode, input: (core: Membership) => void): void
 }
 
 /** The connections of all members: one reliable ordered stream in each direction, opened by the first member that sends a message. */
@@ -22,24 +22,24 @@ export class Streams {
   #sessionCount = 0
 
   /** @param measuresBytes whether every message is encoded to determine its size; otherwise sizes are 0 */
-  constructor (host: StreamsHost, links: Links, measuresBytes: boolean) {
+  constructor(host: StreamsHost, links: Links, measuresBytes: boolean) {
     this.#host = host
     this.#queue = host.queue
     this.#links = links
     this.#measuresBytes = measuresBytes
   }
 
-  get #nowMs (): number {
+  get #nowMs(): number {
     return wholeMs(this.#queue)
   }
 
   /** Connects all members with each other, without notifying the cores. */
-  connectAll (nodes: readonly MemberNode[]): void {
+  connectAll(nodes: readonly MemberNode[]): void {
     for (const node of nodes) node.sessions.fill(++this.#sessionCount)
   }
 
   /** Sends a message over the open connection, or dials first. */
-  send (from: MemberNode, to: MemberNode, message: MembershipMessage): void {
+  send(from: MemberNode, to: MemberNode, message: MembershipMessage): void {
     if (from.sessions[to.index] !== 0) {
       this.#transmit(from, to, message)
       return
@@ -53,17 +53,21 @@ export class Streams {
    * Dials, unless a dial is already in progress; `messages` are sent once connected. A host that is up, but whose process is not running, refuses the
    * connection.
    */
-  dial (from: MemberNode, to: MemberNode, ...messages: MembershipMessage[]): void {
+  dial(from: MemberNode, to: MemberNode, ...messages: MembershipMessage[]): void {
     if (from.dialling.has(to.index)) return
     from.dialling.set(to.index, messages)
     const { core } = from
-    const delayUs = to.core === undefined && !to.isHostUp ? undefined : this.#links.dialUs(from.index, to.index, this.#queue.nowUs)
+    const delayUs =
+      to.core === undefined && !to.isHostUp ? undefined : this.#links.dialUs(from.index, to.index, this.#queue.nowUs)
     this.#queue.after(delayUs ?? DIAL_TIMEOUT_US, () => {
       const waiting = from.dialling.get(to.index) ?? []
       from.dialling.delete(to.index)
       if (from.core !== core || delayUs === undefined) return
       if (to.core === undefined) {
-        if (to.isHostUp) this.#host.input(from, (refused) => { refused.connectionRefused(to.peer, this.#nowMs) })
+        if (to.isHostUp)
+          this.#host.input(from, (refused) => {
+            refused.connectionRefused(to.peer, this.#nowMs)
+          })
         return
       }
       this.#connect(from, to)
@@ -72,27 +76,37 @@ export class Streams {
   }
 
   /** Closes the connection between two members, if there is one. Both are notified after `delayUs`, if they still run. */
-  close (node: MemberNode, other: MemberNode, delayUs = LOOPBACK_US): void {
+  close(node: MemberNode, other: MemberNode, delayUs = LOOPBACK_US): void {
     if (node.sessions[other.index] === 0) return
-    for (const [here, there] of [[node, other], [other, node]] as const) {
+    for (const [here, there] of [
+      [node, other],
+      [other, node]
+    ] as const) {
       here.sessions[there.index] = 0
       here.arrivalsUs[there.index] = 0
       this.#queue.after(delayUs, () => {
-        if (here.sessions[there.index] === 0) this.#host.input(here, (core) => { core.connectionClosed(there.peer, this.#nowMs) })
+        if (here.sessions[there.index] === 0)
+          this.#host.input(here, (core) => {
+            core.connectionClosed(there.peer, this.#nowMs)
+          })
       })
     }
   }
 
-  #connect (from: MemberNode, to: MemberNode): void {
+  #connect(from: MemberNode, to: MemberNode): void {
     if (from.sessions[to.index] !== 0) return
     const session = ++this.#sessionCount
     from.sessions[to.index] = session
     to.sessions[from.index] = session
-    this.#host.input(from, (core) => { core.connectionOpened(to.peer, this.#nowMs) })
-    this.#host.input(to, (core) => { core.connectionOpened(from.peer, this.#nowMs) })
+    this.#host.input(from, (core) => {
+      core.connectionOpened(to.peer, this.#nowMs)
+    })
+    this.#host.input(to, (core) => {
+      core.connectionOpened(from.peer, this.#nowMs)
+    })
   }
 
-  #transmit (from: MemberNode, to: MemberNode, message: MembershipMessage): void {
+  #transmit(from: MemberNode, to: MemberNode, message: MembershipMessage): void {
     const sizeBytes = this.#measuresBytes ? sizeOf(message) : 0
     from.sentBytes += sizeBytes
     const session = from.sessions[to.index]
@@ -102,7 +116,9 @@ export class Streams {
     const delayUs = to.core === undefined ? undefined : this.#links.delayUs(from.index, to.index, nowUs)
     if (delayUs === undefined) {
       from.arrivalsUs[to.index] = Infinity
-      this.#queue.after(this.#links.resetAfterUs, () => { if (from.sessions[to.index] === session) this.close(from, to, 0) })
+      this.#queue.after(this.#links.resetAfterUs, () => {
+        if (from.sessions[to.index] === session) this.close(from, to, 0)
+      })
       return
     }
     const arrivalUs = Math.max(nowUs + delayUs, freeUs)
@@ -110,7 +126,9 @@ export class Streams {
     this.#queue.after(arrivalUs - nowUs, () => {
       if (from.sessions[to.index] !== session) return
       to.receivedBytes += sizeBytes
-      this.#host.input(to, (core) => { core.step(from.peer, message, this.#nowMs) })
+      this.#host.input(to, (core) => {
+        core.step(from.peer, message, this.#nowMs)
+      })
     })
   }
 }
@@ -118,7 +136,7 @@ export class Streams {
 /** The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly a core's deadline. */
 export const wholeMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 
-function sizeOf (message: MembershipMessage): number {
+function sizeOf(message: MembershipMessage): number {
   let sizeBytes = 0
   for (const frame of encodeMembershipFrames([message])) sizeBytes += frame.length
   return sizeBytes

@@ -31,7 +31,7 @@ export interface Latencies {
  * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/membership/DESIGN.md`). If a member is never considered
  * dead, no latency is recorded for it.
  */
-export function runThreshold (cell: ThresholdCell, into: Latencies): void {
+export function runThreshold(cell: ThresholdCell, into: Latencies): void {
   const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode })
   const anomalous = new Set(drawMembers(world, cell.anomalous, cell.seed))
   const startUs = world.nowUs
@@ -47,7 +47,7 @@ export function runThreshold (cell: ThresholdCell, into: Latencies): void {
     }
     if (anomalous.has(observer)) return
     let holding = holders.get(subject)
-    if (holding === undefined) holders.set(subject, holding = new Set())
+    if (holding === undefined) holders.set(subject, (holding = new Set()))
     if (kind === 'recovered') holding.delete(observer)
     if (kind !== 'died') return
     holding.add(observer)

@@ -31,14 +31,14 @@ export interface Workload {
   readonly id: string
   /** A short description. */
   readonly title: string
-  run (request: WorkloadRequest): WorkloadReport
+  run(request: WorkloadRequest): WorkloadReport
 }
 
 /** Length of the quiet period (no membership events) at the start of a run, in virtual ms. */
 export const QUIET_MS = 15_000
 
 /** A simulation in which all members know each other and have nothing to gossip about. The traffic counters are reset after `QUIET_MS`. */
-export function quietWorld (settings: WorldSettings): MembershipWorld {
+export function quietWorld(settings: WorldSettings): MembershipWorld {
   const world = new MembershipWorld(settings)
   world.startMesh()
   world.runFor(QUIET_MS)
@@ -51,7 +51,7 @@ export function quietWorld (settings: WorldSettings): MembershipWorld {
 }
 
 /** `count` random members; the seed determines which. */
-export function drawMembers (world: MembershipWorld, count: number, seed: string): MemberNode[] {
+export function drawMembers(world: MembershipWorld, count: number, seed: string): MemberNode[] {
   return new Prng(`${seed} drawn members`).shuffle([...world.nodes]).slice(0, count)
 }
 

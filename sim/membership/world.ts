@@ -40,56 +40,75 @@ export class MembershipWorld {
   /** Called for every message that is sent. */
   onSend: ((from: MemberNode, to: MemberNode, message: MembershipMessage, atUs: number) => void) | undefined
 
-  constructor (settings: WorldSettings) {
+  constructor(settings: WorldSettings) {
     this.#settings = settings
-    this.#streams = new Streams({ queue: this.#queue, input: (node, input) => { this.#input(node, input) } }, settings.links ?? new SteadyLinks(), settings.measuresBytes === true)
-    this.nodes = Array.from({ length: settings.size }, (_, index) => new MemberNode(index, settings.size, settings.mode))
+    this.#streams = new Streams(
+      {
+        queue: this.#queue,
+        input: (node, input) => {
+          this.#input(node, input)
+        }
+      },
+      settings.links ?? new SteadyLinks(),
+      settings.measuresBytes === true
+    )
+    this.nodes = Array.from(
+      { length: settings.size },
+      (_, index) => new MemberNode(index, settings.size, settings.mode)
+    )
     for (const node of this.nodes) this.#byPeer.set(node.peer, node)
   }
 
-  get nowUs (): number {
+  get nowUs(): number {
     return this.#queue.nowUs
   }
 
-  get nowMs (): number {
+  get nowMs(): number {
     return wholeMs(this.#queue)
   }
 
-  nodeOf (peer: PeerId): MemberNode {
+  nodeOf(peer: PeerId): MemberNode {
     const node = this.#byPeer.get(peer)
     assert(node !== undefined, 'members only refer to members of this simulation')
     return node
   }
 
-  start (node: MemberNode): void {
+  start(node: MemberNode): void {
     node.start(this.#settings.seed, this.#settings.mode, this.nowMs)
     this.#settle(node)
   }
 
   /** Starts all members, connected and known to each other, with nothing to gossip about. */
-  startMesh (): void {
+  startMesh(): void {
     const { nodes } = this
     for (const node of nodes) node.start(this.#settings.seed, this.#settings.mode, this.nowMs)
     const records = nodes.flatMap((node) => node.running.members()[0]?.record ?? [])
     this.#streams.connectAll(nodes)
     for (const node of nodes) {
-      acquaint(node.running, records.filter(({ peer }) => peer !== node.peer), this.#settings.mode, this.nowMs)
+      acquaint(
+        node.running,
+        records.filter(({ peer }) => peer !== node.peer),
+        this.#settings.mode,
+        this.nowMs
+      )
     }
     for (const node of nodes) this.#settle(node)
   }
 
   /** Dials `seed`, and repeats that every second as long as the node knows no other member. */
-  join (node: MemberNode, seed: MemberNode): void {
+  join(node: MemberNode, seed: MemberNode): void {
     node.seed = seed
     this.#streams.dial(node, seed)
-    this.after(JOIN_AGAIN_MS, () => { if (node.core?.aliveCount === 1) this.join(node, seed) })
+    this.after(JOIN_AGAIN_MS, () => {
+      if (node.core?.aliveCount === 1) this.join(node, seed)
+    })
   }
 
   /**
    * Ends a member's process. With `killed`, the member's connections are closed, and its port refuses new ones. With `silent`, the whole host is
    * gone, so other members are not notified: their streams to that host stay open until a message that they send there times out.
    */
-  crash (node: MemberNode, manner: 'killed' | 'silent'): void {
+  crash(node: MemberNode, manner: 'killed' | 'silent'): void {
     node.core = undefined
     node.anomaly = undefined
     node.wakeMs = Infinity
@@ -98,11 +117,11 @@ export class MembershipWorld {
   }
 
   /** Blocks a member until `release` is called: it neither sends nor handles messages. `Anomaly` describes this fault. */
-  block (node: MemberNode): void {
+  block(node: MemberNode): void {
     node.anomaly ??= new Anomaly()
   }
 
-  release (node: MemberNode): void {
+  release(node: MemberNode): void {
     const { anomaly, core } = node
     node.anomaly = undefined
     if (anomaly === undefined || core === undefined) return
@@ -113,22 +132,24 @@ export class MembershipWorld {
   }
 
   /** Passes an input to a member. */
-  act (node: MemberNode, input: (core: Membership) => void): void {
+  act(node: MemberNode, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)
   }
 
-  after (delayMs: number, run: () => void): void {
+  after(delayMs: number, run: () => void): void {
     this.#queue.after(delayMs * 1000, run)
   }
 
-  runFor (durationMs: number): void {
+  runFor(durationMs: number): void {
     const untilUs = this.#queue.nowUs + Math.round(durationMs * 1000)
-    while (this.#queue.step(untilUs)) { /* until time is up */ }
+    while (this.#queue.step(untilUs)) {
+      /* until time is up */
+    }
   }
 
   /** Runs until the condition holds, checking it every `stepMs`. Returns false if it still does not hold after `limitMs`. */
-  runUntil (condition: () => boolean, limitMs: number, stepMs: number): boolean {
+  runUntil(condition: () => boolean, limitMs: number, stepMs: number): boolean {
     const untilMs = this.nowMs + limitMs
     while (!condition()) {
       if (this.nowMs >= untilMs) return false
@@ -137,7 +158,7 @@ export class MembershipWorld {
     return true
   }
 
-  #settle (node: MemberNode): void {
+  #settle(node: MemberNode): void {
     const { core, anomaly } = node
     if (core === undefined) return
     const effects = core.takeEffects()
@@ -148,7 +169,7 @@ export class MembershipWorld {
     if (anomaly?.isStalled !== true) this.#arm(node, core)
   }
 
-  #arm (node: MemberNode, core: Membership): void {
+  #arm(node: MemberNode, core: Membership): void {
     const wakeMs = Math.max(this.nowMs, core.nextDeadlineMs)
     if (wakeMs >= node.wakeMs) return
     node.wakeMs = wakeMs
@@ -161,20 +182,20 @@ export class MembershipWorld {
     })
   }
 
-  #transmitAll (node: MemberNode, sends: readonly Outgoing[]): void {
+  #transmitAll(node: MemberNode, sends: readonly Outgoing[]): void {
     for (const { to, message } of sends) {
       const stripped = node.ledger === undefined ? message : node.ledger.strip(to, message, node.running.aliveCount)
       this.#send(node, this.nodeOf(to), stripped)
     }
   }
 
-  #send (from: MemberNode, to: MemberNode, message: MembershipMessage): void {
+  #send(from: MemberNode, to: MemberNode, message: MembershipMessage): void {
     from.sentCount++
     this.onSend?.(from, to, message, this.nowUs)
     this.#streams.send(from, to, message)
   }
 
-  #input (node: MemberNode, input: (core: Membership) => void): void {
+  #input(node: MemberNode, input: (core: Membership) => void): void {
     const { core } = node
     if (core === undefined) return
     const handle = (): void => {

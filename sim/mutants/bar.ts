@@ -10,18 +10,18 @@ export class Bar {
   #alive = 0
 
   /** @param stream the output for the bar. No bar is drawn if it is undefined or not a terminal. */
-  constructor (total: number, stream: NodeJS.WriteStream | undefined) {
+  constructor(total: number, stream: NodeJS.WriteStream | undefined) {
     this.#total = total
     this.#stream = stream?.isTTY === true ? stream : undefined
   }
 
   /** Shows how many seeds a mutant has survived so far. */
-  trying (id: string, seeds: number): void {
+  trying(id: string, seeds: number): void {
     this.#trying.set(id, seeds)
     this.#draw()
   }
 
-  done (id: string, isKilled: boolean, line: string): void {
+  done(id: string, isKilled: boolean, line: string): void {
     this.#trying.delete(id)
     this.#done++
     if (!isKilled) this.#alive++
@@ -30,14 +30,16 @@ export class Bar {
     this.#draw()
   }
 
-  clear (): void {
+  clear(): void {
     this.#stream?.write('\r\u001b[K')
   }
 
-  #draw (): void {
+  #draw(): void {
     if (this.#stream === undefined) return
-    const filled = Math.round(WIDTH * this.#done / Math.max(1, this.#total))
+    const filled = Math.round((WIDTH * this.#done) / Math.max(1, this.#total))
     const trying = [...this.#trying].map(([id, seeds]) => `${id} (${seeds} seeds)`).join(', ')
-    this.#stream.write(`\r\u001b[K[${'█'.repeat(filled)}${'·'.repeat(WIDTH - filled)}] ${this.#done}/${this.#total} mutants, ${this.#alive} not killed; ${trying}`)
+    this.#stream.write(
+      `\r\u001b[K[${'█'.repeat(filled)}${'·'.repeat(WIDTH - filled)}] ${this.#done}/${this.#total} mutants, ${this.#alive} not killed; ${trying}`
+    )
   }
 }

@@ -16,13 +16,18 @@ export interface TypeProblem {
  * Checks the types of all mutants. Mutants that change different files are compiled together. Unused variables and
  * parameters are not errors in a mutant.
  */
-export async function checkTypes (root: string, mutants: readonly Mutant[], done: (count: number) => void): Promise<readonly TypeProblem[]> {
+export async function checkTypes(
+  root: string,
+  mutants: readonly Mutant[],
+  done: (count: number) => void
+): Promise<readonly TypeProblem[]> {
   const problems: TypeProblem[] = []
   let count = 0
   for (const round of roundsOf(mutants)) {
     const directory = mkdtempSync(join(tmpdir(), 'gokeydb-types-'))
     try {
-      for (const folder of ['src', 'protocols', 'package.json']) cpSync(join(root, folder), join(directory, folder), { recursive: true })
+      for (const folder of ['src', 'protocols', 'package.json'])
+        cpSync(join(root, folder), join(directory, folder), { recursive: true })
       symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
       writeFileSync(join(directory, 'tsconfig.json'), typesOnly(readFileSync(join(root, 'tsconfig.json'), 'utf8')))
       for (const mutant of round) {
@@ -46,19 +51,19 @@ export async function checkTypes (root: string, mutants: readonly Mutant[], done
 }
 
 /** Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant. */
-function roundsOf (mutants: readonly Mutant[]): Mutant[][] {
-  const rounds: Array<{ readonly mutants: Mutant[], readonly files: Set<string> }> = []
+function roundsOf(mutants: readonly Mutant[]): Mutant[][] {
+  const rounds: Array<{ readonly mutants: Mutant[]; readonly files: Set<string> }> = []
   for (const mutant of mutants) {
     const files = editsOf(mutant).map(({ file }) => file)
     let round = rounds.find((each) => files.every((file) => !each.files.has(file)))
-    if (round === undefined) rounds.push(round = { mutants: [], files: new Set() })
+    if (round === undefined) rounds.push((round = { mutants: [], files: new Set() }))
     round.mutants.push(mutant)
     for (const file of files) round.files.add(file)
   }
   return rounds.map((round) => round.mutants)
 }
 
-function typesOnly (config: string): string {
+function typesOnly(config: string): string {
   const { compilerOptions } = JSON.parse(config) as { readonly compilerOptions: Readonly<Record<string, unknown>> }
   const unwanted = new Set(['outDir', 'declaration', 'sourceMap', 'incremental', 'tsBuildInfoFile'])
   const kept = Object.entries(compilerOptions).filter(([name]) => !unwanted.has(name))

@@ -10,9 +10,9 @@ import { scenarioFile } from './scenario-file.js'
 export interface Outcome {
   readonly mutant: Mutant
   readonly result:
-    | { readonly kind: 'killed', readonly by: string, readonly invariant: string, readonly text: string }
-    | { readonly kind: 'survived', readonly seeds: number }
-    | { readonly kind: 'unclear', readonly reason: string }
+    | { readonly kind: 'killed'; readonly by: string; readonly invariant: string; readonly text: string }
+    | { readonly kind: 'survived'; readonly seeds: number }
+    | { readonly kind: 'unclear'; readonly reason: string }
   readonly seconds: number
 }
 
@@ -29,12 +29,12 @@ export class Control {
   /** Failures without any mutant, by seed or scenario. */
   readonly alarms = new Map<string, string>()
 
-  constructor (simulator: string) {
+  constructor(simulator: string) {
     this.#simulator = simulator
   }
 
   /** Whether a run passes without any mutant. */
-  async passes (run: Runs): Promise<boolean> {
+  async passes(run: Runs): Promise<boolean> {
     const name = nameOf(run, run.from)
     let verdict = this.#verdicts.get(name)
     if (verdict === undefined) {
@@ -48,7 +48,7 @@ export class Control {
   }
 
   /** Whether two processes run the same seeds identically without any mutant. */
-  async isSteady (runs: Runs): Promise<boolean> {
+  async isSteady(runs: Runs): Promise<boolean> {
     const first = await simulate(this.#simulator, runs)
     const second = await simulate(this.#simulator, runs)
     const isSame = first.kind === 'passed' && second.kind === 'passed' && first.traceHash === second.traceHash
@@ -57,11 +57,12 @@ export class Control {
   }
 
   /** Runs seeds 1 … count; every failure is recorded as an alarm. */
-  async runSeeds (count: number): Promise<void> {
+  async runSeeds(count: number): Promise<void> {
     for (let from = 1; from <= count;) {
       const group = Math.min(GROUP_SEEDS_MAX, count - from + 1)
       const verdict = await simulate(this.#simulator, { scenario: undefined, from, count: group })
-      if (verdict.kind === 'unfinished') this.alarms.set(rangeOf({ scenario: undefined, from, count: group }), verdict.reason)
+      if (verdict.kind === 'unfinished')
+        this.alarms.set(rangeOf({ scenario: undefined, from, count: group }), verdict.reason)
       if (verdict.kind === 'failed') this.alarms.set(String(verdict.seed), `${verdict.invariant}: ${verdict.text}`)
       from = verdict.kind === 'failed' ? verdict.seed + 1 : from + group
     }
@@ -78,7 +79,7 @@ export interface HuntOptions {
 }
 
 /** Applies a mutant, and searches for the first run that detects it. */
-export async function hunt (mutant: Mutant, options: HuntOptions): Promise<Outcome> {
+export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Outcome> {
   const startMs = performance.now()
   const planted = await plant(options.checkout, editsOf(mutant))
   try {
@@ -89,7 +90,11 @@ export async function hunt (mutant: Mutant, options: HuntOptions): Promise<Outco
   }
 }
 
-async function search (mutant: Mutant, simulator: string, { checkout, control, seedsMax, survived }: HuntOptions): Promise<Outcome['result']> {
+async function search(
+  mutant: Mutant,
+  simulator: string,
+  { checkout, control, seedsMax, survived }: HuntOptions
+): Promise<Outcome['result']> {
   const seeds = Math.min(mutant.seedsMax, seedsMax)
   const scenario = mutant.scenario === undefined ? undefined : scenarioFile(checkout.root, mutant.scenario)
   if (scenario !== undefined) {
@@ -99,7 +104,13 @@ async function search (mutant: Mutant, simulator: string, { checkout, control, s
   let group = GROUP_SEEDS_MIN
   for (let from = 1; from <= seeds; group = Math.min(group * 2, GROUP_SEEDS_MAX)) {
     const count = Math.min(group, seeds - from + 1)
-    const found = await searchRange(mutant, simulator, control, { scenario: undefined, scenarioKind: mutant.scenarioKind, segments: mutant.segments, from, count })
+    const found = await searchRange(mutant, simulator, control, {
+      scenario: undefined,
+      scenarioKind: mutant.scenarioKind,
+      segments: mutant.segments,
+      from,
+      count
+    })
     if (found !== undefined) return found
     from += count
     survived(mutant, from - 1)
@@ -108,13 +119,19 @@ async function search (mutant: Mutant, simulator: string, { checkout, control, s
 }
 
 /** Searches a range of runs for one that fails with the mutant but passes without it. Returns undefined if there is none. */
-async function searchRange (mutant: Mutant, simulator: string, control: Control, runs: Runs): Promise<Outcome['result'] | undefined> {
+async function searchRange(
+  mutant: Mutant,
+  simulator: string,
+  control: Control,
+  runs: Runs
+): Promise<Outcome['result'] | undefined> {
   const end = runs.from + runs.count
   for (let from = runs.from; from < end;) {
     const rest = { ...runs, from, count: end - from }
     const verdict = await simulate(simulator, rest)
     if (verdict.kind === 'unfinished') return { kind: 'unclear', reason: verdict.reason }
-    if (verdict.kind === 'passed') return mutant.twice === true ? await compareTraces(simulator, control, rest, verdict.traceHash) : undefined
+    if (verdict.kind === 'passed')
+      return mutant.twice === true ? await compareTraces(simulator, control, rest, verdict.traceHash) : undefined
     if (await control.passes({ ...runs, from: verdict.seed })) {
       return { kind: 'killed', by: nameOf(runs, verdict.seed), invariant: verdict.invariant, text: verdict.text }
     }
@@ -124,17 +141,29 @@ async function searchRange (mutant: Mutant, simulator: string, control: Control,
 }
 
 /** Runs the same seeds in a second process. If its trace differs, the mutant has been detected. */
-async function compareTraces (simulator: string, control: Control, runs: Runs, traceHash: string): Promise<Outcome['result'] | undefined> {
+async function compareTraces(
+  simulator: string,
+  control: Control,
+  runs: Runs,
+  traceHash: string
+): Promise<Outcome['result'] | undefined> {
   const again = await simulate(simulator, runs)
   if (again.kind === 'unfinished') return { kind: 'unclear', reason: again.reason }
   if (again.kind === 'passed' && again.traceHash === traceHash) return undefined
-  if (!await control.isSteady(runs)) return undefined
-  return { kind: 'killed', by: rangeOf(runs), invariant: 'trace-hash', text: 'two processes ran these seeds differently' }
+  if (!(await control.isSteady(runs))) return undefined
+  return {
+    kind: 'killed',
+    by: rangeOf(runs),
+    invariant: 'trace-hash',
+    text: 'two processes ran these seeds differently'
+  }
 }
 
 const rangeOf = ({ from, count }: Runs): string => `${from} … ${from + count - 1}`
 
 /** A run's name in the table of results: its seed, or its scenario and seed. */
-function nameOf ({ scenario, scenarioKind, segments }: Runs, seed: number): string {
-  return scenario === undefined ? `${segments === true ? 'segments ' : ''}${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}` : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`
+function nameOf({ scenario, scenarioKind, segments }: Runs, seed: number): string {
+  return scenario === undefined
+    ? `${segments === true ? 'segments ' : ''}${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}`
+    : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`
 }

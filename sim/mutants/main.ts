@@ -25,7 +25,7 @@ const checkout: Checkout = { root: process.cwd(), compiled: fileURLToPath(new UR
 const README = join(checkout.root, 'sim', 'README.md')
 
 /** `npm run sim:mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it. @returns the exit code */
-async function main (args: readonly string[]): Promise<number> {
+async function main(args: readonly string[]): Promise<number> {
   const parsed = parseArguments(args)
   if ('problem' in parsed || args.includes('--help')) {
     process.stderr.write('problem' in parsed ? `${parsed.problem}\n\n${USAGE}` : USAGE)
@@ -46,7 +46,7 @@ async function main (args: readonly string[]): Promise<number> {
 }
 
 /** Checks that every mutant can be applied to the current sources. */
-async function check (mutants: readonly Mutant[]): Promise<number> {
+async function check(mutants: readonly Mutant[]): Promise<number> {
   let misfits = 0
   const fitting = mutants.filter((mutant) => {
     try {
@@ -58,14 +58,21 @@ async function check (mutants: readonly Mutant[]): Promise<number> {
       return false
     }
   })
-  const problems = await checkTypes(checkout.root, fitting, (count) => { if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${count}/${fitting.length} checked`) })
+  const problems = await checkTypes(checkout.root, fitting, (count) => {
+    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${count}/${fitting.length} checked`)
+  })
   if (process.stderr.isTTY) process.stderr.write('\r\u001b[K')
   for (const { mutant, text } of problems) process.stdout.write(`${mutant.id}: ${text}\n`)
-  process.stdout.write(`${mutants.length} mutants, ${misfits} do not fit, ${new Set(problems.map(({ mutant }) => mutant)).size} have wrong types\n`)
+  process.stdout.write(
+    `${mutants.length} mutants, ${misfits} do not fit, ${new Set(problems.map(({ mutant }) => mutant)).size} have wrong types\n`
+  )
   return misfits === 0 && problems.length === 0 ? OK : FAILED
 }
 
-async function run (mutants: readonly Mutant[], { seedsMax, control: controlSeeds, jobs, only, isDry }: MutantArguments): Promise<number> {
+async function run(
+  mutants: readonly Mutant[],
+  { seedsMax, control: controlSeeds, jobs, only, isDry }: MutantArguments
+): Promise<number> {
   const unmodified = await plant(checkout, [])
   try {
     const control = new Control(unmodified.simulator)
@@ -76,7 +83,14 @@ async function run (mutants: readonly Mutant[], { seedsMax, control: controlSeed
     const work = async (): Promise<void> => {
       for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
         bar.trying(mutant.id, 0)
-        const outcome = await hunt(mutant, { checkout, control, seedsMax, survived: ({ id }, seeds) => { bar.trying(id, seeds) } })
+        const outcome = await hunt(mutant, {
+          checkout,
+          control,
+          seedsMax,
+          survived: ({ id }, seeds) => {
+            bar.trying(id, seeds)
+          }
+        })
         outcomes.push(outcome)
         bar.done(mutant.id, outcome.result.kind === 'killed', lineOf(outcome))
       }
@@ -85,8 +99,14 @@ async function run (mutants: readonly Mutant[], { seedsMax, control: controlSeed
     bar.clear()
     for (const [name, text] of control.alarms) process.stdout.write(`ALARM without any mutant, ${name}: ${text}\n`)
     const killed = outcomes.filter(({ result }) => result.kind === 'killed').length
-    process.stdout.write(`${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms in the unmodified program\n`)
-    if (!isDry) writeTable(outcomes, only === undefined ? controlRow(control.alarms.size, controlled.runs, controlled.seconds) : undefined)
+    process.stdout.write(
+      `${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms in the unmodified program\n`
+    )
+    if (!isDry)
+      writeTable(
+        outcomes,
+        only === undefined ? controlRow(control.alarms.size, controlled.runs, controlled.seconds) : undefined
+      )
     return killed === mutants.length && control.alarms.size === 0 ? OK : FAILED
   } finally {
     unmodified.remove()
@@ -94,23 +114,38 @@ async function run (mutants: readonly Mutant[], { seedsMax, control: controlSeed
 }
 
 /** Runs the unmodified program with the scenarios of all mutants, and with random scenarios. */
-async function runControl (control: Control, mutants: readonly Mutant[], seeds: number): Promise<{ readonly runs: number, readonly seconds: number }> {
+async function runControl(
+  control: Control,
+  mutants: readonly Mutant[],
+  seeds: number
+): Promise<{ readonly runs: number; readonly seconds: number }> {
   const startMs = performance.now()
   const scenarios = [...new Set(mutants.flatMap(({ scenario }) => scenario ?? []))]
-  for (const scenario of scenarios) await control.passes({ scenario: scenarioFile(checkout.root, scenario), from: 1, count: 1 })
+  for (const scenario of scenarios)
+    await control.passes({ scenario: scenarioFile(checkout.root, scenario), from: 1, count: 1 })
   await control.runSeeds(seeds)
   const seconds = (performance.now() - startMs) / 1000
-  process.stdout.write(`${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${control.alarms.size} alarms in ${seeds} random scenarios and ${scenarios.length} scenario files\n`)
+  process.stdout.write(
+    `${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${control.alarms.size} alarms in ${seeds} random scenarios and ${scenarios.length} scenario files\n`
+  )
   return { runs: seeds + scenarios.length, seconds }
 }
 
-function writeTable (outcomes: readonly Outcome[], control: string | undefined): void {
+function writeTable(outcomes: readonly Outcome[], control: string | undefined): void {
   const document = readFileSync(README, 'utf8')
-  const written = withRows(document, outcomes, MUTANTS.map(({ id }) => id), control)
+  const written = withRows(
+    document,
+    outcomes,
+    MUTANTS.map(({ id }) => id),
+    control
+  )
   if (written === undefined) process.stdout.write(`${README} has no markers for the table and was left as it is\n`)
   else writeFileSync(README, written)
 }
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => { process.exit(FAILED) })
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.on(signal, () => {
+    process.exit(FAILED)
+  })
 
 process.exitCode = await main(process.argv.slice(2))

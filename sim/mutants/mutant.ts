@@ -2,8 +2,23 @@ import type { Workload } from '../scenario/index.js'
 
 /** The part of the program that a mutant's bug concerns. */
 export type MutantArea =
-  | 'election' | 'log' | 'commit' | 'reads' | 'leases' | 'durability' | 'storage' | 'sessions' | 'snapshots' | 'membership' | 'routing' | 'map' | 'scaling' | 'fitness' | 'determinism'
-  | 'store' | 'access'
+  | 'election'
+  | 'log'
+  | 'commit'
+  | 'reads'
+  | 'leases'
+  | 'durability'
+  | 'storage'
+  | 'sessions'
+  | 'snapshots'
+  | 'membership'
+  | 'routing'
+  | 'map'
+  | 'scaling'
+  | 'fitness'
+  | 'determinism'
+  | 'store'
+  | 'access'
 
 /** One change of one source file. */
 export interface Edit {
@@ -32,7 +47,17 @@ export interface Mutant extends Edit {
    */
   readonly seedsMax: number
   /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
-  readonly scenarioKind?: 'segment-log' | 'scaling' | 'leases' | 'moving' | 'losses' | 'edits' | 'access' | 'revocations' | 'store' | `store=${Workload}`
+  readonly scenarioKind?:
+    | 'segment-log'
+    | 'scaling'
+    | 'leases'
+    | 'moving'
+    | 'losses'
+    | 'edits'
+    | 'access'
+    | 'revocations'
+    | 'store'
+    | `store=${Workload}`
   /** Set if the random scenarios are run with `--segments`. */
   readonly segments?: true
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */
@@ -48,7 +73,7 @@ export interface Mutant extends Edit {
 }
 
 /** All changes of a mutant. */
-export const editsOf = (mutant: Mutant): readonly Edit[] => [mutant, ...mutant.more ?? []]
+export const editsOf = (mutant: Mutant): readonly Edit[] => [mutant, ...(mutant.more ?? [])]
 
 /** Source text of several lines. */
 export const lines = (...text: readonly string[]): string => text.join('\n')

@@ -19,16 +19,18 @@ export interface Planted {
   readonly root: string
   readonly simulator: string
   /** Deletes the copy. If this is never called, the copy is deleted when the process exits. */
-  remove (): void
+  remove(): void
 }
 
 const COMPILED_FOLDERS = ['src', 'protocols', 'sim']
 
 const standing = new Set<string>()
-process.on('exit', () => { for (const directory of standing) rmSync(directory, { recursive: true, force: true }) })
+process.on('exit', () => {
+  for (const directory of standing) rmSync(directory, { recursive: true, force: true })
+})
 
 /** Copies the compiled program and recompiles only the edited files, which takes one second instead of three for a full build. */
-export async function plant ({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<Planted> {
+export async function plant({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<Planted> {
   const files = editedFiles(root, edits)
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-mutant-'))
   standing.add(directory)
@@ -39,7 +41,10 @@ export async function plant ({ root, compiled }: Checkout, edits: readonly Edit[
   try {
     const dist = join(directory, 'dist')
     for (const folder of COMPILED_FOLDERS) {
-      cpSync(join(compiled, folder), join(dist, folder), { recursive: true, filter: (path) => !/\.(d\.ts|map)$/.test(path) })
+      cpSync(join(compiled, folder), join(dist, folder), {
+        recursive: true,
+        filter: (path) => !/\.(d\.ts|map)$/.test(path)
+      })
     }
     cpSync(join(root, 'package.json'), join(directory, 'package.json'))
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))

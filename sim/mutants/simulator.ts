@@ -14,10 +14,16 @@ export interface Runs {
 
 /** The result that a simulator reported for some runs. */
 export type Verdict =
-  | { readonly kind: 'passed', readonly traceHash: string }
-  | { readonly kind: 'failed', readonly seed: number, readonly after: number, readonly invariant: string, readonly text: string }
+  | { readonly kind: 'passed'; readonly traceHash: string }
+  | {
+      readonly kind: 'failed'
+      readonly seed: number
+      readonly after: number
+      readonly invariant: string
+      readonly text: string
+    }
   /** The simulator was killed after its time limit, or exited without a result. */
-  | { readonly kind: 'unfinished', readonly reason: string }
+  | { readonly kind: 'unfinished'; readonly reason: string }
 
 /** The time limit for one run, in ms of wall-clock time: about twenty times what a run usually takes. */
 const RUN_MS_MAX = 60_000
@@ -25,29 +31,45 @@ const RUN_MS_MAX = 60_000
 const OUTPUT_SIZE_MAX = 256 * 1024
 const REASON_SIZE = 600
 
-const children = new Set<{ kill (signal: 'SIGKILL'): unknown }>()
-process.on('exit', () => { for (const child of children) child.kill('SIGKILL') })
+const children = new Set<{ kill(signal: 'SIGKILL'): unknown }>()
+process.on('exit', () => {
+  for (const child of children) child.kill('SIGKILL')
+})
 
 /** Runs a compiled simulator in a separate process until the first failure. Only this function depends on the simulator's command line. */
-export async function simulate (simulator: string, { scenario, scenarioKind, segments, from, count }: Runs): Promise<Verdict> {
+export async function simulate(
+  simulator: string,
+  { scenario, scenarioKind, segments, from, count }: Runs
+): Promise<Verdict> {
   const seeds = ['--seeds', String(count), '--from', String(from)]
-  const kind = scenario !== undefined ? ['--scenario', scenario] : scenarioKind === undefined ? [] : [`--${scenarioKind}`]
+  const kind =
+    scenario !== undefined ? ['--scenario', scenario] : scenarioKind === undefined ? [] : [`--${scenarioKind}`]
   if (segments === true) kind.push('--segments')
-  const args = scenarioKind === 'segment-log' ? [simulator, scenarioKind, ...seeds] : [simulator, ...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
+  const args =
+    scenarioKind === 'segment-log'
+      ? [simulator, scenarioKind, ...seeds]
+      : [simulator, ...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
   const child = spawn(process.execPath, ['--max-semi-space-size=32', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
   children.add(child)
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8')
-    stream.on('data', (chunk: string) => { output = (output + chunk).slice(-OUTPUT_SIZE_MAX) })
+    stream.on('data', (chunk: string) => {
+      output = (output + chunk).slice(-OUTPUT_SIZE_MAX)
+    })
   }
   let isLate = false
-  const timer = setTimeout(() => {
-    isLate = true
-    child.kill('SIGKILL')
-  }, RUN_MS_MAX * Math.max(2, count))
+  const timer = setTimeout(
+    () => {
+      isLate = true
+      child.kill('SIGKILL')
+    },
+    RUN_MS_MAX * Math.max(2, count)
+  )
   try {
-    const code = await new Promise<number | null>((resolve, reject) => { child.on('error', reject).on('close', resolve) })
+    const code = await new Promise<number | null>((resolve, reject) => {
+      child.on('error', reject).on('close', resolve)
+    })
     if (isLate) return { kind: 'unfinished', reason: `seeds ${from} … ${from + count - 1} did not finish in time` }
     return readVerdict(output, code)
   } finally {
@@ -57,7 +79,7 @@ export async function simulate (simulator: string, { scenario, scenarioKind, seg
 }
 
 /** Derives the result from the end of the output and the exit code. */
-export function readVerdict (output: string, code: number | null): Verdict {
+export function readVerdict(output: string, code: number | null): Verdict {
   const [, traceHash] = /^trace hash ([0-9a-f]+)$/m.exec(output) ?? []
   if (code === 0 && traceHash !== undefined) return { kind: 'passed', traceHash }
   const [, seed, after] = /^first failure seed (\d+) after (\d+) seeds$/m.exec(output) ?? []
@@ -65,5 +87,8 @@ export function readVerdict (output: string, code: number | null): Verdict {
   if (code === 1 && seed !== undefined && invariant !== undefined) {
     return { kind: 'failed', seed: Number(seed), after: Number(after), invariant, text: text ?? '' }
   }
-  return { kind: 'unfinished', reason: `the simulator ended with ${code ?? 'a signal'}: ${output.trim().slice(-REASON_SIZE)}` }
+  return {
+    kind: 'unfinished',
+    reason: `the simulator ended with ${code ?? 'a signal'}: ${output.trim().slice(-REASON_SIZE)}`
+  }
 }

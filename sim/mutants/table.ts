@@ -10,7 +10,12 @@ const HEAD = '| mutant | area | first run that shows it | what fired | seconds |
  * @param control the new row of the unmodified program, or undefined to keep its old row
  * @returns undefined if the document has no markers
  */
-export function withRows (document: string, outcomes: readonly Outcome[], order: readonly string[], control: string | undefined): string | undefined {
+export function withRows(
+  document: string,
+  outcomes: readonly Outcome[],
+  order: readonly string[],
+  control: string | undefined
+): string | undefined {
   const begin = document.indexOf(BEGIN)
   const end = document.indexOf(END)
   if (begin === -1 || end < begin) return undefined
@@ -23,36 +28,42 @@ export function withRows (document: string, outcomes: readonly Outcome[], order:
   }
   for (const outcome of outcomes) rows.set(outcome.mutant.id, rowOf(outcome))
   const sorted = order.flatMap((id) => rows.get(id) ?? [])
-  return `${document.slice(0, begin)}${[BEGIN, '', HEAD, ...sorted, ...lastRow === undefined ? [] : [lastRow], ''].join('\n')}\n${document.slice(end)}`
+  return `${document.slice(0, begin)}${[BEGIN, '', HEAD, ...sorted, ...(lastRow === undefined ? [] : [lastRow]), ''].join('\n')}\n${document.slice(end)}`
 }
 
 /** One line of the table. */
-export function rowOf ({ mutant, result, seconds }: Outcome): string {
+export function rowOf({ mutant, result, seconds }: Outcome): string {
   return `| \`${mutant.id}\` | ${mutant.area} | ${cellsOf(result)} | ${seconds.toFixed(0)} |`
 }
 
-function cellsOf (result: Outcome['result']): string {
+function cellsOf(result: Outcome['result']): string {
   switch (result.kind) {
-    case 'killed': return `${result.by} | ${result.invariant}`
-    case 'survived': return `**survives ${result.seeds}** | `
-    case 'unclear': return '**unclear** | '
+    case 'killed':
+      return `${result.by} | ${result.invariant}`
+    case 'survived':
+      return `**survives ${result.seeds}** | `
+    case 'unclear':
+      return '**unclear** | '
   }
 }
 
 /** The row of the unmodified program, with its number of alarms (runs that failed without any planted bug). */
-export function controlRow (alarms: number, runs: number, seconds: number): string {
+export function controlRow(alarms: number, runs: number, seconds: number): string {
   return `| *unmodified* | | ${alarms} alarms in ${runs} | | ${seconds.toFixed(0)} |`
 }
 
 /** A result as one line for the terminal. */
-export function lineOf ({ mutant, result, seconds }: Outcome): string {
+export function lineOf({ mutant, result, seconds }: Outcome): string {
   return `${mutant.id.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${fateOf(mutant, result)}`
 }
 
-function fateOf (mutant: Mutant, result: Outcome['result']): string {
+function fateOf(mutant: Mutant, result: Outcome['result']): string {
   switch (result.kind) {
-    case 'killed': return `killed by ${result.by}: ${result.invariant}: ${result.text}`
-    case 'survived': return `SURVIVES ${result.seeds} seeds; it should break: ${mutant.breaks}`
-    case 'unclear': return `UNCLEAR: ${result.reason}`
+    case 'killed':
+      return `killed by ${result.by}: ${result.invariant}: ${result.text}`
+    case 'survived':
+      return `SURVIVES ${result.seeds} seeds; it should break: ${mutant.breaks}`
+    case 'unclear':
+      return `UNCLEAR: ${result.reason}`
   }
 }

@@ -13,22 +13,38 @@ const US_PER_S = 1_000_000
  * invited, often two with one invite. The others start without one, and get it when they ask for it. Half of the machines that would be lost are
  * revoked instead. Faults are aimed at the moments at which these changes are made.
  */
-export function accessScenario (seed: string, options: DrawOptions): Scenario {
+export function accessScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/access`)
   const base = losingScenario(seed, options)
   const { durationUs } = base
-  const more = Array.from({ length: Math.min(random.between(1, 2), 7 - base.nodes) }, (_, i) => `node${base.nodes + 1 + i}`)
+  const more = Array.from(
+    { length: Math.min(random.between(1, 2), 7 - base.nodes) },
+    (_, i) => `node${base.nodes + 1 + i}`
+  )
   const joiners = [...base.joiners, ...more]
   const steps: Array<Omit<Step, 'id'>> = []
-  const at = (atUs: number, action: Action): void => { steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action }) }
+  const at = (atUs: number, action: Action): void => {
+    steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
+  }
   const change = (atUs: number, action: Action): void => {
     at(atUs, action)
     if (random.chance(1, 4)) at(atUs + random.below(pick(random, [2000, 20_000, 200_000])), drawFault(random))
   }
   const through = 'any running'
-  const invite = (...nodes: string[]): Action => ({ do: 'invite', nodes, through, ttlUs: pick(random, [1, 3, 600, 600, 600]) * US_PER_S })
-  const revoke = (node: string, replacedUs: number | undefined): Action => ({ do: 'revoke', node, stubborn: random.chance(3, 4), replacedUs })
-  const join = (node: string): Action => random.chance(1, 4) ? { do: 'start', node } : invite(...new Set([node, pick(random, joiners)]))
+  const invite = (...nodes: string[]): Action => ({
+    do: 'invite',
+    nodes,
+    through,
+    ttlUs: pick(random, [1, 3, 600, 600, 600]) * US_PER_S
+  })
+  const revoke = (node: string, replacedUs: number | undefined): Action => ({
+    do: 'revoke',
+    node,
+    stubborn: random.chance(3, 4),
+    replacedUs
+  })
+  const join = (node: string): Action =>
+    random.chance(1, 4) ? { do: 'start', node } : invite(...new Set([node, pick(random, joiners)]))
   change(random.below(Math.ceil(durationUs / 2)), invite())
   for (const { when, action } of base.steps) {
     const atUs = when.kind === 'at' ? when.atUs : 0
@@ -42,10 +58,15 @@ export function accessScenario (seed: string, options: DrawOptions): Scenario {
   for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(1, 3 * US_PER_S)) {
     const name = pick(random, ['a', 'b'])
     change(atUs, { do: 'add-token', name, through })
-    if (random.chance(2, 3)) change(atUs + random.below(pick(random, [20_000, US_PER_S])), { do: 'revoke-token', name, through })
+    if (random.chance(2, 3))
+      change(atUs + random.below(pick(random, [20_000, US_PER_S])), { do: 'revoke-token', name, through })
   }
   return {
-    ...base, name: `access ${seed}`, about: 'Nodes are invited and revoked, and tokens are added and revoked.', nodes: base.nodes + more.length, joiners,
+    ...base,
+    name: `access ${seed}`,
+    about: 'Nodes are invited and revoked, and tokens are added and revoked.',
+    nodes: base.nodes + more.length,
+    joiners,
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }
@@ -54,13 +75,24 @@ export function accessScenario (seed: string, options: DrawOptions): Scenario {
  * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is stopped or cut off, so that it
  * returns with the token in its map. Just after some, all nodes lose power, or a master does.
  */
-export function revokingScenario (seed: string, options: DrawOptions): Scenario {
+export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/revocations`)
-  const base = pick(random, [drawScenario, movingScenario, scalingScenario, leasingScenario])(seed, { ...options, nodes: options.nodes ?? pick(random, [3, 3, 4, 5, 6]) })
-  const steps: Array<Omit<Step, 'id'>> = random.chance(1, 2) ? [...base.steps] : base.steps.filter(({ action }) => action.do === 'start' || action.do === 'scale')
-  const at = (atUs: number, action: Action): void => { steps.push({ when: { kind: 'at', atUs: Math.min(base.durationUs, atUs) }, action }) }
+  const base = pick(random, [drawScenario, movingScenario, scalingScenario, leasingScenario])(seed, {
+    ...options,
+    nodes: options.nodes ?? pick(random, [3, 3, 4, 5, 6])
+  })
+  const steps: Array<Omit<Step, 'id'>> = random.chance(1, 2)
+    ? [...base.steps]
+    : base.steps.filter(({ action }) => action.do === 'start' || action.do === 'scale')
+  const at = (atUs: number, action: Action): void => {
+    steps.push({ when: { kind: 'at', atUs: Math.min(base.durationUs, atUs) }, action })
+  }
   const [through, names] = ['any running', nodeNames(base.nodes)]
-  for (let atUs = random.below(US_PER_S); atUs + US_PER_S < base.durationUs; atUs += random.between(US_PER_S, 3 * US_PER_S)) {
+  for (
+    let atUs = random.below(US_PER_S);
+    atUs + US_PER_S < base.durationUs;
+    atUs += random.between(US_PER_S, 3 * US_PER_S)
+  ) {
     const [name, node] = [`t${steps.length}`, pick(random, [through, through, 'master of 0', 'coordinator'])]
     const [revokeUs, awayUs] = [atUs + random.between(500_000, US_PER_S), random.between(100_000, 2 * US_PER_S)]
     const faultUs = revokeUs - random.below(pick(random, [1000, 100_000]))
@@ -76,16 +108,31 @@ export function revokingScenario (seed: string, options: DrawOptions): Scenario 
     at(faultUs, fault)
     if (fault.do !== 'crash' && !('forUs' in fault)) at(faultUs + awayUs, { do: 'heal' })
     at(revokeUs, { do: 'revoke-token', name, through })
-    if (random.chance(1, 2)) at(revokeUs + random.below(400_000), random.chance(1, 2) ? drawFault(random) : { do: 'crash-all', loses: 'everything', restartUs: 1000 })
+    if (random.chance(1, 2))
+      at(
+        revokeUs + random.below(400_000),
+        random.chance(1, 2) ? drawFault(random) : { do: 'crash-all', loses: 'everything', restartUs: 1000 }
+      )
   }
-  return { ...base, name: `revocations ${seed}`, about: 'Nodes restart and are cut off while tokens are revoked.', steps: steps.map((step, i): Step => ({ ...step, id: i + 1 })) }
+  return {
+    ...base,
+    name: `revocations ${seed}`,
+    about: 'Nodes restart and are cut off while tokens are revoked.',
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
 }
 
 /** A short fault that may interrupt a change of the map, or make a node repeat its request. */
-function drawFault (random: Prng): Action {
+function drawFault(random: Prng): Action {
   const [node, forUs] = [pick(random, ['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
   return pick<Action>(random, [
-    { do: 'crash', node, loses: pick(random, ['everything', 'tail', 'nothing']), restartUs: forUs, effects: random.below(6) },
+    {
+      do: 'crash',
+      node,
+      loses: pick(random, ['everything', 'tail', 'nothing']),
+      restartUs: forUs,
+      effects: random.below(6)
+    },
     { do: 'pause', node, forUs },
     { do: 'half-open', from: node, to: 'any running', forUs },
     { do: 'reset', from: node, to: 'any running' }

@@ -20,13 +20,18 @@ const US_PER_MS = 1000
  * Generates a random scenario from a seed. As in swarm testing (Groce et al., "Swarm Testing", ISSTA 2012), each seed omits most kinds of
  * faults and makes others frequent. This finds more bugs than a mix of all kinds in every scenario.
  */
-export function drawScenario (seed: string, options: DrawOptions): Scenario {
+export function drawScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/draw`)
   const nodes = options.nodes ?? pick(random, [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6])
   const partitions = 2 ** random.below(4)
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const tuning = { ...drawTuning(random), ...drawBudgets(new Prng(`${seed}/memory-budgets`)) }
-  const groups = nodes === 6 ? [names.slice(0, 3), names.slice(3)] : nodes >= 4 && random.chance(1, 3) ? overlapping(names) : undefined
+  const groups =
+    nodes === 6
+      ? [names.slice(0, 3), names.slice(3)]
+      : nodes >= 4 && random.chance(1, 3)
+        ? overlapping(names)
+        : undefined
   const late = drawLate(new Prng(`${seed}/late`), names, groups ?? [], options.durationUs)
   const scenario: Omit<Scenario, 'steps'> = {
     name: `seed ${seed}`,
@@ -50,8 +55,19 @@ export function drawScenario (seed: string, options: DrawOptions): Scenario {
     joiners: [],
     expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }
   }
-  const { steps, lost } = drawFaults(new Prng(`${seed}/faults`), { names, partitions, durationUs: options.durationUs, electionUs: (tuning.electionTimeoutMsMax ?? 2000) * US_PER_MS })
-  return { ...scenario, expect: { ...scenario.expect, lost }, steps: [...steps, ...late.starts, ...drawForgottenFlows(new Prng(`${seed}/flows`), options.durationUs)].map((step, i): Step => ({ id: i + 1, ...step })) }
+  const { steps, lost } = drawFaults(new Prng(`${seed}/faults`), {
+    names,
+    partitions,
+    durationUs: options.durationUs,
+    electionUs: (tuning.electionTimeoutMsMax ?? 2000) * US_PER_MS
+  })
+  return {
+    ...scenario,
+    expect: { ...scenario.expect, lost },
+    steps: [...steps, ...late.starts, ...drawForgottenFlows(new Prng(`${seed}/flows`), options.durationUs)].map(
+      (step, i): Step => ({ id: i + 1, ...step })
+    )
+  }
 }
 
 /**
@@ -65,25 +81,41 @@ const LIE_GAP_US_MAX = 60_000
  * A scenario in which five voters suffer pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example
  * that a running node is dead.
  */
-export function lyingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
+export function lyingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const base = drawScenario(seed, { durationUs, operationsPerSecond, nodes: 5 })
   const names = Array.from({ length: base.nodes }, (_, i) => `node${i + 1}`)
   const electionUs = (base.tuning.electionTimeoutMsMax ?? 2000) * US_PER_MS
-  const { steps } = drawFaults(new Prng(`${seed}/faults`), { names, partitions: base.partitions, durationUs, electionUs }, KINDS_BESIDE_LIES)
+  const { steps } = drawFaults(
+    new Prng(`${seed}/faults`),
+    { names, partitions: base.partitions, durationUs, electionUs },
+    KINDS_BESIDE_LIES
+  )
   const random = new Prng(`${seed}/lies`)
-  for (let atUs = 0; atUs < durationUs; atUs += random.between(1, LIE_GAP_US_MAX)) steps.push({ when: { kind: 'at', atUs }, action: drawRumour(random) })
-  return { ...base, name: `lies ${seed}`, about: 'Five voters, and a membership layer that lies.', groups: undefined, late: [], steps: steps.map((step, i): Step => ({ id: i + 1, ...step })) }
+  for (let atUs = 0; atUs < durationUs; atUs += random.between(1, LIE_GAP_US_MAX))
+    steps.push({ when: { kind: 'at', atUs }, action: drawRumour(random) })
+  return {
+    ...base,
+    name: `lies ${seed}`,
+    about: 'Five voters, and a membership layer that lies.',
+    groups: undefined,
+    late: [],
+    steps: steps.map((step, i): Step => ({ id: i + 1, ...step }))
+  }
 }
 
 /**
  * A cluster of three to six nodes, some of which start late. The coordinator (the node that decides where replicas go) quickly moves replicas away
  * from unreachable nodes. As a result, the voters of the Raft groups change all the time.
  */
-export function movingScenario (seed: string, options: DrawOptions): Scenario {
+export function movingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/moving`)
   const base = drawScenario(seed, { ...options, nodes: options.nodes ?? pick(random, [3, 4, 4, 5, 5, 6]) })
   return {
-    ...base, name: `moving ${seed}`, about: 'Replicas are placed by the coordinator, and move.', groups: undefined, replicas: pick(random, [1, 2, 3, 3, 3, 5]),
+    ...base,
+    name: `moving ${seed}`,
+    about: 'Replicas are placed by the coordinator, and move.',
+    groups: undefined,
+    replicas: pick(random, [1, 2, 3, 3, 3, 5]),
     tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000]) }
   }
 }
@@ -96,7 +128,7 @@ const MANY_PARTITIONS = [4, 8, 8, 16]
  * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are cancelled, wait for missing nodes, or
  * are given up. The replicas are placed by the coordinator, or by the groups in the configuration file.
  */
-export function scalingScenario (seed: string, options: DrawOptions): Scenario {
+export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/scaling`)
   const base = drawScenario(seed, { ...options, nodes: options.nodes ?? pick(random, [1, 2, 3, 3, 3, 4, 4, 5, 5, 6]) })
   const { durationUs, nodes } = base
@@ -104,19 +136,45 @@ export function scalingScenario (seed: string, options: DrawOptions): Scenario {
   const steps: Array<Omit<Step, 'id'>> = [...base.steps]
   const partitions = pick(random, [1, 2, 4, 8])
   let isMany = partitions >= 4
-  for (let atUs = random.below(Math.ceil(durationUs / 8)); atUs < durationUs; atUs += random.between(Math.ceil(durationUs / 20), Math.ceil(durationUs / 3))) {
+  for (
+    let atUs = random.below(Math.ceil(durationUs / 8));
+    atUs < durationUs;
+    atUs += random.between(Math.ceil(durationUs / 20), Math.ceil(durationUs / 3))
+  ) {
     isMany = !isMany
-    steps.push({ when: { kind: 'at', atUs }, action: { do: 'scale', partitions: pick(random, isMany ? MANY_PARTITIONS : FEW_PARTITIONS), through: 'any running' } })
-    if (random.chance(1, 5)) steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs + random.below(2_000_000)) }, action: { do: 'cancel-plan', through: 'any running' } })
+    steps.push({
+      when: { kind: 'at', atUs },
+      action: {
+        do: 'scale',
+        partitions: pick(random, isMany ? MANY_PARTITIONS : FEW_PARTITIONS),
+        through: 'any running'
+      }
+    })
+    if (random.chance(1, 5))
+      steps.push({
+        when: { kind: 'at', atUs: Math.min(durationUs, atUs + random.below(2_000_000)) },
+        action: { do: 'cancel-plan', through: 'any running' }
+      })
   }
   if (replicas > 0 && nodes > 2 && random.chance(1, 3)) {
-    steps.push({ when: { kind: 'at', atUs: random.below(durationUs) }, action: { do: 'leave', node: pick(random, ['any running', 'any running', 'coordinator']), through: 'any running' } })
+    steps.push({
+      when: { kind: 'at', atUs: random.below(durationUs) },
+      action: { do: 'leave', node: pick(random, ['any running', 'any running', 'coordinator']), through: 'any running' }
+    })
   }
   steps.push(...drawScalingFaults(random, durationUs))
   return {
-    ...base, name: `scaling ${seed}`, about: 'Partitions split and merge, and plans begin and end.', partitions, replicas,
+    ...base,
+    name: `scaling ${seed}`,
+    about: 'Partitions split and merge, and plans begin and end.',
+    partitions,
+    replicas,
     groups: replicas > 0 ? undefined : base.groups,
-    tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000, 300_000]), planStallMsMax: pick(random, [2000, 10_000, 30_000]) },
+    tuning: {
+      ...base.tuning,
+      replaceAfterMs: pick(random, [300, 1000, 3000, 300_000]),
+      planStallMsMax: pick(random, [2000, 10_000, 30_000])
+    },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }
@@ -127,50 +185,109 @@ export function scalingScenario (seed: string, options: DrawOptions): Scenario {
  * quickly, leases are long, and few keys are used, so that a bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume
  * that they never do.
  */
-export function leasingScenario (seed: string, options: DrawOptions): Scenario {
+export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
   const base = pick(random, [drawScenario, drawScenario, movingScenario, scalingScenario])(seed, options)
   const clockDriftPercentMax = pick(random, [1, 5, 20, 20])
-  const ppmMax = clockDriftPercentMax * 10_000 / 2
+  const ppmMax = (clockDriftPercentMax * 10_000) / 2
   const heartbeatMs = pick(random, [50, 100, 300])
   const electionTimeoutMsMin = heartbeatMs * pick(random, [2, 3, 5])
-  const steps: Array<Omit<Step, 'id'>> = base.steps.filter(({ action }) => action.do !== 'clock-jump').map((step) =>
-    step.action.do === 'clock-drift' ? { ...step, action: { ...step.action, ppm: Math.trunc(step.action.ppm * ppmMax / DRIFT_PPM_MAX) } } : step)
+  const steps: Array<Omit<Step, 'id'>> = base.steps
+    .filter(({ action }) => action.do !== 'clock-jump')
+    .map((step) =>
+      step.action.do === 'clock-drift'
+        ? { ...step, action: { ...step.action, ppm: Math.trunc((step.action.ppm * ppmMax) / DRIFT_PPM_MAX) } }
+        : step
+    )
   for (let atUs = random.below(2_000_000); atUs < options.durationUs; atUs += random.between(500_000, 3_000_000)) {
-    steps.push({ when: { kind: 'at', atUs }, action: { do: 'isolate', node: `master of ${random.below(base.partitions)}`, direction: pick(random, ['both', 'both', 'in', 'out']) } })
-    steps.push({ when: { kind: 'at', atUs: Math.min(options.durationUs, atUs + random.between(100_000, 2_000_000)) }, action: { do: 'heal' } })
+    steps.push({
+      when: { kind: 'at', atUs },
+      action: {
+        do: 'isolate',
+        node: `master of ${random.below(base.partitions)}`,
+        direction: pick(random, ['both', 'both', 'in', 'out'])
+      }
+    })
+    steps.push({
+      when: { kind: 'at', atUs: Math.min(options.durationUs, atUs + random.between(100_000, 2_000_000)) },
+      action: { do: 'heal' }
+    })
   }
   return {
-    ...base, name: `leases ${seed}`, about: `${base.about} Masters read under leases.`,
-    tuning: { ...base.tuning, heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax: 2 * electionTimeoutMsMin, clockDriftPercentMax },
+    ...base,
+    name: `leases ${seed}`,
+    about: `${base.about} Masters read under leases.`,
+    tuning: {
+      ...base.tuning,
+      heartbeatMs,
+      electionTimeoutMsMin,
+      electionTimeoutMsMax: 2 * electionTimeoutMsMin,
+      clockDriftPercentMax
+    },
     network: { ...base.network, cutNoticedUs: pick(random, [1000, 20_000, base.network.cutNoticedUs]) },
-    clocks: Object.fromEntries(Array.from({ length: base.nodes }, (_, i) => [
-      `node${i + 1}`, { offsetUs: random.below(10_000_000), driftPpm: pick(random, [-ppmMax, ppmMax, random.between(-ppmMax, ppmMax)]) }
-    ])),
-    clients: base.clients === undefined ? undefined : { ...base.clients, operationsPerSecond: options.operationsPerSecond ?? 400, keys: pick(random, [1, 1, 3]) },
+    clocks: Object.fromEntries(
+      Array.from({ length: base.nodes }, (_, i) => [
+        `node${i + 1}`,
+        {
+          offsetUs: random.below(10_000_000),
+          driftPpm: pick(random, [-ppmMax, ppmMax, random.between(-ppmMax, ppmMax)])
+        }
+      ])
+    ),
+    clients:
+      base.clients === undefined
+        ? undefined
+        : { ...base.clients, operationsPerSecond: options.operationsPerSecond ?? 400, keys: pick(random, [1, 1, 3]) },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }
 
 /** The scenario for measuring speed: five nodes with a steady load and no faults. */
-export function steadyScenario (durationUs: number): Scenario {
+export function steadyScenario(durationUs: number): Scenario {
   return {
-    name: 'steady', about: 'Five nodes, four partitions, 200 operations a second, nothing breaks.', nodes: 5, partitions: 4,
-    groups: overlapping(['node1', 'node2', 'node3', 'node4', 'node5']), replicas: 0, tuning: {}, addresses: 1, network: calmLink, disk: { flushUsMin: 100, flushUsMax: 400 }, turnUs: 20,
-    clocks: {}, slowness: {}, late: [], joiners: [], clients: { operationsPerSecond: 200, keys: 50, sets: 4, deletes: 1, gets: 5, timeoutUsMin: 1_000_000, timeoutUsMax: 4_000_000, retries: 1 },
-    segments: undefined, store: undefined, durationUs, steps: [], expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
+    name: 'steady',
+    about: 'Five nodes, four partitions, 200 operations a second, nothing breaks.',
+    nodes: 5,
+    partitions: 4,
+    groups: overlapping(['node1', 'node2', 'node3', 'node4', 'node5']),
+    replicas: 0,
+    tuning: {},
+    addresses: 1,
+    network: calmLink,
+    disk: { flushUsMin: 100, flushUsMax: 400 },
+    turnUs: 20,
+    clocks: {},
+    slowness: {},
+    late: [],
+    joiners: [],
+    clients: {
+      operationsPerSecond: 200,
+      keys: 50,
+      sets: 4,
+      deletes: 1,
+      gets: 5,
+      timeoutUsMin: 1_000_000,
+      timeoutUsMax: 4_000_000,
+      retries: 1
+    },
+    segments: undefined,
+    store: undefined,
+    durationUs,
+    steps: [],
+    expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
   }
 }
 
 /** Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. The last group wraps around to node1. */
-function overlapping (names: readonly string[]): string[][] {
+function overlapping(names: readonly string[]): string[][] {
   const groups: string[][] = []
-  for (let first = 0; first < names.length; first += 2) groups.push([0, 1, 2].map((i) => names[(first + i) % names.length] as string))
+  for (let first = 0; first < names.length; first += 2)
+    groups.push([0, 1, 2].map((i) => names[(first + i) % names.length] as string))
   return groups
 }
 
 /** Draws limits that are so small that they are reached all the time, like FoundationDB's BUGGIFY. */
-function drawTuning (random: Prng): Scenario['tuning'] {
+function drawTuning(random: Prng): Scenario['tuning'] {
   const heartbeatMs = pick(random, [20, 50, 100])
   const electionTimeoutMsMin = heartbeatMs * pick(random, [3, 5, 10])
   const drawn = {
@@ -178,7 +295,10 @@ function drawTuning (random: Prng): Scenario['tuning'] {
     electionTimeoutMsMin,
     // The maximum is higher than the minimum: with equal timeouts, votes could split for ever, and the cluster would make no progress.
     electionTimeoutMsMax: electionTimeoutMsMin * pick(random, [2, 2, 3]),
-    ...pick(random, [{ probeIntervalMs: 400, probeTimeoutMs: 100 }, { probeIntervalMs: 1000, probeTimeoutMs: 500 }]),
+    ...pick(random, [
+      { probeIntervalMs: 400, probeTimeoutMs: 100 },
+      { probeIntervalMs: 1000, probeTimeoutMs: 500 }
+    ]),
     ...(random.chance(1, 2) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300, 1000]) } : {}),
     lazyFlushMs: pick(random, [0, 1, 20, 20, 200]),
     inflightAppendsMax: pick(random, [1, 2, 64]),
@@ -200,7 +320,7 @@ function drawTuning (random: Prng): Scenario['tuning'] {
  * One scenario in six runs with memory budgets (`src/ports/memory-budgets.ts`), scaled down to the simulator's small values. The budgets are drawn
  * from a separate PRNG, so that they do not change anything else that a seed draws.
  */
-function drawBudgets (random: Prng): Scenario['tuning'] {
+function drawBudgets(random: Prng): Scenario['tuning'] {
   if (!random.chance(1, 6)) return {}
   return {
     turnReadBytesMax: pick(random, [1, 1, 30]),
@@ -211,8 +331,9 @@ function drawBudgets (random: Prng): Scenario['tuning'] {
   }
 }
 
-function drawNetwork (random: Prng): LinkOptions {
-  const rare = (oneInMin: number, oneInMax: number): number => random.chance(1, 3) ? random.between(oneInMin, oneInMax) : 0
+function drawNetwork(random: Prng): LinkOptions {
+  const rare = (oneInMin: number, oneInMax: number): number =>
+    random.chance(1, 3) ? random.between(oneInMin, oneInMax) : 0
   return {
     delayUs: random.between(20, 500),
     jitterUs: pick(random, [20, 200, 1000, 5000]),
@@ -228,7 +349,7 @@ function drawNetwork (random: Prng): LinkOptions {
   }
 }
 
-function drawClock (random: Prng): Clock {
+function drawClock(random: Prng): Clock {
   return { offsetUs: random.below(10_000_000), driftPpm: random.between(-500, 500) }
 }
 
@@ -236,28 +357,43 @@ function drawClock (random: Prng): Clock {
  * Draws nodes that start late. A third of the scenarios have late nodes, provided that the cluster can bootstrap without them. A majority of each
  * group starts before the faults begin. Half of the late nodes start during the faults, the others when all faults are repaired at the end.
  */
-function drawLate (random: Prng, names: readonly string[], groups: ReadonlyArray<readonly string[]>, durationUs: number): { readonly names: readonly string[], readonly starts: ReadonlyArray<Omit<Step, 'id'>> } {
+function drawLate(
+  random: Prng,
+  names: readonly string[],
+  groups: ReadonlyArray<readonly string[]>,
+  durationUs: number
+): { readonly names: readonly string[]; readonly starts: ReadonlyArray<Omit<Step, 'id'>> } {
   const max = lateMax(names.length)
   if (max === 0 || !random.chance(1, 3)) return { names: [], starts: [] }
   const late: string[] = []
   for (const name of random.shuffle(names.slice(1)).slice(0, random.between(1, max))) {
-    const hasMost = (group: readonly string[]): boolean => 2 * group.filter((each) => each === name || late.includes(each)).length < group.length
+    const hasMost = (group: readonly string[]): boolean =>
+      2 * group.filter((each) => each === name || late.includes(each)).length < group.length
     if (groups.every((group) => !group.includes(name) || hasMost(group))) late.push(name)
   }
   const early = late.filter(() => random.chance(1, 2))
-  return { names: late, starts: early.map((node) => ({ when: { kind: 'at', atUs: random.below(durationUs) }, action: { do: 'start', node } })) }
+  return {
+    names: late,
+    starts: early.map((node) => ({
+      when: { kind: 'at', atUs: random.below(durationUs) },
+      action: { do: 'start', node }
+    }))
+  }
 }
 
-function drawClients (random: Prng, operationsPerSecond: number | undefined): ClientLoad {
+function drawClients(random: Prng, operationsPerSecond: number | undefined): ClientLoad {
   return {
     operationsPerSecond: operationsPerSecond ?? pick(random, [20, 100, 200, 200, 400]),
     keys: pick(random, [1, 3, 12, 50]),
-    sets: random.between(1, 6), deletes: random.below(3), gets: random.between(1, 6),
-    timeoutUsMin: 200 * US_PER_MS, timeoutUsMax: random.between(300, 5000) * US_PER_MS,
+    sets: random.between(1, 6),
+    deletes: random.below(3),
+    gets: random.between(1, 6),
+    timeoutUsMin: 200 * US_PER_MS,
+    timeoutUsMax: random.between(300, 5000) * US_PER_MS,
     retries: random.below(3)
   }
 }
 
-function pick<Item> (random: Prng, items: readonly Item[]): Item {
+function pick<Item>(random: Prng, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item
 }

@@ -1,5 +1,12 @@
 /** Draws random scenarios with faults. Each depends only on its seed. */
-export { drawScenario, leasingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from './draw-scenario.js'
+export {
+  drawScenario,
+  leasingScenario,
+  lyingScenario,
+  movingScenario,
+  scalingScenario,
+  steadyScenario
+} from './draw-scenario.js'
 export type { DrawOptions } from './draw-scenario.js'
 export { accessScenario, revokingScenario } from './access.js'
 export { editingScenario } from './edits.js'

@@ -31,10 +31,18 @@ interface Beginning {
 }
 
 const BEGINNINGS: readonly Beginning[] = [
-  { named: 1, joiners: 2, replicas: 3 }, { named: 1, joiners: 3, replicas: 2 }, { named: 1, joiners: 4, replicas: 3 },
-  { named: 3, joiners: 1, replicas: 3 }, { named: 3, joiners: 2, replicas: 3 }, { named: 3, joiners: 2, replicas: 1 },
-  { named: 4, joiners: 1, replicas: 2 }, { named: 5, joiners: 0, replicas: 3 }, { named: 5, joiners: 1, replicas: 3 }, { named: 5, joiners: 1, replicas: 5 },
-  { named: 3, joiners: 1, replicas: 0 }, { named: 5, joiners: 0, replicas: 0 }
+  { named: 1, joiners: 2, replicas: 3 },
+  { named: 1, joiners: 3, replicas: 2 },
+  { named: 1, joiners: 4, replicas: 3 },
+  { named: 3, joiners: 1, replicas: 3 },
+  { named: 3, joiners: 2, replicas: 3 },
+  { named: 3, joiners: 2, replicas: 1 },
+  { named: 4, joiners: 1, replicas: 2 },
+  { named: 5, joiners: 0, replicas: 3 },
+  { named: 5, joiners: 1, replicas: 3 },
+  { named: 5, joiners: 1, replicas: 5 },
+  { named: 3, joiners: 1, replicas: 0 },
+  { named: 5, joiners: 0, replicas: 0 }
 ]
 
 /**
@@ -46,15 +54,81 @@ const KINDS: readonly Kind[] = [
   { weight: 2, draw: (random) => [{ do: 'scale', partitions: pick(random, [1, 2, 4]), through: 'any running' }] },
   { weight: 1, draw: () => [{ do: 'cancel-plan', through: 'any running' }] },
   { weight: 2, draw: () => [{ do: 'leave', node: 'any running', through: 'any running' }] },
-  { weight: 1, draw: (random) => [{ do: 'crash', node: 'any running', loses: pick(random, ['everything', 'tail', 'nothing']), restartUs: drawTime(random), effects: random.below(4) }] },
-  { weight: 1, draw: (random) => [{ do: 'crash', node: 'coordinator', loses: 'tail', restartUs: drawTime(random), effects: 0 }] },
-  { weight: 1, draw: (random) => [{ do: 'isolate', node: pick(random, ['any running', 'coordinator', 'master of 0']), direction: pick(random, ['both', 'both', 'in', 'out']) }] },
-  { weight: 1, draw: (random) => [{ do: 'slow', node: 'any running', factor: pick(random, [5, 20]), forUs: drawTime(random) }] },
+  {
+    weight: 1,
+    draw: (random) => [
+      {
+        do: 'crash',
+        node: 'any running',
+        loses: pick(random, ['everything', 'tail', 'nothing']),
+        restartUs: drawTime(random),
+        effects: random.below(4)
+      }
+    ]
+  },
+  {
+    weight: 1,
+    draw: (random) => [{ do: 'crash', node: 'coordinator', loses: 'tail', restartUs: drawTime(random), effects: 0 }]
+  },
+  {
+    weight: 1,
+    draw: (random) => [
+      {
+        do: 'isolate',
+        node: pick(random, ['any running', 'coordinator', 'master of 0']),
+        direction: pick(random, ['both', 'both', 'in', 'out'])
+      }
+    ]
+  },
+  {
+    weight: 1,
+    draw: (random) => [{ do: 'slow', node: 'any running', factor: pick(random, [5, 20]), forUs: drawTime(random) }]
+  },
   { weight: 1, draw: (random) => [{ do: 'pause', node: 'any running', forUs: drawTime(random) }] },
-  { weight: 1, draw: (random) => [{ do: 'link', from: 'any running', to: 'all', set: { delayUs: random.between(1, 100) * US_PER_MS, bandwidth: pick(random, [0, 50_000]) }, forUs: drawTime(random) }] },
-  { weight: 1, draw: (random) => [{ do: 'disk', node: 'any running', fault: 'stall', forUs: drawTime(random), factor: undefined, ifSpared: false }] },
-  { weight: 1, draw: (random) => [{ do: 'disk', node: 'any running', fault: 'slow', forUs: drawTime(random), factor: pick(random, [10, 100]), ifSpared: false }] },
-  { weight: 1, draw: (random) => [{ do: 'disk', node: 'any running', fault: 'read-error', forUs: drawTime(random), factor: undefined, ifSpared: random.chance(1, 2) }] }
+  {
+    weight: 1,
+    draw: (random) => [
+      {
+        do: 'link',
+        from: 'any running',
+        to: 'all',
+        set: { delayUs: random.between(1, 100) * US_PER_MS, bandwidth: pick(random, [0, 50_000]) },
+        forUs: drawTime(random)
+      }
+    ]
+  },
+  {
+    weight: 1,
+    draw: (random) => [
+      { do: 'disk', node: 'any running', fault: 'stall', forUs: drawTime(random), factor: undefined, ifSpared: false }
+    ]
+  },
+  {
+    weight: 1,
+    draw: (random) => [
+      {
+        do: 'disk',
+        node: 'any running',
+        fault: 'slow',
+        forUs: drawTime(random),
+        factor: pick(random, [10, 100]),
+        ifSpared: false
+      }
+    ]
+  },
+  {
+    weight: 1,
+    draw: (random) => [
+      {
+        do: 'disk',
+        node: 'any running',
+        fault: 'read-error',
+        forUs: drawTime(random),
+        factor: undefined,
+        ifSpared: random.chance(1, 2)
+      }
+    ]
+  }
 ]
 
 /**
@@ -65,17 +139,25 @@ const KINDS: readonly Kind[] = [
  * links and processors slow down. In half of the runs, `smallPartitionBytes` is lowered so that all partitions count as large: they move one at a
  * time, and do not fit on a disk that is filling up.
  */
-export function losingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
+export function losingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)
   const { named, joiners, replicas } = pick(random, BEGINNINGS)
   const nodes = named + joiners
   const joining = Array.from({ length: joiners }, (_, i) => `node${named + 1 + i}`)
   const steps: Drawn[] = []
-  const at = (atUs: number, ...actions: readonly Action[]): void => { for (const action of actions) steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action }) }
+  const at = (atUs: number, ...actions: readonly Action[]): void => {
+    for (const action of actions) steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
+  }
   // If the cluster begins with a single node, the other nodes join early. Otherwise they join at any time.
-  for (const node of joining) at(random.below(named === 1 ? Math.ceil(durationUs / 4) : durationUs), { do: 'start', node })
+  for (const node of joining)
+    at(random.below(named === 1 ? Math.ceil(durationUs / 4) : durationUs), { do: 'start', node })
   const isCopied = named > 1 && random.chance(1, 3)
-  if (isCopied) at(random.below(US_PER_S / 2), { do: 'copy', node: 'any running', from: undefined }, ...random.chance(1, 2) ? [{ do: 'copy', node: 'any running', from: undefined } as const] : [])
+  if (isCopied)
+    at(
+      random.below(US_PER_S / 2),
+      { do: 'copy', node: 'any running', from: undefined },
+      ...(random.chance(1, 2) ? [{ do: 'copy', node: 'any running', from: undefined } as const] : [])
+    )
   const fromUs = isCopied ? Math.min(COPY_NOTICED_US, durationUs / 2) : 0
   at(fromUs + random.below(durationUs - fromUs), drawLoss(random))
   const total = KINDS.reduce((sum, { weight }) => sum + weight, 0)
@@ -91,39 +173,80 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
   const isLarge = sizes.chance(1, 2)
   if (isLarge && sizes.chance(2, 3)) {
     const fault = pick(sizes, ['full', 'out-of-room'] as const)
-    at(fromUs + sizes.below(durationUs - fromUs), { do: 'disk', node: 'any running', fault, forUs: sizes.between(1, 8) * US_PER_S, factor: undefined, ifSpared: false })
+    at(fromUs + sizes.below(durationUs - fromUs), {
+      do: 'disk',
+      node: 'any running',
+      fault,
+      forUs: sizes.between(1, 8) * US_PER_S,
+      factor: undefined,
+      ifSpared: false
+    })
   }
   return {
-    name: `losses ${seed}`, about: 'Machines are lost for good, and replaced or not.', nodes, partitions: pick(random, [1, 1, 2, 4]), groups: undefined, replicas, joiners: joining, late: [], store: undefined,
+    name: `losses ${seed}`,
+    about: 'Machines are lost for good, and replaced or not.',
+    nodes,
+    partitions: pick(random, [1, 1, 2, 4]),
+    groups: undefined,
+    replicas,
+    joiners: joining,
+    late: [],
+    store: undefined,
     tuning: {
-      heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000,
-      replaceAfterMs: pick(random, [300, 1000, 3000]), planStallMsMax: pick(random, [2000, 5000]),
-      lazyFlushMs: pick(random, [20, 200, 2000]), ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {}),
+      heartbeatMs: 100,
+      electionTimeoutMsMin: 500,
+      electionTimeoutMsMax: 1000,
+      probeIntervalMs: 500,
+      probeTimeoutMs: 200,
+      reconnectIntervalMs: 2000,
+      replaceAfterMs: pick(random, [300, 1000, 3000]),
+      planStallMsMax: pick(random, [2000, 5000]),
+      lazyFlushMs: pick(random, [20, 200, 2000]),
+      ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {}),
       ...(isLarge ? { smallPartitionBytes: 1 } : {})
     },
-    addresses: 1, network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]), cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, segments: undefined, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},
-    clients: {
-      operationsPerSecond: operationsPerSecond ?? pick(random, [10, 20, 40]), keys: pick(random, [3, 12, 40]), sets: 4, deletes: 1, gets: 3,
-      timeoutUsMin: 200 * US_PER_MS, timeoutUsMax: pick(random, [500, 3000]) * US_PER_MS, retries: random.below(2)
+    addresses: 1,
+    network: {
+      ...calmLink,
+      delayUs: random.between(20, 500),
+      jitterUs: pick(random, [20, 200, 1000]),
+      cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS
     },
-    durationUs, steps: steps.map((step, i): Step => ({ ...step, id: i + 1 })),
+    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) },
+    segments: undefined,
+    turnUs: pick(random, [20, 200]),
+    clocks: {},
+    slowness: {},
+    clients: {
+      operationsPerSecond: operationsPerSecond ?? pick(random, [10, 20, 40]),
+      keys: pick(random, [3, 12, 40]),
+      sets: 4,
+      deletes: 1,
+      gets: 3,
+      timeoutUsMin: 200 * US_PER_MS,
+      timeoutUsMax: pick(random, [500, 3000]) * US_PER_MS,
+      retries: random.below(2)
+    },
+    durationUs,
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 })),
     expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }
   }
 }
 
 /** Draws the loss of a machine. The machine is replaced within 5 s or never, and declared lost within 5 s or never, in any order. */
-function drawLoss (random: Prng): Action {
+function drawLoss(random: Prng): Action {
   const isReplaced = random.chance(1, 2)
   return {
-    do: 'lose', node: pick(random, ['any running', 'any running', 'any running', 'coordinator', 'master of 0']),
-    replacedUs: isReplaced ? random.below(5 * US_PER_S) : undefined, declaredUs: random.chance(isReplaced ? 3 : 1, 4) ? random.below(5 * US_PER_S) : undefined
+    do: 'lose',
+    node: pick(random, ['any running', 'any running', 'any running', 'coordinator', 'master of 0']),
+    replacedUs: isReplaced ? random.below(5 * US_PER_S) : undefined,
+    declaredUs: random.chance(isReplaced ? 3 : 1, 4) ? random.below(5 * US_PER_S) : undefined
   }
 }
 
 /** Draws a duration in µs, from 10 ms to 4 s. */
 const drawTime = (random: Prng): number => pick(random, [10, 100, 1000]) * random.between(1, 4) * US_PER_MS
 
-export function pick<Item> (random: Prng, items: readonly Item[]): Item {
+export function pick<Item>(random: Prng, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item
 }

@@ -6,13 +6,16 @@ const KIB = 1024
 const BANDWIDTH_FACTOR = 20
 
 /** The same scenario on the real log, with sizes drawn from the seed. A scenario that has its own sizes is left as it is. */
-export function onSegments (seed: string, scenario: Scenario): Scenario {
+export function onSegments(seed: string, scenario: Scenario): Scenario {
   if (scenario.segments !== undefined) return scenario
   const random = new Prng(`${seed}/segments`)
   return {
     ...scenario,
     segments: {
-      segmentBytes: (4 * KIB) << random.below(5), checkpointBytes: KIB << random.below(7), youngCount: random.below(4), tickUs: 125_000 << random.below(4),
+      segmentBytes: (4 * KIB) << random.below(5),
+      checkpointBytes: KIB << random.below(7),
+      youngCount: random.below(4),
+      tickUs: 125_000 << random.below(4),
       paddedOneIn: 1 << random.below(4)
     },
     network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
@@ -20,7 +23,7 @@ export function onSegments (seed: string, scenario: Scenario): Scenario {
   }
 }
 
-function widened (step: Step): Step {
+function widened(step: Step): Step {
   const { action } = step
   if (action.do !== 'link' || action.set.bandwidth === undefined) return step
   return { ...step, action: { ...action, set: { ...action.set, bandwidth: BANDWIDTH_FACTOR * action.set.bandwidth } } }

@@ -26,35 +26,69 @@ const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
  * @param kind the one kind of workload. If undefined, the seed has all of them, except that only some have an upgrade, or clear everything:
  * a clear hides what was lost before it.
  */
-export function storeScenario (seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
+export function storeScenario(seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
   const random = new Prng(`${seed}/store`)
   const base = pick(random, [drawScenario, movingScenario, scalingScenario, scalingScenario])(seed, options)
   const { durationUs } = base
   const names = Array.from({ length: base.nodes }, (_, i) => `node${i + 1}`)
-  const mixed: Workload[] = ['transactions', 'expiry', 'scans', 'watches', 'counters', 'locks', ...pick<Workload[]>(random, [[], ['upgrade'], ['clears']])]
+  const mixed: Workload[] = [
+    'transactions',
+    'expiry',
+    'scans',
+    'watches',
+    'counters',
+    'locks',
+    ...pick<Workload[]>(random, [[], ['upgrade'], ['clears']])
+  ]
   const workloads = kind === undefined ? mixed : WORKLOADS_BY_KIND[kind]
   const upgradeUs = kind === 'upgrade' ? durationUs : Math.ceil(durationUs / 3)
-  const upgrades = workloads.includes('upgrade') ? names.map((node): Drawn => ({ when: { kind: 'at', atUs: random.below(upgradeUs) }, action: { do: 'upgrade', node } })) : []
+  const upgrades = workloads.includes('upgrade')
+    ? names.map((node): Drawn => ({
+        when: { kind: 'at', atUs: random.below(upgradeUs) },
+        action: { do: 'upgrade', node }
+      }))
+    : []
   // Wrong clocks must be a minority at all times, also before the late nodes have joined and after others have left.
   const memberCountMin = base.nodes - base.late.length - base.steps.filter(({ action }) => action.do === 'leave').length
-  const wrong = random.shuffle([...names]).slice(0, random.chance(1, 4) ? 0 : Math.max(0, Math.floor((memberCountMin - 1) / 2)))
+  const wrong = random
+    .shuffle([...names])
+    .slice(0, random.chance(1, 4) ? 0 : Math.max(0, Math.floor((memberCountMin - 1) / 2)))
   return {
-    ...base, name: `store ${seed}`, about: `${base.about} Clients use the store.`, clients: undefined,
+    ...base,
+    name: `store ${seed}`,
+    about: `${base.about} Clients use the store.`,
+    clients: undefined,
     // With so little history, watchers that were away are reset.
     tuning: new Prng(`${seed}/history`).chance(1, 3) ? { ...base.tuning, historyBytes: 500 } : base.tuning,
-    store: { workloads, operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]), timeoutUsMin: 200_000, timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000]) },
-    steps: [...base.steps, ...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))].map((step, i): Step => ({ ...step, id: i + 1 }))
+    store: {
+      workloads,
+      operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]),
+      timeoutUsMin: 200_000,
+      timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000])
+    },
+    steps: [...base.steps, ...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))].map(
+      (step, i): Step => ({ ...step, id: i + 1 })
+    )
   }
 }
 
-function drawWallClock (random: Prng, node: string, durationUs: number): Drawn[] {
+function drawWallClock(random: Prng, node: string, durationUs: number): Drawn[] {
   return Array.from({ length: random.between(1, 4) }, (): Drawn => {
     const errorUs = pick(random, WALL_ERRORS_US)
-    const [aheadUs = 0, behindUs = 0] = pick(random, [[errorUs, 0], [errorUs, 0], [0, errorUs], [0, errorUs], [0, 0]])
-    return { when: { kind: 'at', atUs: random.below(durationUs) }, action: { do: 'wall-clock', node, aheadUs, behindUs } }
+    const [aheadUs = 0, behindUs = 0] = pick(random, [
+      [errorUs, 0],
+      [errorUs, 0],
+      [0, errorUs],
+      [0, errorUs],
+      [0, 0]
+    ])
+    return {
+      when: { kind: 'at', atUs: random.below(durationUs) },
+      action: { do: 'wall-clock', node, aheadUs, behindUs }
+    }
   })
 }
 
-function pick<Item> (random: Prng, items: readonly Item[]): Item {
+function pick<Item>(random: Prng, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item
 }

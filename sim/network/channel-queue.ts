@@ -21,9 +21,13 @@ export class ChannelQueue<Item extends Queued> {
   readonly #isConnected: boolean
   readonly #dropped: (item: Item) => void
   /** The number and total size of the queued frames of each channel. */
-  readonly #loads: Readonly<Record<ChannelName, { count: number, bytes: number }>> = {
-    cluster: { count: 0, bytes: 0 }, membership: { count: 0, bytes: 0 }, replication: { count: 0, bytes: 0 }, urgent: { count: 0, bytes: 0 },
-    kv: { count: 0, bytes: 0 }, values: { count: 0, bytes: 0 }
+  readonly #loads: Readonly<Record<ChannelName, { count: number; bytes: number }>> = {
+    cluster: { count: 0, bytes: 0 },
+    membership: { count: 0, bytes: 0 },
+    replication: { count: 0, bytes: 0 },
+    urgent: { count: 0, bytes: 0 },
+    kv: { count: 0, bytes: 0 },
+    values: { count: 0, bytes: 0 }
   }
 
   #items: Item[] = []
@@ -34,13 +38,13 @@ export class ChannelQueue<Item extends Queued> {
    * @param isConnected whether the connection to the peer is open; if it is not open yet, the queue has lower limits
    * @param dropped called for each item that is dropped after it was queued, but not for a new one that `push` refuses
    */
-  constructor (limits: ChannelLimits, isConnected: boolean, dropped: (item: Item) => void = () => {}) {
+  constructor(limits: ChannelLimits, isConnected: boolean, dropped: (item: Item) => void = () => {}) {
     this.#limits = limits
     this.#isConnected = isConnected
     this.#dropped = dropped
   }
 
-  get count (): number {
+  get count(): number {
     return this.#items.length - this.#head
   }
 
@@ -49,7 +53,7 @@ export class ChannelQueue<Item extends Queued> {
    * new one (`drop-newest`), the new one and all queued ones (`restart`), or as many of the oldest ones as necessary (`drop-oldest`).
    * @returns whether the item was added
    */
-  push (item: Item): boolean {
+  push(item: Item): boolean {
     const { channel } = item
     if (channel === undefined) {
       this.#items.push(item)
@@ -73,7 +77,7 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /** Empties the queue after everything in it has been sent. `dropped` is not called. */
-  clear (): void {
+  clear(): void {
     if (this.count === 0) return
     this.#items = []
     this.#head = 0
@@ -84,7 +88,7 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /** Removes and returns the oldest item; undefined if there is none. */
-  shift (): Item | undefined {
+  shift(): Item | undefined {
     const item = this.#items[this.#head]
     if (item === undefined) return undefined
     this.#head++
@@ -97,7 +101,7 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /** Whether a channel's limits allow another frame. If none is queued, a frame of any size is allowed. */
-  #fits (channel: ChannelName, sizeBytes: number): boolean {
+  #fits(channel: ChannelName, sizeBytes: number): boolean {
     const { count, bytes } = this.#loads[channel]
     const { queueBytesMax, queueFramesMax, waitingBytesMax, waitingFramesMax } = this.#limits[channel]
     if (count === 0) return true
@@ -109,7 +113,7 @@ export class ChannelQueue<Item extends Queued> {
    * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (answers that the peer is waiting for) are dropped
    * only if the channel has no other frames.
    */
-  #dropOldest (channel: ChannelName): void {
+  #dropOldest(channel: ChannelName): void {
     const { keeps } = this.#limits[channel]
     let oldest: number | undefined
     for (let at = this.#head; at < this.#items.length; at++) {
@@ -128,7 +132,7 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /** Drops all frames of the channel. */
-  #dropAll (channel: ChannelName): void {
+  #dropAll(channel: ChannelName): void {
     const items = this.#items.slice(this.#head)
     this.#items = items.filter((item) => item.channel !== channel)
     this.#head = 0
@@ -138,7 +142,7 @@ export class ChannelQueue<Item extends Queued> {
     for (const item of items) if (item.channel === channel) this.#dropped(item)
   }
 
-  #subtractLoad (item: Item): void {
+  #subtractLoad(item: Item): void {
     if (item.channel === undefined) return
     const load = this.#loads[item.channel]
     load.count--

@@ -25,7 +25,14 @@ export class Peer {
   /**
    * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are numbered from 1 as they open.
    */
-  readonly newest: Record<ChannelName, number> = { cluster: 0, membership: 0, replication: 0, urgent: 0, kv: 0, values: 0 }
+  readonly newest: Record<ChannelName, number> = {
+    cluster: 0,
+    membership: 0,
+    replication: 0,
+    urgent: 0,
+    kv: 0,
+    values: 0
+  }
   /** See `Transport.arrivedValueBytes`. Bytes are counted when they have been transmitted, without the link's delay. */
   valueBytes = 0
   /** Frames for the peer that wait for a dial. */
@@ -38,7 +45,7 @@ export class Peer {
    */
   isRefusing = false
 
-  constructor (id: PeerId) {
+  constructor(id: PeerId) {
     this.id = id
   }
 }
@@ -48,16 +55,16 @@ export interface EndOwner {
   readonly self: PeerId
   readonly events: EventQueue
   readonly isAlive: boolean
-  notify (input: TransportInput): void
-  receive (peer: PeerId, channel: ChannelName, payload: Uint8Array): void
-  closed (peer: Peer, reason: string): void
+  notify(input: TransportInput): void
+  receive(peer: PeerId, channel: ChannelName, payload: Uint8Array): void
+  closed(peer: Peer, reason: string): void
 }
 
 /** A snapshot stream on a connection. `SnapshotStream` implements this interface. */
 export interface EndStream {
   readonly receiver: End
   /** To be called when one side's connection has closed. */
-  endClosed (end: End): void
+  endClosed(end: End): void
 }
 
 /** The parts of one end of a connection. The owner is the process at this end. */
@@ -70,7 +77,7 @@ export interface EndParts {
 }
 
 /** Creates an open connection: each owner gets one end of it. */
-export function joinEnds (own: EndParts, others: EndParts): void {
+export function joinEnds(own: EndParts, others: EndParts): void {
   const end = new End(own, others)
   own.peer.ends.push(end)
   others.peer.ends.push(end.other)
@@ -106,17 +113,19 @@ export class End implements LinkEnd {
   readonly #number: number
 
   /** Creates both ends: the first one creates the second, and passes itself as `other`. */
-  constructor (own: EndParts, others: EndParts, other?: End) {
+  constructor(own: EndParts, others: EndParts, other?: End) {
     this.owner = own.owner
     this.peer = own.peer
     this.link = own.link
-    this.inFlight = new InFlight(own.owner.events, (frame) => { own.link.arrive(frame) })
+    this.inFlight = new InFlight(own.owner.events, (frame) => {
+      own.link.arrive(frame)
+    })
     this.#number = ++own.peer.connectionCount
     this.other = other ?? new End(others, own, this)
   }
 
   /** Whether both sides consider the connection open, and it has lost no frame. */
-  get isSound (): boolean {
+  get isSound(): boolean {
     return this.isOpen && !this.isSilent && !this.isBroken && !this.#isHalfOpen && this.other.isOpen
   }
 
@@ -124,7 +133,7 @@ export class End implements LinkEnd {
    * Delivers a frame to the owner. Does nothing if a newer connection has already delivered a frame of the same channel, because older connections
    * are then no longer used for this channel.
    */
-  receive (channel: ChannelName, payload: Uint8Array): void {
+  receive(channel: ChannelName, payload: Uint8Array): void {
     const { newest } = this.peer
     if (this.#number < newest[channel]) return
     newest[channel] = this.#number
@@ -132,16 +141,18 @@ export class End implements LinkEnd {
   }
 
   /** Makes the owner notice after `delayUs` that the connection is closed, unless it notices sooner. */
-  noticeIn (delayUs: number, reason: string): void {
+  noticeIn(delayUs: number, reason: string): void {
     const { events } = this.owner
     const atUs = events.nowUs + delayUs
     if (!this.isOpen || this.#isHalfOpen || atUs >= this.#noticeUs) return
     this.#noticeUs = atUs
-    events.after(delayUs, () => { if (!this.#isHalfOpen) this.close(reason) })
+    events.after(delayUs, () => {
+      if (!this.#isHalfOpen) this.close(reason)
+    })
   }
 
   /** Closes the connection at this end, and notifies the other side. */
-  close (reason: string): void {
+  close(reason: string): void {
     if (!this.isOpen) return
     this.#shut()
     this.owner.closed(this.peer, reason)
@@ -149,14 +160,14 @@ export class End implements LinkEnd {
   }
 
   /** To be called when the owner's process has ended. Its machine closes the connection and notifies the other side. */
-  die (): void {
+  die(): void {
     if (!this.isOpen) return
     this.#shut()
     this.#tellOther('closed')
   }
 
   /** Breaks the connection for both sides. Frames in flight are lost. */
-  reset (reason: string): void {
+  reset(reason: string): void {
     this.isBroken = true
     this.other.isBroken = true
     this.noticeIn(this.link.controlDelayUs(), reason)
@@ -167,32 +178,36 @@ export class End implements LinkEnd {
    * Makes the connection half-open: the other side closes it now, but the owner notices only after `forUs`. Frames that the owner sends until then
    * are lost.
    */
-  makeHalfOpen (forUs: number): void {
+  makeHalfOpen(forUs: number): void {
     this.#isHalfOpen = true
-    this.owner.events.after(forUs, () => { this.close('half-open') })
+    this.owner.events.after(forUs, () => {
+      this.close('half-open')
+    })
     this.other.close('half-open')
   }
 
   /** Simulates a firewall that has forgotten the connection. Nothing gets through, and the owner notices this only after a quarter of an hour. */
-  forgotten (): void {
+  forgotten(): void {
     this.isSilent = true
     this.isBroken = true
     this.#isHalfOpen = true
-    this.owner.events.after(TCP_GIVES_UP_US, () => { if (this.#isHalfOpen) this.close('no answer') })
+    this.owner.events.after(TCP_GIVES_UP_US, () => {
+      if (this.#isHalfOpen) this.close('no answer')
+    })
   }
 
   /** To be called when faults have ended. If the connection has lost frames or is half-open, it is reset. Otherwise it continues. */
-  mend (): void {
+  mend(): void {
     if (this.isSound) return
     this.#isHalfOpen = false
     this.noticeIn(this.link.controlDelayUs(), 'reset after a fault')
   }
 
-  #tellOther (reason: string): void {
+  #tellOther(reason: string): void {
     this.other.noticeIn(this.link.isCut ? this.other.link.options.cutNoticedUs : this.link.endDelayUs(this), reason)
   }
 
-  #shut (): void {
+  #shut(): void {
     this.isOpen = false
     const { ends } = this.peer
     ends.splice(ends.indexOf(this), 1)

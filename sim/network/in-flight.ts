@@ -12,15 +12,15 @@ export interface LinkEnd {
     readonly isOpen: boolean
     readonly peer: { valueBytes: number }
     /** The link in the other direction. */
-    readonly link: { readonly isCut: boolean, controlDelayUs (): number }
-    receive (channel: ChannelName, payload: Uint8Array): void
-    close (reason: string): void
+    readonly link: { readonly isCut: boolean; controlDelayUs(): number }
+    receive(channel: ChannelName, payload: Uint8Array): void
+    close(reason: string): void
   }
   readonly inFlight: InFlight
   readonly isOpen: boolean
   isSilent: boolean
   isBroken: boolean
-  noticeIn (delayUs: number, reason: string): void
+  noticeIn(delayUs: number, reason: string): void
 }
 
 /**
@@ -38,7 +38,13 @@ export class Frame implements Queued {
   /** The next frame in flight. */
   next: Frame | undefined
 
-  constructor (end: LinkEnd, channel: ChannelName | undefined, payload: Uint8Array | undefined, sizeBytes: number, onArrival: (() => void) | undefined) {
+  constructor(
+    end: LinkEnd,
+    channel: ChannelName | undefined,
+    payload: Uint8Array | undefined,
+    sizeBytes: number,
+    onArrival: (() => void) | undefined
+  ) {
     this.end = end
     this.channel = channel
     this.payload = payload
@@ -55,18 +61,18 @@ export class InFlight {
   #first: Frame | undefined
   #last: Frame | undefined
 
-  constructor (events: EventQueue, arrive: (frame: Frame) => void) {
+  constructor(events: EventQueue, arrive: (frame: Frame) => void) {
     this.#events = events
     this.#arrive = arrive
   }
 
   /** The arrival time of the last frame. Later frames do not arrive before it. */
-  get lastArrivalUs (): number {
+  get lastArrivalUs(): number {
     return this.#lastArrivalUs
   }
 
   /** @returns the frame's arrival time: `arrivalUs`, or the previous frame's arrival time if that is later */
-  push (frame: Frame, arrivalUs: number): number {
+  push(frame: Frame, arrivalUs: number): number {
     const atUs = Math.max(arrivalUs, this.#lastArrivalUs)
     this.#lastArrivalUs = atUs
     if (this.#last === undefined) this.#first = frame

@@ -24,6 +24,15 @@ export interface LinkOptions {
 }
 
 export const calmLink: LinkOptions = {
-  delayUs: 100, jitterUs: 150, tailOneIn: 0, tailUs: 0, lossOneIn: 0, dropOneIn: 0, duplicateOneIn: 0, reorderOneIn: 0, corruptOneIn: 0,
-  bandwidth: 0, cutNoticedUs: 3_000_000
+  delayUs: 100,
+  jitterUs: 150,
+  tailOneIn: 0,
+  tailUs: 0,
+  lossOneIn: 0,
+  dropOneIn: 0,
+  duplicateOneIn: 0,
+  reorderOneIn: 0,
+  corruptOneIn: 0,
+  bandwidth: 0,
+  cutNoticedUs: 3_000_000
 }

@@ -16,16 +16,27 @@ export interface LinkHost {
   readonly events: EventQueue
   readonly limits: ChannelLimits
   /** Whether a test wants this frame to be lost. */
-  isLost (from: PeerId, to: PeerId, channel: ChannelName): boolean
+  isLost(from: PeerId, to: PeerId, channel: ChannelName): boolean
   /** Delivers a frame to the process at the link's end, if that process is still the peer `to` and has an open connection with `from`. */
-  inject (link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
+  inject(link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
 }
 
 /**
  * An id for each kind of random choice about a frame. A choice's random value is computed from the seed, the frame's number and this id. Add new
  * kinds at the end, because changing an existing id changes the simulation of every seed.
  */
-const PURPOSE = { jitter: 0, tail: 1, tailLength: 2, loss: 3, drop: 4, duplicate: 5, duplicateDelay: 6, reorder: 7, reorderDelay: 8, corrupt: 9 } as const
+const PURPOSE = {
+  jitter: 0,
+  tail: 1,
+  tailLength: 2,
+  loss: 3,
+  drop: 4,
+  duplicate: 5,
+  duplicateDelay: 6,
+  reorder: 7,
+  reorderDelay: 8,
+  corrupt: 9
+} as const
 /**
  * A link numbers its events, and derives each event's random values from that number. Frames are numbered from 0. Dial steps and connection closes
  * are numbered from this constant, so that the two sequences do not influence each other.
@@ -68,7 +79,7 @@ export class Link {
   #transmitting: Piece | undefined
   readonly #recorder: Recorder
 
-  constructor (host: LinkHost, seed: string, from: string, to: string, options: LinkOptions) {
+  constructor(host: LinkHost, seed: string, from: string, to: string, options: LinkOptions) {
     this.from = from
     this.to = to
     this.#host = host
@@ -76,51 +87,55 @@ export class Link {
     this.#chance = new KeyedChance(`${seed}/link ${from} ${to}`)
     this.#options = checked(options)
     this.#waiting = new StreamTurns(host.limits)
-    this.#turn = new ChannelQueue(host.limits, true, (frame) => { frame.isDropped = true })
-    this.#recorder = new Recorder(host.events, (sender, receiver, channel, payload) => { host.inject(this, sender, receiver, channel, payload) })
+    this.#turn = new ChannelQueue(host.limits, true, (frame) => {
+      frame.isDropped = true
+    })
+    this.#recorder = new Recorder(host.events, (sender, receiver, channel, payload) => {
+      host.inject(this, sender, receiver, channel, payload)
+    })
   }
 
-  get options (): LinkOptions {
+  get options(): LinkOptions {
     return this.#options
   }
 
   /** @param override options that replace the common ones on this link; they are merged with earlier overrides. Undefined removes all overrides. */
-  configure (common: LinkOptions, override: Partial<LinkOptions> | undefined): void {
+  configure(common: LinkOptions, override: Partial<LinkOptions> | undefined): void {
     this.#override = override === undefined ? undefined : { ...this.#override, ...override }
     this.#options = checked({ ...common, ...this.#override })
   }
 
   /** To be called when the common options have changed. This link's own options remain. */
-  rebase (common: LinkOptions): void {
+  rebase(common: LinkOptions): void {
     this.#options = checked({ ...common, ...this.#override })
   }
 
   /** The delay of anything other than a frame: a step of a dial, or the end of a connection. */
-  controlDelayUs (): number {
+  controlDelayUs(): number {
     return this.#delayUs(CONTROLS_FROM + this.#controlCount++)
   }
 
   /** The delay until the other side notices that a connection has ended. It never notices before all frames in flight have arrived. */
-  endDelayUs (end: LinkEnd): number {
+  endDelayUs(end: LinkEnd): number {
     return Math.max(this.controlDelayUs(), end.inFlight.lastArrivalUs - this.#events.nowUs)
   }
 
-  send (end: LinkEnd, channel: ChannelName, payload: Uint8Array): void {
+  send(end: LinkEnd, channel: ChannelName, payload: Uint8Array): void {
     if (this.#recorder.isRecording) this.#recorder.take(end.owner.self, end.peer.id, channel, payload)
     this.#enqueue(new Frame(end, channel, payload, payload.length + FRAME_OVERHEAD_BYTES, undefined))
   }
 
   /** Sends data other than frames, in order with the frames. No queue limits apply, so the sender must wait for each arrival before it sends more. */
-  carry (end: LinkEnd, sizeBytes: number, onArrival: () => void): void {
+  carry(end: LinkEnd, sizeBytes: number, onArrival: () => void): void {
     this.#enqueue(new Frame(end, undefined, undefined, sizeBytes + FRAME_OVERHEAD_BYTES, onArrival))
   }
 
   /** Replays the frames that are sent on the channel within `forUs`: each is delivered a second time, `delayUs` after it was sent. */
-  record (channel: ChannelName, forUs: number, delayUs: number): void {
+  record(channel: ChannelName, forUs: number, delayUs: number): void {
     this.#recorder.record(channel, forUs, delayUs)
   }
 
-  #enqueue (frame: Frame): void {
+  #enqueue(frame: Frame): void {
     if (this.#options.bandwidth === 0 && this.#transmitting === undefined) {
       if (this.#turnUs !== this.#events.nowUs) this.#turn.clear()
       this.#turnUs = this.#events.nowUs
@@ -133,12 +148,12 @@ export class Link {
     if (this.#transmitting === undefined) this.#transmitNext()
   }
 
-  #transmitNext (): void {
+  #transmitNext(): void {
     const piece = this.#waiting.nextPiece()
     this.#transmitting = piece
     if (piece === undefined) return
     const { bandwidth } = this.#options
-    this.#events.after(bandwidth === 0 ? 0 : Math.ceil(piece.sizeBytes * 1_000_000 / bandwidth), this.#transmitted)
+    this.#events.after(bandwidth === 0 ? 0 : Math.ceil((piece.sizeBytes * 1_000_000) / bandwidth), this.#transmitted)
   }
 
   readonly #transmitted = (): void => {
@@ -149,12 +164,12 @@ export class Link {
   }
 
   /** Lets the receiver know of bytes of large values, which it sees before their frame is complete. */
-  #count ({ channel, end }: Frame, sizeBytes: number): void {
+  #count({ channel, end }: Frame, sizeBytes: number): void {
     if (channel === 'values' && !this.isCut && !end.isSilent && !end.isBroken) end.other.peer.valueBytes += sizeBytes
   }
 
   /** Transmits a frame. Its random faults are decided here. Other faults, such as cuts, may still affect it on the way. */
-  #launch (frame: Frame): void {
+  #launch(frame: Frame): void {
     const number = this.#frameCount++
     const { end, channel } = frame
     if (this.isCut || end.isSilent || end.isBroken || !end.other.isOpen) {
@@ -168,34 +183,45 @@ export class Link {
       end.noticeIn(Math.min(options.cutNoticedUs, LOSS_NOTICED_US), 'a frame was lost')
       return
     }
-    if (channel !== undefined && (chance.oneIn(options.dropOneIn, number, PURPOSE.drop) || this.#host.isLost(end.owner.self, end.peer.id, channel))) return
+    if (
+      channel !== undefined &&
+      (chance.oneIn(options.dropOneIn, number, PURPOSE.drop) || this.#host.isLost(end.owner.self, end.peer.id, channel))
+    )
+      return
     frame.isCorrupt = chance.oneIn(options.corruptOneIn, number, PURPOSE.corrupt)
     const { nowUs } = this.#events
     const delayUs = this.#delayUs(number)
     let arrivalUs = nowUs + delayUs
     if (isRepeatable(channel) && chance.oneIn(options.reorderOneIn, number, PURPOSE.reorder)) {
       arrivalUs += exponential(REORDER_US + options.delayUs, chance.uint32(number, PURPOSE.reorderDelay))
-      this.#events.after(arrivalUs - nowUs, () => { this.arrive(frame) })
+      this.#events.after(arrivalUs - nowUs, () => {
+        this.arrive(frame)
+      })
     } else arrivalUs = end.inFlight.push(frame, arrivalUs)
     if (isRepeatable(channel) && chance.oneIn(options.duplicateOneIn, number, PURPOSE.duplicate)) {
       const laterUs = exponential(DUPLICATE_US, chance.uint32(number, PURPOSE.duplicateDelay))
-      this.#events.after(arrivalUs - nowUs + laterUs, () => { this.arrive(frame) })
+      this.#events.after(arrivalUs - nowUs + laterUs, () => {
+        this.arrive(frame)
+      })
     }
   }
 
   /** Loses a frame. Its sender will notice this later. */
-  #vanish (end: LinkEnd): void {
+  #vanish(end: LinkEnd): void {
     if (this.isCut) {
       end.isSilent = true
       end.noticeIn(this.#options.cutNoticedUs, 'no answer')
     } else if (!end.other.isOpen) {
       const back = end.other.link
-      end.noticeIn(back.isCut ? this.#options.cutNoticedUs : this.controlDelayUs() + back.controlDelayUs(), 'the other side knows nothing of this connection')
+      end.noticeIn(
+        back.isCut ? this.#options.cutNoticedUs : this.controlDelayUs() + back.controlDelayUs(),
+        'the other side knows nothing of this connection'
+      )
     }
   }
 
   /** Delivers a frame at the end of the link. */
-  arrive (frame: Frame): void {
+  arrive(frame: Frame): void {
     const { end, channel, payload } = frame
     if (frame.isDropped || end.isBroken || !end.other.isOpen) return
     if (this.isCut) {
@@ -208,12 +234,13 @@ export class Link {
     else frame.onArrival?.()
   }
 
-  #delayUs (number: number): number {
+  #delayUs(number: number): number {
     const { delayUs, jitterUs, tailOneIn, tailUs } = this.#options
     const chance = this.#chance
     let total = delayUs
     if (jitterUs > 0) total += exponential(jitterUs, chance.uint32(number, PURPOSE.jitter))
-    if (chance.oneIn(tailOneIn, number, PURPOSE.tail)) total += heavyTail(tailUs, chance.uint32(number, PURPOSE.tailLength))
+    if (chance.oneIn(tailOneIn, number, PURPOSE.tail))
+      total += heavyTail(tailUs, chance.uint32(number, PURPOSE.tailLength))
     return total
   }
 }
@@ -221,9 +248,13 @@ export class Link {
 /** Maximum delay in µs, almost nine minutes, so that all intermediate results are exact integers. */
 const DELAY_US_MAX = 2 ** 29 - 1
 
-function checked (options: LinkOptions): LinkOptions {
-  for (const value of Object.values(options)) assert(Number.isSafeInteger(value) && value >= 0, 'a link\'s options must be non-negative integers')
-  assert(options.delayUs <= DELAY_US_MAX && options.jitterUs <= DELAY_US_MAX && options.tailUs <= DELAY_US_MAX, `a delay is at most ${DELAY_US_MAX} µs`)
+function checked(options: LinkOptions): LinkOptions {
+  for (const value of Object.values(options))
+    assert(Number.isSafeInteger(value) && value >= 0, "a link's options must be non-negative integers")
+  assert(
+    options.delayUs <= DELAY_US_MAX && options.jitterUs <= DELAY_US_MAX && options.tailUs <= DELAY_US_MAX,
+    `a delay is at most ${DELAY_US_MAX} µs`
+  )
   return options
 }
 
@@ -232,4 +263,5 @@ function checked (options: LinkOptions): LinkOptions {
  * requests and handshakes rely on the transport's streams. These streams never repeat or reorder anything, because libp2p's encryption (noise)
  * numbers every message.
  */
-const isRepeatable = (channel: ChannelName | undefined): boolean => channel === 'replication' || channel === 'urgent' || channel === 'membership'
+const isRepeatable = (channel: ChannelName | undefined): boolean =>
+  channel === 'replication' || channel === 'urgent' || channel === 'membership'

@@ -19,27 +19,32 @@ export class Recorder {
   #recordings: Recording[] = []
 
   /** @param again delivers a frame once more */
-  constructor (events: EventQueue, again: (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array) => void) {
+  constructor(
+    events: EventQueue,
+    again: (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array) => void
+  ) {
     this.#events = events
     this.#again = again
   }
 
-  get isRecording (): boolean {
+  get isRecording(): boolean {
     return this.#recordings.length > 0
   }
 
   /** Records the channel's frames for the next `forUs` µs; each frame is replayed `delayUs` µs after it was sent. */
-  record (channel: ChannelName, forUs: number, delayUs: number): void {
+  record(channel: ChannelName, forUs: number, delayUs: number): void {
     this.#recordings.push({ channel, untilUs: this.#events.nowUs + forUs, delayUs, left: REPLAYED_FRAMES_MAX })
   }
 
-  take (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  take(from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const { nowUs } = this.#events
     this.#recordings = this.#recordings.filter((recording) => recording.untilUs >= nowUs)
     for (const recording of this.#recordings) {
       if (recording.channel !== channel || recording.left === 0) continue
       recording.left--
-      this.#events.after(recording.delayUs, () => { this.#again(from, to, channel, payload) })
+      this.#events.after(recording.delayUs, () => {
+        this.#again(from, to, channel, payload)
+      })
     }
   }
 }

@@ -11,9 +11,9 @@ const SIGNAL_BYTES = 16
 export interface SnapshotHost {
   readonly events: EventQueue
   /** Waits for a promise. The simulation does not run its next event until the promise has settled. */
-  await<Result> (promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void
+  await<Result>(promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void
   /** Called when the stream has ended for both sides. */
-  forget (stream: SnapshotStream): void
+  forget(stream: SnapshotStream): void
 }
 
 /** One snapshot in transfer. The receiver requests each frame, and ends the stream with an answer. */
@@ -28,7 +28,13 @@ export class SnapshotStream implements EndStream {
   #isReceiverOver = false
   #progressUs: number
 
-  constructor (host: SnapshotHost, number: number, sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void) {
+  constructor(
+    host: SnapshotHost,
+    number: number,
+    sender: End,
+    frames: AsyncIterable<Uint8Array>,
+    done: (error: string | undefined) => void
+  ) {
     this.#host = host
     this.number = number
     this.sender = sender
@@ -40,58 +46,76 @@ export class SnapshotStream implements EndStream {
     this.receiver.streams.push(this)
     sender.link.carry(sender, SIGNAL_BYTES, () => {
       if (this.#isReceiverOver) return
-      if (this.receiver.peer.isTrusted) this.receiver.owner.notify({ kind: 'snapshot-opened', stream: number, peer: this.receiver.peer.id })
+      if (this.receiver.peer.isTrusted)
+        this.receiver.owner.notify({ kind: 'snapshot-opened', stream: number, peer: this.receiver.peer.id })
       else this.answer('the sender is not accepted here')
     })
     this.#watch()
   }
 
   /** The receiver requests a frame. */
-  next (): void {
+  next(): void {
     if (this.#isSenderOver || this.#isReceiverOver) return
     this.#progressUs = this.#host.events.nowUs
-    this.#host.await(this.#frames.next(), (result) => {
-      if (this.#isSenderOver) return
-      if (result.done === true) this.sender.link.carry(this.sender, SIGNAL_BYTES, () => { this.#tellReceiver(undefined) })
-      else {
-        const payload = result.value
-        if (payload.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
-          this.#fail(`a snapshot frame of ${payload.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`)
-          return
+    this.#host.await(
+      this.#frames.next(),
+      (result) => {
+        if (this.#isSenderOver) return
+        if (result.done === true)
+          this.sender.link.carry(this.sender, SIGNAL_BYTES, () => {
+            this.#tellReceiver(undefined)
+          })
+        else {
+          const payload = result.value
+          if (payload.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
+            this.#fail(
+              `a snapshot frame of ${payload.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`
+            )
+            return
+          }
+          this.sender.link.carry(this.sender, payload.length, () => {
+            this.#arrived(payload)
+          })
         }
-        this.sender.link.carry(this.sender, payload.length, () => { this.#arrived(payload) })
+      },
+      (error) => {
+        this.#fail(error instanceof Error ? error.message : String(error))
       }
-    }, (error) => { this.#fail(error instanceof Error ? error.message : String(error)) })
+    )
   }
 
   /** Aborts the stream from the sender's side. */
-  #fail (reason: string): void {
-    this.sender.link.carry(this.sender, SIGNAL_BYTES, () => { this.#endReceiver(reason) })
+  #fail(reason: string): void {
+    this.sender.link.carry(this.sender, SIGNAL_BYTES, () => {
+      this.#endReceiver(reason)
+    })
     this.#endSender(reason)
   }
 
   /** Ends the stream from the receiver's side. @param error why the receiver gives up, or undefined if it has received everything */
-  answer (error: string | undefined): void {
+  answer(error: string | undefined): void {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
-    this.receiver.link.carry(this.receiver, SIGNAL_BYTES, () => { this.#endSender(error === undefined ? undefined : `the receiver gave up: ${error}`) })
+    this.receiver.link.carry(this.receiver, SIGNAL_BYTES, () => {
+      this.#endSender(error === undefined ? undefined : `the receiver gave up: ${error}`)
+    })
     this.#forgetIfOver()
   }
 
   /** Called when the connection has closed at `end`. Ends the stream for that side only: the other side will notice the closure on its own. */
-  endClosed (end: End): void {
+  endClosed(end: End): void {
     const reason = 'the connection closed before the end'
     if (end === this.sender) this.#endSender(reason)
     else this.#endReceiver(reason)
   }
 
-  #arrived (payload: Uint8Array): void {
+  #arrived(payload: Uint8Array): void {
     if (this.#isReceiverOver) return
     this.#progressUs = this.#host.events.nowUs
     this.receiver.owner.notify({ kind: 'snapshot-frame', stream: this.number, payload })
   }
 
-  #watch (): void {
+  #watch(): void {
     const { events } = this.#host
     events.after(this.#progressUs + STALL_US - events.nowUs, () => {
       if (this.#isSenderOver && this.#isReceiverOver) return
@@ -105,27 +129,34 @@ export class SnapshotStream implements EndStream {
     })
   }
 
-  #endSender (error: string | undefined): void {
+  #endSender(error: string | undefined): void {
     if (this.#isSenderOver) return
     this.#isSenderOver = true
     const returned = this.#frames.return?.()
-    if (returned !== undefined) this.#host.await(returned, () => {}, () => {})
-    this.#host.events.after(0, () => { if (this.sender.owner.isAlive) this.#done(error) })
+    if (returned !== undefined)
+      this.#host.await(
+        returned,
+        () => {},
+        () => {}
+      )
+    this.#host.events.after(0, () => {
+      if (this.sender.owner.isAlive) this.#done(error)
+    })
     this.#forgetIfOver()
   }
 
-  #endReceiver (error: string | undefined): void {
+  #endReceiver(error: string | undefined): void {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
     this.#tellReceiver(error)
     this.#forgetIfOver()
   }
 
-  #tellReceiver (error: string | undefined): void {
+  #tellReceiver(error: string | undefined): void {
     this.receiver.owner.notify({ kind: 'snapshot-closed', stream: this.number, error })
   }
 
-  #forgetIfOver (): void {
+  #forgetIfOver(): void {
     if (!this.#isSenderOver || !this.#isReceiverOver) return
     for (const { streams } of [this.sender, this.receiver]) {
       const at = streams.indexOf(this)

@@ -32,18 +32,23 @@ export class StreamTurns {
   /** The streams that have something to send, in the order of their turns. */
   readonly #streams = new Map<ChannelName | undefined, Stream>()
 
-  constructor (limits: ChannelLimits) {
+  constructor(limits: ChannelLimits) {
     this.#limits = limits
   }
 
-  push (frame: Frame): void {
-    const stream = this.#streams.get(frame.channel) ?? { queue: new ChannelQueue<Frame>(this.#limits, true), begun: undefined, leftBytes: 0, turnBytes: PIECE_BYTES }
+  push(frame: Frame): void {
+    const stream = this.#streams.get(frame.channel) ?? {
+      queue: new ChannelQueue<Frame>(this.#limits, true),
+      begun: undefined,
+      leftBytes: 0,
+      turnBytes: PIECE_BYTES
+    }
     this.#streams.set(frame.channel, stream)
     stream.queue.push(frame)
   }
 
   /** Removes and returns the next piece, or undefined if no frame is waiting. Frames of closed connections are dropped. */
-  nextPiece (): Piece | undefined {
+  nextPiece(): Piece | undefined {
     for (const [channel, stream] of this.#streams) {
       while (stream.begun?.end.isOpen !== true && stream.queue.count > 0) {
         stream.begun = stream.queue.shift()
@@ -64,7 +69,7 @@ export class StreamTurns {
     return undefined
   }
 
-  #endTurnIfOver (channel: ChannelName | undefined, stream: Stream): void {
+  #endTurnIfOver(channel: ChannelName | undefined, stream: Stream): void {
     const isEmpty = stream.begun === undefined && stream.queue.count === 0
     if (!isEmpty && stream.turnBytes > 0) return
     this.#streams.delete(channel)

@@ -23,7 +23,8 @@ const INCUMBENT_ANSWER_US = 1_500_000
 const GARBLE_BYTES_MAX = 512
 
 /** Whether the other end of this connection would answer a ping. */
-const answers = (end: End): boolean => end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
+const answers = (end: End): boolean =>
+  end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
 
 /**
  * All links between the addresses of one simulation. Open connections are ordered and reliable, like TCP. Each
@@ -51,7 +52,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * @param options the default options of all links
    * @param limits the limits of the send queues, in which frames wait for a slow link or for a dial to complete
    */
-  constructor (events: EventQueue, seed: string, options: LinkOptions, limits: ChannelLimits = channelLimits) {
+  constructor(events: EventQueue, seed: string, options: LinkOptions, limits: ChannelLimits = channelLimits) {
     this.events = events
     this.#seed = seed
     this.#common = options
@@ -59,28 +60,28 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /** The number of pending promises that snapshot streams are waiting for. The simulation lets them settle before it runs the next event. */
-  get unsettledCount (): number {
+  get unsettledCount(): number {
     return this.#unsettledCount
   }
 
-  attach (endpoint: VirtualTransport): void {
+  attach(endpoint: VirtualTransport): void {
     this.#endpoints.set(endpoint.address, endpoint)
   }
 
-  detach (endpoint: VirtualTransport): void {
+  detach(endpoint: VirtualTransport): void {
     if (this.#endpoints.get(endpoint.address) === endpoint) this.#endpoints.delete(endpoint.address)
   }
 
-  at (address: string): VirtualTransport | undefined {
+  at(address: string): VirtualTransport | undefined {
     return this.#endpoints.get(address)
   }
 
-  isUnreachable (address: string): boolean {
+  isUnreachable(address: string): boolean {
     return this.#unreachable.has(address)
   }
 
   /** From now on, dials to this address get no answer, not even a refusal. */
-  makeUnreachable (address: string): void {
+  makeUnreachable(address: string): void {
     this.#unreachable.add(address)
   }
 
@@ -88,7 +89,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * Moves the process at an address to a new one, if a process is running there. Its connections die silently, and the old address becomes
    * unreachable. Cuts and options of the old address's links do not apply to the new one.
    */
-  readdress (from: string, to: string): void {
+  readdress(from: string, to: string): void {
     this.makeUnreachable(from)
     const endpoint = this.at(from)
     if (endpoint === undefined) return
@@ -101,7 +102,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.attach(endpoint)
   }
 
-  lookUp (asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined {
+  lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined {
     const reached = new Set([asker])
     for (const endpoint of reached) {
       for (const end of endpoint.ends()) {
@@ -113,7 +114,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     return undefined
   }
 
-  link (from: string, to: string): Link {
+  link(from: string, to: string): Link {
     let links = this.#links.get(from)
     if (links === undefined) {
       links = new Map()
@@ -128,57 +129,57 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /** Sets the default options of all links. */
-  setDefault (options: LinkOptions): void {
+  setDefault(options: LinkOptions): void {
     this.#common = options
     for (const link of this.#allLinks()) link.rebase(options)
   }
 
   /** Overrides options for one direction of a link, on top of earlier overrides. Passing undefined restores the defaults. */
-  setLink (from: string, to: string, options: Partial<LinkOptions> | undefined): void {
+  setLink(from: string, to: string, options: Partial<LinkOptions> | undefined): void {
     this.link(from, to).configure(this.#common, options)
   }
 
   /** Resets all links to the default options. */
-  resetLinks (): void {
+  resetLinks(): void {
     for (const link of this.#allLinks()) link.configure(this.#common, undefined)
   }
 
   /** Ends all losses and long delays; cuts remain. */
-  calm (): void {
+  calm(): void {
     this.#common = calmLink
     this.resetLinks()
   }
 
-  isCut (from: string, to: string): boolean {
+  isCut(from: string, to: string): boolean {
     return this.link(from, to).isCut
   }
 
   /** Cuts the link from `from` to `to`, in this direction only. */
-  cut (from: string, to: string): void {
+  cut(from: string, to: string): void {
     const link = this.link(from, to)
     link.isCut = true
     this.#cuts.add(link)
   }
 
   /** Ends all cuts and half-open connections. Connections that have lost frames are reset, so that both sides reconnect. */
-  heal (): void {
+  heal(): void {
     for (const link of this.#cuts) link.isCut = false
     this.#cuts.clear()
     for (const endpoint of this.#endpoints.values()) for (const end of endpoint.ends()) end.mend()
   }
 
   /** Breaks the connections between two addresses; frames in flight are lost. */
-  reset (from: string, to: string): void {
+  reset(from: string, to: string): void {
     for (const end of this.#ends(from, to)) end.reset('reset')
   }
 
   /** `to` closes its connection with `from`, but `from` notices only after `forUs`; frames that `from` sends until then are lost. */
-  halfOpen (from: string, to: string, forUs: number): void {
+  halfOpen(from: string, to: string, forUs: number): void {
     for (const end of this.#ends(from, to)) end.makeHalfOpen(forUs)
   }
 
   /** A firewall or a NAT forgets the open connections between two addresses, and silently drops their packets; new connections work. */
-  forgetFlows (from: string, to: string): void {
+  forgetFlows(from: string, to: string): void {
     for (const end of this.#ends(from, to)) {
       end.forgotten()
       end.other.forgotten()
@@ -189,36 +190,41 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * Every frame that `from` sends to `to` on `channel` during the next `forUs` is delivered a second time, `delayUs` after it was sent. This happens
    * even if the connection has been replaced since then, or the same peer runs in a new process.
    */
-  replay (from: string, to: string, channel: ChannelName, forUs: number, delayUs: number): void {
+  replay(from: string, to: string, channel: ChannelName, forUs: number, delayUs: number): void {
     this.link(from, to).record(channel, forUs, delayUs)
   }
 
   /** Delivers a frame of random bytes from an authenticated peer, if the two are connected when it arrives. */
-  garble (from: string, to: string, channel: ChannelName, random: Prng): void {
+  garble(from: string, to: string, channel: ChannelName, random: Prng): void {
     const payload = Buffer.alloc(random.between(1, Math.min(GARBLE_BYTES_MAX, this.limits[channel].frameBytesMax)))
     for (let at = 0; at < payload.length; at++) payload[at] = random.below(256)
     this.forge(from, to, channel, payload)
   }
 
   /** Delivers a frame that `from` never sent, if the two are connected when it arrives. */
-  forge (from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  forge(from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     const sender = this.at(from)?.self
     const receiver = this.at(to)?.self
     if (sender === undefined || receiver === undefined) return
     const link = this.link(from, to)
-    this.events.after(link.controlDelayUs(), () => { this.inject(link, sender, receiver, channel, payload) })
+    this.events.after(link.controlDelayUs(), () => {
+      this.inject(link, sender, receiver, channel, payload)
+    })
   }
 
-  inject (link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  inject(link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const receiver = this.at(link.to)
     if (link.isCut || this.at(link.from)?.self !== from || receiver?.self !== to) return
     if (this.#ends(link.from, link.to).some((end) => end.isSound)) receiver.receive(from, channel, payload)
   }
 
-  connect (dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void {
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void {
     const own = dialler.peer(dialled.self)
     const others = dialled.peer(dialler.self)
-    const rivals = [...own.ends.filter((end) => end.other.owner !== dialled), ...others.ends.filter((end) => end.other.owner !== dialler)]
+    const rivals = [
+      ...own.ends.filter((end) => end.other.owner !== dialled),
+      ...others.ends.filter((end) => end.other.owner !== dialler)
+    ]
     if (rivals.length > 0) {
       this.#compete(dialler, dialled, rivals, isAsked)
       return
@@ -227,7 +233,9 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     const dead = [...own.ends, ...others.ends]
     if (!isConnected) {
       // Each side pings the other on the old connection, gets no answer, and closes it.
-      this.events.after(INCUMBENT_ANSWER_US, () => { for (const end of dead) end.close('this connection does not answer, but a newer one does') })
+      this.events.after(INCUMBENT_ANSWER_US, () => {
+        for (const end of dead) end.close('this connection does not answer, but a newer one does')
+      })
       const otherEnd = { owner: dialled, peer: others, link: this.link(dialled.address, dialler.address) }
       joinEnds({ owner: dialler, peer: own, link: this.link(dialler.address, dialled.address) }, otherEnd)
     }
@@ -239,7 +247,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * Decides between two processes with the same identity: one that is already connected, and one that connects now. If the first one answers, it
    * stays, and the second one is refused. Otherwise the second one replaces it, after the same timeout as in the real transport.
    */
-  #compete (dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
+  #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
     if (rivals.some(answers)) {
       if (rivals.some((end) => end.owner === dialler && answers(end))) this.#refuse(dialler, dialled)
       if (rivals.some((end) => end.owner === dialled && answers(end))) this.#refuse(dialled, dialler)
@@ -253,22 +261,35 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /** Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to that process. */
-  #refuse (by: VirtualTransport, rival: VirtualTransport): void {
+  #refuse(by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)
     by.notify({
-      kind: 'duplicate-connected', peer: rival.self, remote: rival.address as Multiaddr,
-      refuse: (frame) => { this.events.after(back.controlDelayUs(), () => { rival.refused(by.self, by.address, frame) }) }
+      kind: 'duplicate-connected',
+      peer: rival.self,
+      remote: rival.address as Multiaddr,
+      refuse: (frame) => {
+        this.events.after(back.controlDelayUs(), () => {
+          rival.refused(by.self, by.address, frame)
+        })
+      }
     })
   }
 
-  openSnapshot (sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
     const { other: receiver, link } = sender
-    const refuse = (reason: string): void => { this.events.after(2 * link.controlDelayUs(), () => { if (sender.owner.isAlive) done(reason) }) }
+    const refuse = (reason: string): void => {
+      this.events.after(2 * link.controlDelayUs(), () => {
+        if (sender.owner.isAlive) done(reason)
+      })
+    }
     if (receiver.streams.filter((stream) => stream.receiver === receiver).length >= snapshotLimits.perPeerMax) {
       refuse('the other side takes no more streams of this kind')
       return
     }
-    if ([...this.#snapshots.values()].filter((stream) => stream.receiver.owner === receiver.owner).length >= snapshotLimits.totalMax) {
+    if (
+      [...this.#snapshots.values()].filter((stream) => stream.receiver.owner === receiver.owner).length >=
+      snapshotLimits.totalMax
+    ) {
       refuse('the receiver gave up: too many snapshots at once')
       return
     }
@@ -276,33 +297,38 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.#snapshots.set(number, new SnapshotStream(this, number, sender, frames, done))
   }
 
-  snapshot (receiver: VirtualTransport, number: number): SnapshotStream | undefined {
+  snapshot(receiver: VirtualTransport, number: number): SnapshotStream | undefined {
     const stream = this.#snapshots.get(number)
     return stream?.receiver.owner === receiver ? stream : undefined
   }
 
-  forget (stream: SnapshotStream): void {
+  forget(stream: SnapshotStream): void {
     this.#snapshots.delete(stream.number)
   }
 
-  await<Result> (promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void {
+  await<Result>(promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void {
     this.#unsettledCount++
-    void promise.then((result) => {
-      this.#unsettledCount--
-      settled(result)
-    }, (error: unknown) => {
-      this.#unsettledCount--
-      failed(error)
-    })
+    void promise.then(
+      (result) => {
+        this.#unsettledCount--
+        settled(result)
+      },
+      (error: unknown) => {
+        this.#unsettledCount--
+        failed(error)
+      }
+    )
   }
 
-  #ends (from: string, to: string): End[] {
+  #ends(from: string, to: string): End[] {
     const sender = this.at(from)
     const receiver = this.at(to)
-    return sender === undefined || receiver === undefined ? [] : sender.peer(receiver.self).ends.filter((end) => end.other.owner === receiver)
+    return sender === undefined || receiver === undefined
+      ? []
+      : sender.peer(receiver.self).ends.filter((end) => end.other.owner === receiver)
   }
 
-  * #allLinks (): Generator<Link, void, undefined> {
-    for (const links of this.#links.values()) yield * links.values()
+  *#allLinks(): Generator<Link, void, undefined> {
+    for (const links of this.#links.values()) yield* links.values()
   }
 }

@@ -26,25 +26,27 @@ export interface TransportNetwork {
   /** Called when a frame is passed to a transport, even if it is lost later. */
   readonly onSent: ((from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array) => void) | undefined
   /** Called when a frame reaches a process, with the same array that was sent, not a copy. */
-  readonly onDelivered: ((to: VirtualTransport, from: PeerId, channel: ChannelName, payload: Uint8Array) => void) | undefined
-  attach (endpoint: VirtualTransport): void
-  detach (endpoint: VirtualTransport): void
+  readonly onDelivered:
+    | ((to: VirtualTransport, from: PeerId, channel: ChannelName, payload: Uint8Array) => void)
+    | undefined
+  attach(endpoint: VirtualTransport): void
+  detach(endpoint: VirtualTransport): void
   /** The running process at an address; undefined if there is none. */
-  at (address: string): VirtualTransport | undefined
+  at(address: string): VirtualTransport | undefined
   /** Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that address. */
-  isUnreachable (address: string): boolean
+  isUnreachable(address: string): boolean
   /** The process with this peer id, if a chain of working connections leads to it from `asker`; otherwise undefined. */
-  lookUp (asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
+  lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
   /** One direction between two addresses. */
-  link (from: string, to: string): Link
+  link(from: string, to: string): Link
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
    * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its own to send a frame
    */
-  connect (dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void
-  openSnapshot (sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void
+  openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
   /** Looks up one of the incoming snapshot streams of `receiver` by its number. */
-  snapshot (receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
+  snapshot(receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
 }
 
 /**
@@ -66,7 +68,13 @@ export class VirtualTransport implements Transport, EndOwner {
   readonly #dials = new Set<Multiaddr>()
   #isAlive = true
 
-  constructor (network: TransportNetwork, self: PeerId, address: Multiaddr, deliver: (input: TransportInput) => void, unreachable: readonly Multiaddr[] = []) {
+  constructor(
+    network: TransportNetwork,
+    self: PeerId,
+    address: Multiaddr,
+    deliver: (input: TransportInput) => void,
+    unreachable: readonly Multiaddr[] = []
+  ) {
     this.#network = network
     this.events = network.events
     this.self = self
@@ -76,35 +84,35 @@ export class VirtualTransport implements Transport, EndOwner {
     network.attach(this)
   }
 
-  get isAlive (): boolean {
+  get isAlive(): boolean {
     return this.#isAlive
   }
 
   /** To be called when the process has ended. Its frames in flight still arrive, and then the other sides notice that the connections are closed. */
-  kill (): void {
+  kill(): void {
     if (!this.#isAlive) return
     this.#isAlive = false
     this.#network.detach(this)
     for (const end of this.ends()) end.die()
   }
 
-  notify (input: TransportInput): void {
+  notify(input: TransportInput): void {
     if (this.#isAlive) this.#deliver(input)
   }
 
   /** Delivers a frame to the node. */
-  receive (peer: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  receive(peer: PeerId, channel: ChannelName, payload: Uint8Array): void {
     if (!this.#isAlive || (payload.length > UNTRUSTED_FRAME_SIZE_BYTES_MAX && !this.peer(peer).isTrusted)) return
     this.#network.onDelivered?.(this, peer, channel, payload)
     this.#deliver({ kind: 'frame', peer, channel, payload })
   }
 
   /** All connections that this side considers open, in the order in which their peers were first seen. */
-  ends (): End[] {
+  ends(): End[] {
     return [...this.#peers.values()].flatMap((peer) => peer.ends)
   }
 
-  peer (id: PeerId): Peer {
+  peer(id: PeerId): Peer {
     let peer = this.#peers.get(id)
     if (peer === undefined) {
       peer = new Peer(id)
@@ -114,7 +122,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /** To be called when a connection has ended. If it was the last one with this peer, the node is notified. */
-  closed (peer: Peer, reason: string): void {
+  closed(peer: Peer, reason: string): void {
     if (peer.ends.length > 0) return
     peer.isTrusted = false
     this.notify({ kind: 'peer-disconnected', peer: peer.id, reason })
@@ -124,20 +132,21 @@ export class VirtualTransport implements Transport, EndOwner {
    * To be called when a connection is open. Sends the frames that have waited for it.
    * @param isNews whether to notify the node. True if this is the only connection with the peer, or if the node requested the dial.
    */
-  connected (peer: Peer, remote: string, isNews: boolean): void {
+  connected(peer: Peer, remote: string, isNews: boolean): void {
     peer.isRefusing = false
     if (isNews) this.notify({ kind: 'peer-connected', peer: peer.id, remote: remote as Multiaddr })
     const { waiting } = peer
     peer.waiting = undefined
     const [end] = peer.ends
-    for (let frame = waiting?.shift(); frame !== undefined; frame = waiting?.shift()) end?.link.send(end, frame.channel, frame.payload)
+    for (let frame = waiting?.shift(); frame !== undefined; frame = waiting?.shift())
+      end?.link.send(end, frame.channel, frame.payload)
   }
 
   /**
    * To be called when the peer `by` refuses this process, because `by` is already connected to another process with our peer id. `frame` has the
    * reason.
    */
-  refused (by: PeerId, remote: string, frame: Uint8Array): void {
+  refused(by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
     peer.waiting = undefined
     if (peer.ends.length > 0) return // this process is connected to another process with that peer's identity, so the refusal does not matter
@@ -151,24 +160,24 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  multiaddrs (): readonly Multiaddr[] {
+  multiaddrs(): readonly Multiaddr[] {
     return [...this.#unreachable, this.address].map((address) => `${address}/p2p/${this.self}` as Multiaddr)
   }
 
-  isConnected (peer: PeerId): boolean {
+  isConnected(peer: PeerId): boolean {
     const known = this.#peers.get(peer)
     return known !== undefined && (known.ends.length > 0 || known.isRefusing)
   }
 
-  arrivedValueBytes (peer: PeerId): number {
+  arrivedValueBytes(peer: PeerId): number {
     return this.#peers.get(peer)?.valueBytes ?? 0
   }
 
-  setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
+  setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     this.peer(peer).addresses = multiaddrs.map((multiaddr) => multiaddr.split('/p2p/')[0] ?? '')
   }
 
-  dial (multiaddr: Multiaddr): void {
+  dial(multiaddr: Multiaddr): void {
     if (!this.#isAlive || this.#dials.has(multiaddr)) return
     this.#dials.add(multiaddr)
     const [address, expected] = multiaddr.split('/p2p/') as [string, PeerId | undefined]
@@ -177,7 +186,10 @@ export class VirtualTransport implements Transport, EndOwner {
       this.#dials.delete(multiaddr)
       this.notify({ kind: 'dial-failed', target: multiaddr, reason, refused })
     }
-    if (!address.startsWith('/')) this.events.after(0, () => { failed(`${multiaddr} is not a multiaddr`, false) })
+    if (!address.startsWith('/'))
+      this.events.after(0, () => {
+        failed(`${multiaddr} is not a multiaddr`, false)
+      })
     else if (known !== undefined && known.ends.length > 0) {
       this.events.after(0, () => {
         this.#dials.delete(multiaddr)
@@ -192,7 +204,7 @@ export class VirtualTransport implements Transport, EndOwner {
     }
   }
 
-  send (peerId: PeerId, channel: ChannelName, bytes: Bytes): void {
+  send(peerId: PeerId, channel: ChannelName, bytes: Bytes): void {
     if (!this.#isAlive || peerId === this.self) return
     const frame = joinBytes(bytes)
     const network = this.#network
@@ -207,7 +219,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /** Dials a peer to send a frame; frames that are sent in the meantime wait for the same dial. */
-  #dialFor (peer: Peer, frame: WaitingFrame): void {
+  #dialFor(peer: Peer, frame: WaitingFrame): void {
     const waiting = new ChannelQueue<WaitingFrame>(this.#network.limits, false)
     waiting.push(frame)
     peer.waiting = waiting
@@ -216,33 +228,58 @@ export class VirtualTransport implements Transport, EndOwner {
       peer.waiting = undefined
       this.notify({ kind: 'dial-failed', target: peer.id, reason, refused })
     }
-    if (peer.addresses.length === 0) this.events.after(0, () => { failed('no address of this peer is known', false) })
-    else this.#dial(peer.addresses, peer.id, failed, (other) => { this.#network.connect(this, other, false) })
+    if (peer.addresses.length === 0)
+      this.events.after(0, () => {
+        failed('no address of this peer is known', false)
+      })
+    else
+      this.#dial(peer.addresses, peer.id, failed, (other) => {
+        this.#network.connect(this, other, false)
+      })
   }
 
   /** Dials all addresses in parallel. The first one that leads to the expected peer is used. */
-  #dial (addresses: readonly string[], expected: PeerId, failed: DialFailed, reached: (other: VirtualTransport) => void): void {
+  #dial(
+    addresses: readonly string[],
+    expected: PeerId,
+    failed: DialFailed,
+    reached: (other: VirtualTransport) => void
+  ): void {
     const reasons: string[] = []
     let isReached = false
     let areAllRefused = true
     for (const address of addresses) {
-      this.#dialOne(address, expected, (reason, refused) => {
-        areAllRefused &&= refused
-        if (reasons.push(reason) === addresses.length) failed(reasons.join('; '), areAllRefused)
-      }, (other) => {
-        if (!isReached) reached(other)
-        isReached = true
-      })
+      this.#dialOne(
+        address,
+        expected,
+        (reason, refused) => {
+          areAllRefused &&= refused
+          if (reasons.push(reason) === addresses.length) failed(reasons.join('; '), areAllRefused)
+        },
+        (other) => {
+          if (!isReached) reached(other)
+          isReached = true
+        }
+      )
     }
   }
 
-  #dialOne (address: string, expected: PeerId | undefined, failed: DialFailed, reached: (other: VirtualTransport) => void): void {
+  #dialOne(
+    address: string,
+    expected: PeerId | undefined,
+    failed: DialFailed,
+    reached: (other: VirtualTransport) => void
+  ): void {
     const link = this.#network.link(this.address, address)
     this.events.after(DIAL_TRIPS * link.controlDelayUs(), () => {
       if (!this.#isAlive) return
       const other = this.#network.at(address)
-      const isSilent = link.isCut || this.#network.link(address, this.address).isCut || this.#network.isUnreachable(address)
-      if (isSilent) this.events.after(DIAL_TIMEOUT_US, () => { failed(`no answer within ${DIAL_TIMEOUT_US / 1000} ms`, false) })
+      const isSilent =
+        link.isCut || this.#network.link(address, this.address).isCut || this.#network.isUnreachable(address)
+      if (isSilent)
+        this.events.after(DIAL_TIMEOUT_US, () => {
+          failed(`no answer within ${DIAL_TIMEOUT_US / 1000} ms`, false)
+        })
       else if (other === this) failed('self', false)
       else if (other === undefined) failed(`nothing listens at ${address}`, true)
       else if (expected !== undefined && other.self !== expected) failed('another node answers at this address', false)
@@ -250,37 +287,44 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  hangUp (peerId: PeerId): void {
+  hangUp(peerId: PeerId): void {
     // as in the real transport, frames sent in the same turn are still delivered
-    this.events.after(0, () => { for (const end of [...this.#peers.get(peerId)?.ends ?? []]) end.close('closed by this node') })
+    this.events.after(0, () => {
+      for (const end of [...(this.#peers.get(peerId)?.ends ?? [])]) end.close('closed by this node')
+    })
   }
 
   /** Ignores `_isMember`: the real transport uses it to cap the memory for partly received frames of non-members, but here frames arrive whole. */
-  trust (peer: PeerId, _isMember?: boolean): void {
+  trust(peer: PeerId, _isMember?: boolean): void {
     this.peer(peer).isTrusted = true
   }
 
   /** As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer knows its current addresses. */
-  findAddresses (peer: PeerId): void {
+  findAddresses(peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)
     if (found === undefined) return
     const delayUs = FIND_TRIPS * this.#network.link(this.address, found.address).controlDelayUs()
-    this.events.after(delayUs, () => { this.notify({ kind: 'peer-found', peer, multiaddrs: found.multiaddrs() }) })
+    this.events.after(delayUs, () => {
+      this.notify({ kind: 'peer-found', peer, multiaddrs: found.multiaddrs() })
+    })
   }
 
-  discover (): void {} // simulated nodes join by address
+  discover(): void {} // simulated nodes join by address
 
-  sendSnapshot (peerId: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  sendSnapshot(peerId: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
     const [end] = this.peer(peerId).ends
-    if (end === undefined) this.events.after(0, () => { if (this.#isAlive) done('the peer is not connected') })
+    if (end === undefined)
+      this.events.after(0, () => {
+        if (this.#isAlive) done('the peer is not connected')
+      })
     else this.#network.openSnapshot(end, frames, done)
   }
 
-  snapshotNext (stream: number): void {
+  snapshotNext(stream: number): void {
     this.#network.snapshot(this, stream)?.next()
   }
 
-  snapshotClose (stream: number, error: string | undefined): void {
+  snapshotClose(stream: number, error: string | undefined): void {
     this.#network.snapshot(this, stream)?.answer(error)
   }
 }

@@ -24,14 +24,14 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
   /** Partitions whose replicas the batch retires. The Raft group has removed such a replica, and only its term and vote are kept. */
   readonly #retiring = new Set<number>()
 
-  constructor (node: NodeModel, checks: ClusterChecks, facts: FactReporter) {
+  constructor(node: NodeModel, checks: ClusterChecks, facts: FactReporter) {
     super(node)
     this.#checks = checks
     this.#facts = facts
   }
 
   /** A batch begins. */
-  begin (atUs: number, node: NodeModel, operations: readonly DiskOperation[]): void {
+  begin(atUs: number, node: NodeModel, operations: readonly DiskOperation[]): void {
     this.atUs = atUs
     this.#retiring.clear()
     for (const { kind, key } of operations) if (kind === 'put' && isRetiredKey(key)) this.#retiring.add(numberAt(key))
@@ -41,45 +41,60 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
     if (this.touched.length > 0) this.touched.length = 0
   }
 
-  override batch (number: number): void {
+  override batch(number: number): void {
     this.numbered++
     if (this.#isBare && number === this.node.batch) return // a node tests its disk by writing the last batch number again
     this.#checks.batch(this.node, number)
   }
 
-  override map (map: MapView): void {
+  override map(map: MapView): void {
     this.#checks.learn(map)
     super.map(map)
   }
 
-  override hardState (partition: number, term: number, vote: number, commitIndex: number): ReturnType<ModelWriter['hardState']> {
+  override hardState(
+    partition: number,
+    term: number,
+    vote: number,
+    commitIndex: number
+  ): ReturnType<ModelWriter['hardState']> {
     const replica = this.node.replica(partition)
     // A retired replica keeps only its term and vote, so its commit index may decrease.
-    this.#checks.hardState(replica, term, vote, this.#retiring.has(partition) ? Math.max(commitIndex, replica.commitIndex) : commitIndex)
+    this.#checks.hardState(
+      replica,
+      term,
+      vote,
+      this.#retiring.has(partition) ? Math.max(commitIndex, replica.commitIndex) : commitIndex
+    )
     if (term !== replica.term || vote !== replica.vote) this.node.isReportUrgent = true
     return super.hardState(partition, term, vote, commitIndex)
   }
 
-  override log (partition: number, record: LogRecord, hashes: readonly number[], configurations: readonly SeenConfiguration[]): void {
+  override log(
+    partition: number,
+    record: LogRecord,
+    hashes: readonly number[],
+    configurations: readonly SeenConfiguration[]
+  ): void {
     this.#checks.entries(this.node.replica(partition), record.first, record.runs, hashes, configurations)
     super.log(partition, record, hashes, configurations)
   }
 
-  override logStart (partition: number, index: number, term: number, voters: readonly number[] | undefined): void {
+  override logStart(partition: number, index: number, term: number, voters: readonly number[] | undefined): void {
     if (voters !== undefined) this.#checks.history(partition).checkInitialVoters(this.node.name, index, term, voters)
     super.logStart(partition, index, term, voters)
   }
 
-  override installing (partition: number, range: BucketRange | undefined): void {
+  override installing(partition: number, range: BucketRange | undefined): void {
     this.#checks.installs(this.node.replica(partition))
     super.installing(partition, range)
   }
 
-  override draft (partition: number, isReplaced: boolean): void {
+  override draft(partition: number, isReplaced: boolean): void {
     if (isReplaced) this.#facts.installed(this.atUs, this.node.replica(partition))
   }
 
-  override installingGone (partition: number): void {
+  override installingGone(partition: number): void {
     if (this.node.replica(partition).installing) this.#facts.installed(this.atUs, this.node.replica(partition))
     super.installingGone(partition)
   }

@@ -13,7 +13,7 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replicat
 const KEY_CHARACTERS_MAX = 40
 
 /** The messages of a frame as readable text, e.g. `append p0 t3 prev 5/3 commit 5 2 entries`. If the frame cannot be decoded, the text says so. */
-export function describeFrame (channel: ChannelName, payload: Uint8Array): string {
+export function describeFrame(channel: ChannelName, payload: Uint8Array): string {
   try {
     return describeMessages(channel, payload).join('; ')
   } catch (error) {
@@ -22,21 +22,28 @@ export function describeFrame (channel: ChannelName, payload: Uint8Array): strin
   }
 }
 
-function describeMessages (channel: ChannelName, payload: Uint8Array): string[] {
+function describeMessages(channel: ChannelName, payload: Uint8Array): string[] {
   switch (channel) {
     case 'urgent':
-    case 'replication': return decodeReplicationFrame(payload).map((message) => message.kind === 'node-heartbeat' ? describeNodeHeartbeat(message) : describeReplication(message))
+    case 'replication':
+      return decodeReplicationFrame(payload).map((message) =>
+        message.kind === 'node-heartbeat' ? describeNodeHeartbeat(message) : describeReplication(message)
+      )
     case 'values':
-    case 'kv': return decodeKvFrame(payload).map(describeKv)
-    case 'membership': return decodeMembershipFrame(payload).map(describeMembership)
-    case 'cluster': return decodeClusterFrame(payload).map(describeCluster)
-    default: return unreachable(channel)
+    case 'kv':
+      return decodeKvFrame(payload).map(describeKv)
+    case 'membership':
+      return decodeMembershipFrame(payload).map(describeMembership)
+    case 'cluster':
+      return decodeClusterFrame(payload).map(describeCluster)
+    default:
+      return unreachable(channel)
   }
 }
 
-const partitionName = (partition: number): string => partition === SYSTEM_PARTITION ? 'system' : `p${partition}`
+const partitionName = (partition: number): string => (partition === SYSTEM_PARTITION ? 'system' : `p${partition}`)
 
-export function describeReplication (message: ReplicationMessage): string {
+export function describeReplication(message: ReplicationMessage): string {
   const place = `${partitionName(message.partition)} t${message.term}`
   switch (message.kind) {
     case 'append': {
@@ -52,54 +59,71 @@ export function describeReplication (message: ReplicationMessage): string {
       const { preVote, transfer, lastIndex, lastTerm } = message
       return `${preVote ? 'pre-vote' : 'vote'}-request ${place} last ${lastIndex}/${lastTerm}${transfer ? ' by transfer' : ''}`
     }
-    case 'vote-reply': return `${message.preVote ? 'pre-vote' : 'vote'}-reply ${place} ${message.granted ? 'granted' : 'refused'}`
-    case 'timeout-now': return `timeout-now ${place}`
-    case 'lost': return `lost ${place}`
-    case 'removal-notice': return `removal-notice ${place} as of ${message.index}`
-    case 'read-request': return `read-request ${place} #${message.id}`
-    case 'read-reply': return `read-reply ${place} #${message.id} ${message.accepted ? `index ${message.index}` : 'refused'}`
-    default: return unreachable(message)
+    case 'vote-reply':
+      return `${message.preVote ? 'pre-vote' : 'vote'}-reply ${place} ${message.granted ? 'granted' : 'refused'}`
+    case 'timeout-now':
+      return `timeout-now ${place}`
+    case 'lost':
+      return `lost ${place}`
+    case 'removal-notice':
+      return `removal-notice ${place} as of ${message.index}`
+    case 'read-request':
+      return `read-request ${place} #${message.id}`
+    case 'read-reply':
+      return `read-reply ${place} #${message.id} ${message.accepted ? `index ${message.index}` : 'refused'}`
+    default:
+      return unreachable(message)
   }
 }
 
-function describeNodeHeartbeat ({ round, echo, woken }: NodeHeartbeat): string {
+function describeNodeHeartbeat({ round, echo, woken }: NodeHeartbeat): string {
   const names = woken.map(({ partition, term }) => `${partitionName(partition)} t${term}`)
   return `node-heartbeat ${round} echo ${echo}${names.length === 0 ? '' : ` but woken ${names.join(', ')}`}`
 }
 
-function keyText (key: Uint8Array): string {
+function keyText(key: Uint8Array): string {
   const text = Buffer.from(key).toString('utf8')
   return JSON.stringify(text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text)
 }
 
-function describeWrite (write: LoggedWrite): string {
+function describeWrite(write: LoggedWrite): string {
   switch (write.op) {
-    case 'set': return `${keyText(write.key)} ${write.value.length} bytes`
-    case 'delete': return keyText(write.key)
+    case 'set':
+      return `${keyText(write.key)} ${write.value.length} bytes`
+    case 'delete':
+      return keyText(write.key)
     case 'transaction': {
       const { database, checks, operations } = write.transaction
       return `in database ${database}: ${[...checks.map(({ kind, key }) => `if ${kind} ${keyText(key)}`), ...operations.map(({ op, key }) => `${op} ${keyText(key)}`)].join(', ')}`
     }
-    case 'clear': return `database ${write.database} in buckets ${write.buckets.first} to ${write.buckets.last}`
-    case 'time': return `of bucket ${write.bucket}`
+    case 'clear':
+      return `database ${write.database} in buckets ${write.buckets.first} to ${write.buckets.last}`
+    case 'time':
+      return `of bucket ${write.bucket}`
   }
 }
 
-function describeWatch (message: WatchMessage): string {
+function describeWatch(message: WatchMessage): string {
   switch (message.kind) {
-    case 'pull': return `pull #${message.id} bucket ${message.bucket} after revision ${message.after}`
-    case 'pulled': return `pulled #${message.id} ${message.span.changes.length} changes of buckets ${message.span.range.first}-${message.span.range.last} up to revision ${message.span.upTo}`
-    case 'pull-refused': return `pull-refused #${message.id} ${message.reason}`
-    case 'keep-history': return `keep-history ${message.watched.map(({ range }) => `${range.first}-${range.last}`).join()}`
+    case 'pull':
+      return `pull #${message.id} bucket ${message.bucket} after revision ${message.after}`
+    case 'pulled':
+      return `pulled #${message.id} ${message.span.changes.length} changes of buckets ${message.span.range.first}-${message.span.range.last} up to revision ${message.span.upTo}`
+    case 'pull-refused':
+      return `pull-refused #${message.id} ${message.reason}`
+    case 'keep-history':
+      return `keep-history ${message.watched.map(({ range }) => `${range.first}-${range.last}`).join()}`
   }
 }
 
-function describeKv (message: KvMessage): string {
+function describeKv(message: KvMessage): string {
   if (message.kind === 'request') {
     const { request } = message
     const place = `#${request.id} ${partitionName(request.partition)}`
-    if (request.op === 'get') return `get ${place} ${keyText(request.key)} ${request.consistency} within ${request.timeoutMs} ms`
-    if (request.op === 'query') return `query ${place} ${request.query.kind} of bucket ${request.bucket} ${request.consistency} within ${request.timeoutMs} ms`
+    if (request.op === 'get')
+      return `get ${place} ${keyText(request.key)} ${request.consistency} within ${request.timeoutMs} ms`
+    if (request.op === 'query')
+      return `query ${place} ${request.query.kind} of bucket ${request.bucket} ${request.consistency} within ${request.timeoutMs} ms`
     const { write, sequence } = request.command
     const what = describeWrite(write)
     return `${write.op} ${place} ${what} sequence ${request.generation}/${sequence} within ${request.timeoutMs} ms`
@@ -108,89 +132,139 @@ function describeKv (message: KvMessage): string {
   if (message.kind !== 'response') return describeWatch(message)
   const { response } = message
   switch (response.kind) {
-    case 'value': return `value #${response.id} revision ${response.revision} ${response.value.length} bytes`
-    case 'missing': return `missing #${response.id}`
-    case 'query': return `${response.result.kind} answered #${response.id}`
-    case 'failed': return `failed #${response.id} ${response.code}${response.master === undefined ? '' : ` master ${response.master}`}: ${response.reason}`
+    case 'value':
+      return `value #${response.id} revision ${response.revision} ${response.value.length} bytes`
+    case 'missing':
+      return `missing #${response.id}`
+    case 'query':
+      return `${response.result.kind} answered #${response.id}`
+    case 'failed':
+      return `failed #${response.id} ${response.code}${response.master === undefined ? '' : ` master ${response.master}`}: ${response.reason}`
     case 'result': {
       const { result } = response
       if (!('revision' in result)) return `${result.kind} #${response.id}`
       return `${result.kind} done #${response.id} revision ${result.revision}${result.kind === 'delete' && !result.deleted ? ' (was missing)' : ''}`
     }
-    default: return unreachable(response)
+    default:
+      return unreachable(response)
   }
 }
 
-function describeMembership (message: MembershipMessage): string {
-  if (message.kind === 'digest') return `digest ${message.reply ? 'of all' : 'of what is wanted'}: ${message.listed.length} listed, ${message.remembered.length} remembered`
+function describeMembership(message: MembershipMessage): string {
+  if (message.kind === 'digest')
+    return `digest ${message.reply ? 'of all' : 'of what is wanted'}: ${message.listed.length} listed, ${message.remembered.length} remembered`
   const records = message.kind === 'sync' ? message.records : message.updates
-  const news = records.map(({ name, health, generation, incarnation }) => `${name} ${health} ${generation}.${incarnation}`).join(', ')
+  const news = records
+    .map(({ name, health, generation, incarnation }) => `${name} ${health} ${generation}.${incarnation}`)
+    .join(', ')
   const tail = news === '' ? '' : ` (${news})`
   if (message.kind === 'sync') return `sync${tail}`
   const target = 'target' in message ? ` ${message.target}` : ''
   return `${message.kind} #${message.sequence}${target} epoch ${message.epoch} batch ${message.durableBatch}${tail}`
 }
 
-function describeMapCommand (command: MapCommand): string {
+function describeMapCommand(command: MapCommand): string {
   switch (command.kind) {
     case 'bind':
-    case 'admit': return `${command.kind} ${command.name} as ${command.peer}`
-    case 'place': return `place ${command.partition} from ${command.from.join(' ')} to ${command.to.join(' ')}`
+    case 'admit':
+      return `${command.kind} ${command.name} as ${command.peer}`
+    case 'place':
+      return `place ${command.partition} from ${command.from.join(' ')} to ${command.to.join(' ')}`
     case 'leave':
     case 'lose':
     case 'stay':
-    case 'remove': return `${command.kind} member ${command.member}`
+    case 'remove':
+      return `${command.kind} member ${command.member}`
     case 'scale':
-    case 'split': return `${command.kind} to ${command.partitionCount} partitions`
-    case 'cancel': return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
-    case 'raise': return `raise the level to ${command.level}`
-    case 'add-token': return `add the token ${command.token.name} as of epoch ${command.epoch}`
-    case 'revoke-token': return `revoke the token ${command.name}`
-    case 'add-invite': return `add the invite ${command.key}`
-    case 'cancel-invites': return `cancel the invites as of epoch ${command.epoch}${command.reopens ? ', and ask for none' : ''}`
-    case 'revoke-node': return `revoke the node ${command.peer}`
-    case 'finish': return `finish the plan of epoch ${command.epoch}`
-    case 'seal': return `seal ${command.partition}`
+    case 'split':
+      return `${command.kind} to ${command.partitionCount} partitions`
+    case 'cancel':
+      return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
+    case 'raise':
+      return `raise the level to ${command.level}`
+    case 'add-token':
+      return `add the token ${command.token.name} as of epoch ${command.epoch}`
+    case 'revoke-token':
+      return `revoke the token ${command.name}`
+    case 'add-invite':
+      return `add the invite ${command.key}`
+    case 'cancel-invites':
+      return `cancel the invites as of epoch ${command.epoch}${command.reopens ? ', and ask for none' : ''}`
+    case 'revoke-node':
+      return `revoke the node ${command.peer}`
+    case 'finish':
+      return `finish the plan of epoch ${command.epoch}`
+    case 'seal':
+      return `seal ${command.partition}`
     case 'commit-merge':
     case 'unseal':
-    case 'merged': return `${command.kind} ${command.partition} as of epoch ${command.epoch}`
-    case 'recover': return `recover without ${command.lost.join(' ')}: ${command.groups.map(({ partition, recovery }) => `${partition} at ${recovery.member}`).join(', ')}`
-    default: return unreachable(command)
+    case 'merged':
+      return `${command.kind} ${command.partition} as of epoch ${command.epoch}`
+    case 'recover':
+      return `recover without ${command.lost.join(' ')}: ${command.groups.map(({ partition, recovery }) => `${partition} at ${recovery.member}`).join(', ')}`
+    default:
+      return unreachable(command)
   }
 }
 
-function describeCluster (message: ClusterMessage): string {
+function describeCluster(message: ClusterMessage): string {
   switch (message.kind) {
     case 'hello': {
       const { name, generation, clusterId, epoch, durableBatch, heardBatch } = message
       return `hello ${name} generation ${generation} cluster ${clusterId?.slice(0, 8) ?? 'none'} epoch ${epoch} batch ${durableBatch} heard ${heardBatch}`
     }
-    case 'refuse': return `refuse ${message.code}: ${message.reason}`
-    case 'found-propose': return `found-propose ${message.clusterId.slice(0, 8)}${message.supersedes === undefined ? '' : ` instead of ${message.supersedes.slice(0, 8)}`}`
-    case 'found-accept': return `found-accept ${message.clusterId.slice(0, 8)}`
-    case 'map-request': return `map-request ${message.epoch === undefined ? 'for the whole map' : `beyond epoch ${message.epoch}`}`
-    case 'map': return `map epoch ${message.map.epoch}, ${message.map.members.length} members, ${message.map.partitions.length} partitions`
-    case 'map-changes': return `map-changes after epoch ${message.after}: ${message.commands.map(describeMapCommand).join(', ')}`
-    case 'admit-request': return `admit-request ${message.name}`
-    case 'placement-report': return `placement-report ${message.placements.map(({ partition, voters, learners }) => `${partition}: ${voters.join(' ')}${learners.length > 0 ? ` + ${learners.join(' ')}` : ''}`).join(', ')}`
-    case 'change-request': return `change-request #${message.id} ${describeMapCommand(message.command)}`
-    case 'change-reply': return `change-reply #${message.id} ${message.outcome.kind}${message.outcome.kind === 'refused' ? `: ${message.outcome.reason}` : ''}`
-    case 'plan-request': return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
-    case 'copies-request': return `copies-request #${message.id}`
-    case 'copies-reply': return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
-    case 'level-request': return `level-request promise ${message.promise}`
-    case 'level-reply': return `level-reply known ${message.known} promised ${message.promised}`
+    case 'refuse':
+      return `refuse ${message.code}: ${message.reason}`
+    case 'found-propose':
+      return `found-propose ${message.clusterId.slice(0, 8)}${message.supersedes === undefined ? '' : ` instead of ${message.supersedes.slice(0, 8)}`}`
+    case 'found-accept':
+      return `found-accept ${message.clusterId.slice(0, 8)}`
+    case 'map-request':
+      return `map-request ${message.epoch === undefined ? 'for the whole map' : `beyond epoch ${message.epoch}`}`
+    case 'map':
+      return `map epoch ${message.map.epoch}, ${message.map.members.length} members, ${message.map.partitions.length} partitions`
+    case 'map-changes':
+      return `map-changes after epoch ${message.after}: ${message.commands.map(describeMapCommand).join(', ')}`
+    case 'admit-request':
+      return `admit-request ${message.name}`
+    case 'placement-report':
+      return `placement-report ${message.placements.map(({ partition, voters, learners }) => `${partition}: ${voters.join(' ')}${learners.length > 0 ? ` + ${learners.join(' ')}` : ''}`).join(', ')}`
+    case 'change-request':
+      return `change-request #${message.id} ${describeMapCommand(message.command)}`
+    case 'change-reply':
+      return `change-reply #${message.id} ${message.outcome.kind}${message.outcome.kind === 'refused' ? `: ${message.outcome.reason}` : ''}`
+    case 'plan-request':
+      return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
+    case 'copies-request':
+      return `copies-request #${message.id}`
+    case 'copies-reply':
+      return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
+    case 'level-request':
+      return `level-request promise ${message.promise}`
+    case 'level-reply':
+      return `level-reply known ${message.known} promised ${message.promised}`
     case 'activity-request':
-    case 'activity-reply': return `${message.kind} #${message.id}`
-    case 'survey-request': return `survey-request #${message.id}`
-    case 'survey-reply': return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
-    case 'settings-request': return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`
-    case 'settings-reply': return `settings-reply #${message.id} at epoch ${message.epoch}${message.refusal === '' ? '' : `: ${message.refusal}`}`
-    case 'welcome': return 'welcome'
-    case 'mark': return `mark ${message.mark.position} of ${message.peer}`
-    case 'doubled': return `doubled by a process at ${message.multiaddr}`
-    case 'forward': return `for ${message.to.join(' ')} from ${message.from}: ${describeCluster(message.message)}`
-    case 'plan-reply': return `plan-reply #${message.id} ${message.plan.state} from ${message.plan.from} to ${message.plan.to}, now ${message.plan.now}`
-    default: return unreachable(message)
+    case 'activity-reply':
+      return `${message.kind} #${message.id}`
+    case 'survey-request':
+      return `survey-request #${message.id}`
+    case 'survey-reply':
+      return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
+    case 'settings-request':
+      return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`
+    case 'settings-reply':
+      return `settings-reply #${message.id} at epoch ${message.epoch}${message.refusal === '' ? '' : `: ${message.refusal}`}`
+    case 'welcome':
+      return 'welcome'
+    case 'mark':
+      return `mark ${message.mark.position} of ${message.peer}`
+    case 'doubled':
+      return `doubled by a process at ${message.multiaddr}`
+    case 'forward':
+      return `for ${message.to.join(' ')} from ${message.from}: ${describeCluster(message.message)}`
+    case 'plan-reply':
+      return `plan-reply #${message.id} ${message.plan.state} from ${message.plan.from} to ${message.plan.to}, now ${message.plan.now}`
+    default:
+      return unreachable(message)
   }
 }

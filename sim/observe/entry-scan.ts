@@ -30,7 +30,7 @@ export class EntryScan {
    * @param previousTerm the term of the preceding entry; an entry omits its own term if the two are equal
    * @throws {DecodeError}
    */
-  scan (reader: Reader, bytes: Uint8Array, end: number, previousTerm: number): void {
+  scan(reader: Reader, bytes: Uint8Array, end: number, previousTerm: number): void {
     let kind = 0
     let payloadStart = 0
     let payloadEnd = 0
@@ -47,7 +47,8 @@ export class EntryScan {
       } else reader.skip()
     }
     this.hash = hashBytes(bytes, kind, payloadStart, payloadEnd)
-    this.voters = kind === CONFIGURATION_KIND ? decodeConfiguration(bytes.subarray(payloadStart, payloadEnd)).voters : undefined
+    this.voters =
+      kind === CONFIGURATION_KIND ? decodeConfiguration(bytes.subarray(payloadStart, payloadEnd)).voters : undefined
     this.#kind = kind
     this.#bytes = bytes
     this.#payloadStart = payloadStart
@@ -55,7 +56,7 @@ export class EntryScan {
   }
 
   /** The entry's command if it changes the map or the partition's buckets; otherwise undefined. */
-  get command (): CommandName | undefined {
+  get command(): CommandName | undefined {
     if (this.#kind !== MAP_KIND && this.#kind !== SLICE_KIND) return undefined
     const payload = this.#bytes.subarray(this.#payloadStart, this.#payloadEnd)
     return this.#kind === SLICE_KIND ? decodeSliceCommand(payload).kind : `map-${decodeMapCommand(payload).kind}`

@@ -8,20 +8,20 @@ export class FactReporter {
   readonly #report: ((fact: Fact) => void) | undefined
 
   /** @param report receives the facts. If it is undefined, no facts are created. */
-  constructor (report: ((fact: Fact) => void) | undefined) {
+  constructor(report: ((fact: Fact) => void) | undefined) {
     this.#report = report
   }
 
-  started (atUs: number, node: string): void {
+  started(atUs: number, node: string): void {
     this.#report?.({ kind: 'started', atUs, node })
   }
 
-  crashed (atUs: number, node: string): void {
+  crashed(atUs: number, node: string): void {
     this.#report?.({ kind: 'crashed', atUs, node })
   }
 
   /** A hard state (term, vote and commit index) was passed to the disk. */
-  hardState (atUs: number, replica: ReplicaModel, term: number, vote: number, commitIndex: number): void {
+  hardState(atUs: number, replica: ReplicaModel, term: number, vote: number, commitIndex: number): void {
     const { node, partition } = replica
     if (term !== replica.submittedTerm || vote !== replica.submittedVote) {
       replica.submittedTerm = term
@@ -33,12 +33,12 @@ export class FactReporter {
   }
 
   /** Entries were passed to the disk. */
-  entries (atUs: number, { node, partition }: ReplicaModel, first: number, last: number, term: number): void {
+  entries(atUs: number, { node, partition }: ReplicaModel, first: number, last: number, term: number): void {
     this.#report?.({ kind: 'appended', atUs, node, partition, term, first, last })
   }
 
   /** An entry that changes a partition's buckets (hash slots) or the cluster map was passed to the disk. */
-  command (atUs: number, replica: ReplicaModel, index: number, command: CommandName): void {
+  command(atUs: number, replica: ReplicaModel, index: number, command: CommandName): void {
     const { node, partition, commands } = replica
     if (this.#report === undefined) return
     while (commands.length > 0 && (commands[commands.length - 1]?.index ?? 0) >= index) commands.pop()
@@ -50,26 +50,35 @@ export class FactReporter {
    * A replica's state was passed to the disk. Compares it with the previous state to detect an applied command: `split` shrinks the bucket range,
    * `absorb` extends it, `seal` closes the partition for reads and writes before a merge, and `unseal` opens it again.
    */
-  replicaState (atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
+  replicaState(atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
     const { node, partition, submittedSlice: before } = replica
     if (this.#report === undefined || range === undefined) return
     replica.submittedSlice = { last: range.last, sealed }
     if (before === undefined || replica.installing) return
-    const command = range.last < before.last ? 'split' : range.last > before.last ? 'absorb' : sealed === before.sealed ? undefined : sealed === 0 ? 'unseal' : 'seal'
+    const command =
+      range.last < before.last
+        ? 'split'
+        : range.last > before.last
+          ? 'absorb'
+          : sealed === before.sealed
+            ? undefined
+            : sealed === 0
+              ? 'unseal'
+              : 'seal'
     if (command !== undefined) this.#report({ kind: 'command', atUs, node, partition, command, stage: 'applied' })
   }
 
   /** A record that marks the replica as installing a snapshot was passed to the disk. */
-  installing (atUs: number, { node, partition }: ReplicaModel): void {
+  installing(atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installing', atUs, node, partition })
   }
 
   /** The disk write that completes a snapshot's installation is durable. */
-  installed (atUs: number, { node, partition }: ReplicaModel): void {
+  installed(atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installed', atUs, node, partition })
   }
 
-  sent (atUs: number, replica: ReplicaModel, peer: string, message: SeenMessage): void {
+  sent(atUs: number, replica: ReplicaModel, peer: string, message: SeenMessage): void {
     const { node, partition } = replica
     switch (message.kind) {
       case 'append':
@@ -77,7 +86,8 @@ export class FactReporter {
         this.#committed(atUs, replica, message.commitIndex)
         return
       case 'vote-reply':
-        if (message.granted && !message.preVote) this.#report?.({ kind: 'voted', atUs, node, partition, term: message.term, peer })
+        if (message.granted && !message.preVote)
+          this.#report?.({ kind: 'voted', atUs, node, partition, term: message.term, peer })
         return
       case 'append-reply': {
         const { accepted, term, index } = message
@@ -92,13 +102,13 @@ export class FactReporter {
     }
   }
 
-  reported (atUs: number, replica: ReplicaModel, isMaster: boolean, term: number, commitIndex: number): void {
+  reported(atUs: number, replica: ReplicaModel, isMaster: boolean, term: number, commitIndex: number): void {
     if (isMaster) this.#won(atUs, replica, term)
     else if (replica.leads !== 0) this.#deposed(atUs, replica)
     this.#committed(atUs, replica, commitIndex)
   }
 
-  #won (atUs: number, replica: ReplicaModel, term: number): void {
+  #won(atUs: number, replica: ReplicaModel, term: number): void {
     if (term <= replica.wonTerm) return
     if (replica.leads !== 0) this.#deposed(atUs, replica)
     replica.wonTerm = term
@@ -106,13 +116,13 @@ export class FactReporter {
     this.#report?.({ kind: 'won', atUs, node: replica.node, partition: replica.partition, term })
   }
 
-  #deposed (atUs: number, replica: ReplicaModel): void {
+  #deposed(atUs: number, replica: ReplicaModel): void {
     const term = replica.leads
     replica.leads = 0
     this.#report?.({ kind: 'deposed', atUs, node: replica.node, partition: replica.partition, term })
   }
 
-  #committed (atUs: number, replica: ReplicaModel, index: number): void {
+  #committed(atUs: number, replica: ReplicaModel, index: number): void {
     if (index <= replica.knownCommit) return
     replica.knownCommit = index
     const { node, partition, commands } = replica

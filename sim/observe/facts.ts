@@ -9,23 +9,78 @@ export type CommandStage = 'appended' | 'committed' | 'applied'
 
 /** An event on a node. It is inferred from the node's disk writes, network frames and reports, so the node needs no hooks. */
 export type Fact =
-  | { readonly kind: 'started', readonly atUs: number, readonly node: string }
-  | { readonly kind: 'crashed', readonly atUs: number, readonly node: string }
+  | { readonly kind: 'started'; readonly atUs: number; readonly node: string }
+  | { readonly kind: 'crashed'; readonly atUs: number; readonly node: string }
   /** A new term or vote was passed to the disk. */
-  | { readonly kind: 'term', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly vote: number }
+  | {
+      readonly kind: 'term'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+      readonly vote: number
+    }
   /** A granted vote (not a pre-vote) was sent to `peer`. */
-  | { readonly kind: 'voted', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly peer: string }
-  | { readonly kind: 'won', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number }
-  | { readonly kind: 'deposed', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number }
+  | {
+      readonly kind: 'voted'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+      readonly peer: string
+    }
+  | {
+      readonly kind: 'won'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+    }
+  | {
+      readonly kind: 'deposed'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+    }
   /** Log entries were passed to the disk. */
-  | { readonly kind: 'appended', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly first: number, readonly last: number }
+  | {
+      readonly kind: 'appended'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+      readonly first: number
+      readonly last: number
+    }
   /** An accepted append was acknowledged to `peer`. */
-  | { readonly kind: 'acknowledged', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly index: number, readonly peer: string }
-  | { readonly kind: 'committed', readonly atUs: number, readonly node: string, readonly partition: number, readonly index: number }
+  | {
+      readonly kind: 'acknowledged'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly term: number
+      readonly index: number
+      readonly peer: string
+    }
+  | {
+      readonly kind: 'committed'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly index: number
+    }
   /** A command that changes the map or a partition's buckets has reached a stage. `applied` is only reported for changes of buckets. */
-  | { readonly kind: 'command', readonly atUs: number, readonly node: string, readonly partition: number, readonly command: CommandName, readonly stage: CommandStage }
-  | { readonly kind: 'installing', readonly atUs: number, readonly node: string, readonly partition: number }
-  | { readonly kind: 'installed', readonly atUs: number, readonly node: string, readonly partition: number }
+  | {
+      readonly kind: 'command'
+      readonly atUs: number
+      readonly node: string
+      readonly partition: number
+      readonly command: CommandName
+      readonly stage: CommandStage
+    }
+  | { readonly kind: 'installing'; readonly atUs: number; readonly node: string; readonly partition: number }
+  | { readonly kind: 'installed'; readonly atUs: number; readonly node: string; readonly partition: number }
 
 /** One violated invariant. */
 export interface Violation {

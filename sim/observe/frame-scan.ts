@@ -6,7 +6,14 @@ import { EntryScan } from './entry-scan.js'
 
 /** The kinds of messages, by field number (protocols/replication/codec.ts). Other kinds are not checked. */
 const KINDS: ReadonlyArray<ReplicationMessage['kind'] | undefined> = [
-  undefined, 'append', 'append-reply', 'vote-request', 'vote-reply', 'timeout-now', 'read-request', 'read-reply'
+  undefined,
+  'append',
+  'append-reply',
+  'vote-request',
+  'vote-reply',
+  'timeout-now',
+  'read-request',
+  'read-reply'
 ]
 
 /**
@@ -31,7 +38,7 @@ export class FrameScan implements SeenMessage {
   readonly #entry = new EntryScan()
 
   /** Calls `visit` for every message. The message is valid only until `visit` returns, because its object is reused. @throws {DecodeError} */
-  scan (payload: Uint8Array, visit: (message: SeenMessage) => void): void {
+  scan(payload: Uint8Array, visit: (message: SeenMessage) => void): void {
     const frame = new Reader(payload)
     for (let field = frame.field(); field !== 0; field = frame.field()) {
       if (field !== 1) {
@@ -54,7 +61,7 @@ export class FrameScan implements SeenMessage {
     }
   }
 
-  #body (body: Reader, payload: Uint8Array, end: number): void {
+  #body(body: Reader, payload: Uint8Array, end: number): void {
     const isAppend = this.kind === 'append'
     let partition = 0
     let term = 0
@@ -65,11 +72,21 @@ export class FrameScan implements SeenMessage {
     this.configurations.length = 0
     for (let field = body.field(); field !== 0; field = body.field()) {
       switch (field) {
-        case 1: partition = body.uint(); continue
-        case 2: term = body.uint(); continue
-        case 3: third = body.uint(); continue
-        case 4: fourth = body.uint(); continue
-        case 5: fifth = body.uint(); continue
+        case 1:
+          partition = body.uint()
+          continue
+        case 2:
+          term = body.uint()
+          continue
+        case 3:
+          third = body.uint()
+          continue
+        case 4:
+          fourth = body.uint()
+          continue
+        case 5:
+          fifth = body.uint()
+          continue
         case 7:
           if (!isAppend) break
           this.#nextEntry(body.message(), payload, end - body.remaining, third, fourth)
@@ -91,9 +108,9 @@ export class FrameScan implements SeenMessage {
     this.granted = this.kind === 'vote-reply' && fourth !== 0
   }
 
-  #nextEntry (entry: Reader, payload: Uint8Array, end: number, prevIndex: number, prevTerm: number): void {
+  #nextEntry(entry: Reader, payload: Uint8Array, end: number, prevIndex: number, prevTerm: number): void {
     const { entryCount } = this
-    this.#entry.scan(entry, payload, end, entryCount === 0 ? prevTerm : this.entryTerms[entryCount - 1] as number)
+    this.#entry.scan(entry, payload, end, entryCount === 0 ? prevTerm : (this.entryTerms[entryCount - 1] as number))
     this.entryTerms[entryCount] = this.#entry.term
     this.entryHashes[entryCount] = this.#entry.hash
     this.entryCount++

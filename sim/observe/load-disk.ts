@@ -1,5 +1,13 @@
 import { DecodeError } from '../../src/base/index.js'
-import { ALL_BUCKETS, dataRange, isDataKey, mapKey, metaRange, verifiedPayload, type KeyRange } from '../../src/disk-format/index.js'
+import {
+  ALL_BUCKETS,
+  dataRange,
+  isDataKey,
+  mapKey,
+  metaRange,
+  verifiedPayload,
+  type KeyRange
+} from '../../src/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import { NodeModel } from '../invariants/node-model.js'
 import { ModelWriter } from './model-writer.js'
@@ -11,7 +19,11 @@ import { hashBytes } from './record-hash.js'
  * invariant violation. For such a record, the model uses the last known value, if there is one.
  * @param before the model of the previous process, or undefined if the disk has been replaced since then
  */
-export function loadDisk (name: string, entries: (range: KeyRange) => DiskEntry[], before: NodeModel | undefined): NodeModel {
+export function loadDisk(
+  name: string,
+  entries: (range: KeyRange) => DiskEntry[],
+  before: NodeModel | undefined
+): NodeModel {
   const node = new NodeModel(name)
   const writer = new ModelWriter(node, true)
   const damaged = new Set<number>()
@@ -43,7 +55,7 @@ export function loadDisk (name: string, entries: (range: KeyRange) => DiskEntry[
   return node
 }
 
-function noteDamage (node: NodeModel, key: Uint8Array, damaged: Set<number>, before: NodeModel | undefined): void {
+function noteDamage(node: NodeModel, key: Uint8Array, damaged: Set<number>, before: NodeModel | undefined): void {
   const keyHash = hashBytes(key)
   if (isDataKey(key)) {
     const known = before?.data.record(keyHash)

@@ -6,7 +6,7 @@ import type { MapView } from '../invariants/node-model.js'
 const noNames: readonly string[] = []
 
 /** A cluster map with names in place of member ids. */
-export function viewMap (map: ClusterMap): MapView {
+export function viewMap(map: ClusterMap): MapView {
   const names = new Map<number, string>()
   const peers = new Map<number, PeerId>()
   for (const { id, name, peer } of map.members) {
@@ -14,7 +14,9 @@ export function viewMap (map: ClusterMap): MapView {
     if (peer !== undefined) peers.set(id, peer)
   }
   const namesOf = (members: readonly number[]): string[] => members.flatMap((id) => names.get(id) ?? [])
-  const partitions = new Map(map.partitions.map((partition) => [partition.id as number, { ...partition, names: namesOf(partition.replicas) }]))
+  const partitions = new Map(
+    map.partitions.map((partition) => [partition.id as number, { ...partition, names: namesOf(partition.replicas) }])
+  )
   const systemVoters = namesOf(map.systemVoters)
   return {
     epoch: map.epoch,
@@ -26,7 +28,9 @@ export function viewMap (map: ClusterMap): MapView {
     nameOf: (member) => names.get(member),
     members: names,
     peers,
-    initial: (partition) => partition === SYSTEM_PARTITION ? map.systemInitialVoters : partitions.get(partition)?.initialVoters ?? [],
-    replicas: (partition) => partition === SYSTEM_PARTITION ? systemVoters : partitions.get(partition)?.names ?? noNames
+    initial: (partition) =>
+      partition === SYSTEM_PARTITION ? map.systemInitialVoters : (partitions.get(partition)?.initialVoters ?? []),
+    replicas: (partition) =>
+      partition === SYSTEM_PARTITION ? systemVoters : (partitions.get(partition)?.names ?? noNames)
   }
 }

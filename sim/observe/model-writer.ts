@@ -15,27 +15,27 @@ export class ModelWriter implements RecordVisitor {
   readonly #isLoading: boolean
 
   /** @param isLoading whether a disk is being loaded: its records arrive in the order of their keys, not in the order in which they were written */
-  constructor (node: NodeModel, isLoading = false) {
+  constructor(node: NodeModel, isLoading = false) {
     this.node = node
     this.#isLoading = isLoading
   }
 
-  #touch (partition: number, change: number): ReplicaModel {
+  #touch(partition: number, change: number): ReplicaModel {
     const replica = this.node.replica(partition)
     if (replica.changes === 0) this.touched.push(replica)
     replica.changes |= change
     return replica
   }
 
-  batch (number: number): void {
+  batch(number: number): void {
     this.node.batch = number
   }
 
-  map (map: MapView): void {
+  map(map: MapView): void {
     this.node.map = map
   }
 
-  hardState (partition: number, term: number, vote: number, commitIndex: number): ReplicaModel {
+  hardState(partition: number, term: number, vote: number, commitIndex: number): ReplicaModel {
     const replica = this.#touch(partition, CHANGED.hardState)
     replica.term = term
     replica.vote = vote
@@ -43,30 +43,35 @@ export class ModelWriter implements RecordVisitor {
     return replica
   }
 
-  gone (partition: number): void {
+  gone(partition: number): void {
     this.#touch(partition, CHANGED.gone)
   }
 
-  log (partition: number, record: LogRecord, _hashes: readonly number[], _configurations: readonly SeenConfiguration[]): void {
+  log(
+    partition: number,
+    record: LogRecord,
+    _hashes: readonly number[],
+    _configurations: readonly SeenConfiguration[]
+  ): void {
     this.#touch(partition, CHANGED.log).log.put(record)
   }
 
-  logGone (partition: number, first: number): void {
+  logGone(partition: number, first: number): void {
     this.#touch(partition, CHANGED.log).log.delete(first)
   }
 
-  logStart (partition: number, index: number, term: number, _voters: readonly number[] | undefined): void {
+  logStart(partition: number, index: number, term: number, _voters: readonly number[] | undefined): void {
     const replica = this.#touch(partition, CHANGED.log)
     replica.isRetired = false
     replica.log.startAt(index, term)
     replica.hasStart = true
   }
 
-  logStartGone (partition: number): void {
+  logStartGone(partition: number): void {
     this.#touch(partition, CHANGED.log).hasStart = false
   }
 
-  replicaState (partition: number, state: ScannedState): void {
+  replicaState(partition: number, state: ScannedState): void {
     const replica = this.#touch(partition, CHANGED.state)
     replica.appliedIndex = state.appliedIndex
     replica.appliedTerm = state.appliedTerm
@@ -78,33 +83,33 @@ export class ModelWriter implements RecordVisitor {
     this.#hold(replica, state.range)
   }
 
-  replicaStateGone (partition: number): void {
+  replicaStateGone(partition: number): void {
     const replica = this.#touch(partition, CHANGED.state)
     replica.stateRecord = undefined
     replica.sliceHash = replica.sealed = 0
     this.#hold(replica, undefined)
   }
 
-  installing (partition: number, range: BucketRange | undefined): void {
+  installing(partition: number, range: BucketRange | undefined): void {
     const replica = this.#touch(partition, CHANGED.state)
     replica.installing = true
     this.#hold(replica, range)
   }
 
-  installingGone (partition: number): void {
+  installingGone(partition: number): void {
     const replica = this.#touch(partition, CHANGED.state)
     replica.installing = false
     replica.isStateDamaged = false // the damaged record was replaced
   }
 
-  #hold (replica: ReplicaModel, range: BucketRange | undefined): void {
+  #hold(replica: ReplicaModel, range: BucketRange | undefined): void {
     const before = replica.range
     if (before?.first === range?.first && before?.last === range?.last) return
     this.node.data.hold(replica, range)
     replica.changes |= CHANGED.range
   }
 
-  retired (partition: number, index: number): void {
+  retired(partition: number, index: number): void {
     const replica = this.#touch(partition, CHANGED.hardState)
     replica.voteFloor = index
     replica.hasRetiredRecord = true
@@ -114,21 +119,21 @@ export class ModelWriter implements RecordVisitor {
     this.node.data.hold(replica, undefined)
   }
 
-  retiredGone (partition: number): void {
+  retiredGone(partition: number): void {
     this.#touch(partition, CHANGED.hardState).hasRetiredRecord = false
   }
 
-  state (partition: number, key: number, hash: number): void {
+  state(partition: number, key: number, hash: number): void {
     this.#touch(partition, CHANGED.state).putRecord(key, hash)
   }
 
-  sides (sides: Sides): void {
+  sides(sides: Sides): void {
     for (const { partition } of this.node.data.turn(sides)) this.#touch(partition, CHANGED.state)
   }
 
-  draft (_partition: number, _isReplaced: boolean): void {}
+  draft(_partition: number, _isReplaced: boolean): void {}
 
-  data (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void {
+  data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void {
     const holder = this.node.data.put(bucket, key, hash, isBack, isKey)
     if (holder !== undefined) this.#touch(holder.partition, CHANGED.state)
   }

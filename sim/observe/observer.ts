@@ -57,7 +57,7 @@ export class Observer implements Watcher {
   #to = ''
   #logs = new ScannedLogs()
 
-  constructor ({ onFact, onViolation, invariants }: ObserverOptions) {
+  constructor({ onFact, onViolation, invariants }: ObserverOptions) {
     this.#reporter = new ViolationReporter(onViolation, invariants)
     this.#checks = new ClusterChecks(this.#reporter)
     this.access = new AccessChecks(this.#reporter)
@@ -66,7 +66,7 @@ export class Observer implements Watcher {
   }
 
   /** Begins to check an event. @returns the model of the node on which it happened */
-  #beginEvent (atUs: number, name: string): NodeModel {
+  #beginEvent(atUs: number, name: string): NodeModel {
     this.#atUs = atUs
     this.#reporter.nowUs = atUs
     if (this.#node.name === name) return this.#node
@@ -79,12 +79,12 @@ export class Observer implements Watcher {
     return node
   }
 
-  #replace (node: NodeModel): void {
+  #replace(node: NodeModel): void {
     this.#checks.nodes.set(node.name, node)
     this.#node = node
   }
 
-  started (atUs: number, node: string, _peer: PeerId, entries: ReadDisk): void {
+  started(atUs: number, node: string, _peer: PeerId, entries: ReadDisk): void {
     const before = this.#beginEvent(atUs, node)
     const found = loadDisk(node, entries, before)
     found.process = before.process + 1
@@ -114,7 +114,7 @@ export class Observer implements Watcher {
     this.#facts.started(atUs, node)
   }
 
-  crashed (atUs: number, node: string, _entries: ReadDisk): void {
+  crashed(atUs: number, node: string, _entries: ReadDisk): void {
     const model = this.#beginEvent(atUs, node)
     this.#submitted.delete(node)
     for (const replica of model.replicas.values()) replica.leads = 0
@@ -122,12 +122,13 @@ export class Observer implements Watcher {
     this.#facts.crashed(atUs, node)
   }
 
-  submitted (atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#beginEvent(atUs, node)
     const logs = new ScannedLogs()
     this.#logs = logs
     let submitted = this.#submitted.get(node)
-    if (submitted === undefined) this.#submitted.set(node, submitted = new Map<readonly DiskOperation[], ScannedLogs>())
+    if (submitted === undefined)
+      this.#submitted.set(node, (submitted = new Map<readonly DiskOperation[], ScannedLogs>()))
     submitted.set(operations, logs)
     for (const operation of operations) {
       try {
@@ -140,23 +141,33 @@ export class Observer implements Watcher {
   }
 
   readonly #submittedVisitor: SubmittedVisitor = {
-    hardState: (partition, term, vote, commitIndex) => { this.#facts.hardState(this.#atUs, this.#node.replica(partition), term, vote, commitIndex) },
+    hardState: (partition, term, vote, commitIndex) => {
+      this.#facts.hardState(this.#atUs, this.#node.replica(partition), term, vote, commitIndex)
+    },
     log: (log) => {
       this.#logs.add(log)
       this.#appended(log)
     },
-    installing: (partition) => { this.#facts.installing(this.#atUs, this.#node.replica(partition)) },
-    replaced: (partition) => { this.#node.replica(partition).submittedSlice = undefined },
-    replicaState: (partition, state) => { this.#facts.replicaState(this.#atUs, this.#node.replica(partition), state) }
+    installing: (partition) => {
+      this.#facts.installing(this.#atUs, this.#node.replica(partition))
+    },
+    replaced: (partition) => {
+      this.#node.replica(partition).submittedSlice = undefined
+    },
+    replicaState: (partition, state) => {
+      this.#facts.replicaState(this.#atUs, this.#node.replica(partition), state)
+    }
   }
 
-  #appended ({ partition, record: { first, last, runs }, configurations, commands }: ScannedLog): void {
+  #appended({ partition, record: { first, last, runs }, configurations, commands }: ScannedLog): void {
     for (const configuration of configurations) this.#checks.history(partition).inMemory(this.#node.name, configuration)
-    if (last >= first) this.#facts.entries(this.#atUs, this.#node.replica(partition), first, last, runs[runs.length - 1] ?? 0)
-    for (const { index, command } of commands) this.#facts.command(this.#atUs, this.#node.replica(partition), index, command)
+    if (last >= first)
+      this.#facts.entries(this.#atUs, this.#node.replica(partition), first, last, runs[runs.length - 1] ?? 0)
+    for (const { index, command } of commands)
+      this.#facts.command(this.#atUs, this.#node.replica(partition), index, command)
   }
 
-  durable (atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  durable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     const model = this.#beginEvent(atUs, node)
     const submitted = this.#submitted.get(node)
     const logs = submitted?.get(operations)
@@ -174,18 +185,29 @@ export class Observer implements Watcher {
     // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the checks below, because
     // the disk is to blame. Whether the node notices the damage becomes clear at its next start.
     if (submitted?.delete(operations) === true) {
-      if (batch.numbered !== 1) this.#reporter.report('batch-sequence', node, undefined, `a batch of ${operations.length} operations has ${batch.numbered} numbers, after batch ${model.batch}`)
+      if (batch.numbered !== 1)
+        this.#reporter.report(
+          'batch-sequence',
+          node,
+          undefined,
+          `a batch of ${operations.length} operations has ${batch.numbered} numbers, after batch ${model.batch}`
+        )
       for (const replica of batch.touched) this.#checks.settle(model, replica)
     }
     model.isReportDue = true
   }
 
-  #unreadable (error: unknown): void {
+  #unreadable(error: unknown): void {
     if (!(error instanceof DecodeError)) throw error
-    this.#reporter.report('bootable', this.#node.name, undefined, `it has written a record that cannot be read: ${error.message}`)
+    this.#reporter.report(
+      'bootable',
+      this.#node.name,
+      undefined,
+      `it has written a record that cannot be read: ${error.message}`
+    )
   }
 
-  cleared (atUs: number, node: string, keys: readonly Uint8Array[]): void {
+  cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
     const model = this.#beginEvent(atUs, node)
     const batch = this.#batch
     batch.begin(atUs, model, [])
@@ -193,8 +215,9 @@ export class Observer implements Watcher {
     for (const replica of batch.touched) this.#checks.settle(model, replica)
   }
 
-  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer?: PeerId): void {
-    if (peer !== undefined && this.access.newest?.admission !== undefined) this.access.sent(this.#beginEvent(atUs, node), peer, channel, payload)
+  sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer?: PeerId): void {
+    if (peer !== undefined && this.access.newest?.admission !== undefined)
+      this.access.sent(this.#beginEvent(atUs, node), peer, channel, payload)
     if (channel !== 'replication' && channel !== 'urgent') return
     this.#beginEvent(atUs, node).isReportDue = true
     this.#to = to
@@ -202,7 +225,12 @@ export class Observer implements Watcher {
       this.#frames.scan(payload, this.#message)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#reporter.report('frame-readable', node, undefined, `it sends ${to} a frame that cannot be decoded: ${error.message}`)
+      this.#reporter.report(
+        'frame-readable',
+        node,
+        undefined,
+        `it sends ${to} a frame that cannot be decoded: ${error.message}`
+      )
     }
   }
 
@@ -213,9 +241,9 @@ export class Observer implements Watcher {
   }
 
   /** Nothing to check: the effects of a frame show in the node's batches and messages. */
-  delivered (): void {}
+  delivered(): void {}
 
-  turned (atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
+  turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
     const model = this.#beginEvent(atUs, node)
     if (!model.isReportDue || (!model.isReportUrgent && atUs - model.reportsUs < REPORTS_EVERY_US)) return
     model.reportsUs = atUs
@@ -234,7 +262,7 @@ export class Observer implements Watcher {
    * To be called when a node's disk was replaced or emptied while the node was down. The node is no longer bound by its earlier data, votes
    * and acknowledgements, but entries that were committed with its help stay committed.
    */
-  forget (node: string, atUs: number, entries: ReadDisk): void {
+  forget(node: string, atUs: number, entries: ReadDisk): void {
     const before = this.#beginEvent(atUs, node)
     const found = loadDisk(node, entries, undefined)
     found.process = before.process
@@ -248,7 +276,7 @@ export class Observer implements Watcher {
    * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node is then allowed to delete
    * the old state before it has the whole snapshot.
    */
-  lacksRoom (node: string): void {
+  lacksRoom(node: string): void {
     this.#checks.shortOfRoom.add(node)
   }
 
@@ -257,13 +285,14 @@ export class Observer implements Watcher {
    * written everything to their disks.
    * @param nodes all nodes except lost ones
    */
-  atEnd (nodes: readonly string[], atUs: number): void {
+  atEnd(nodes: readonly string[], atUs: number): void {
     this.#reporter.nowUs = atUs
-    for (const { partition, node, text } of this.#differences(nodes)) this.#reporter.report('replicas-equal', node, partition, text)
+    for (const { partition, node, text } of this.#differences(nodes))
+      this.#reporter.report('replicas-equal', node, partition, text)
   }
 
   /** Whether all replicas of these nodes are already equal byte by byte. */
-  areEqual (nodes: readonly string[]): boolean {
+  areEqual(nodes: readonly string[]): boolean {
     return this.#differences(nodes).length === 0
   }
 
@@ -272,13 +301,14 @@ export class Observer implements Watcher {
    * none.
    * @param count the expected number of partitions. By default, the number that the last plan led to.
    */
-  planProblem (nodes: readonly string[], count?: number): string | undefined {
+  planProblem(nodes: readonly string[], count?: number): string | undefined {
     for (const node of nodes) {
       const map = this.#checks.nodes.get(node)?.map
       if (map === undefined) return `${node} has no map`
       const problem = planProblem(map)
       if (problem !== undefined) return `by the map of ${node}, ${problem}`
-      if (count !== undefined && map.partitions.length !== count) return `by the map of ${node}, there are ${map.partitions.length} partitions instead of ${count}`
+      if (count !== undefined && map.partitions.length !== count)
+        return `by the map of ${node}, there are ${map.partitions.length} partitions instead of ${count}`
     }
     return undefined
   }
@@ -287,17 +317,19 @@ export class Observer implements Watcher {
    * The voters of a partition's Raft group, as one list of peer ids per configuration. The committed configuration comes first, followed by the
    * latest configuration in each node's log. An id is undefined if the voter's node has not joined yet.
    */
-  votersOf (partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
-    return this.#checks.votersOf(partition, nodes).map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))
+  votersOf(partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
+    return this.#checks
+      .votersOf(partition, nodes)
+      .map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))
   }
 
   /** The term of a partition's committed entry at an index, or undefined if no node has reported one as committed. */
-  committedTerm (partition: number, index: number): number | undefined {
+  committedTerm(partition: number, index: number): number | undefined {
     const term = this.#checks.history(partition).committed.termAt(index)
     return term === -1 ? undefined : term
   }
 
-  #differences (nodes: readonly string[]): readonly ReplicaDifference[] {
+  #differences(nodes: readonly string[]): readonly ReplicaDifference[] {
     const disks = new Map<string, ReadDisk>()
     for (const node of nodes) {
       const read = this.#disks.get(node)

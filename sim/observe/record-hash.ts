@@ -5,12 +5,16 @@ const LANE_SCALE = 2 ** 20
  * A 52-bit hash of `bytes[start … end)`, computed with integers only, so that it is the same on every engine. `before` is a seed: to hash
  * a key and its record together, pass the key's hash as `before` when hashing the record. The hash is not cryptographic.
  */
-export function hashBytes (bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {
+export function hashBytes(bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {
   let a = Math.floor(before / LANE_SCALE) ^ 0x9747b28c ^ (end - start)
   let b = (before | 0) ^ 0x2545f491
   let at = start
   for (; at + 4 <= end; at += 4) {
-    const word = (bytes[at] as number) | (bytes[at + 1] as number) << 8 | (bytes[at + 2] as number) << 16 | (bytes[at + 3] as number) << 24
+    const word =
+      (bytes[at] as number) |
+      ((bytes[at + 1] as number) << 8) |
+      ((bytes[at + 2] as number) << 16) |
+      ((bytes[at + 3] as number) << 24)
     a = Math.imul(a ^ word, 0x5bd1e995)
     a ^= a >>> 15
     b = Math.imul(b ^ word, 0x85ebca6b)

@@ -1,8 +1,25 @@
 import { DecodeError, Reader, SYSTEM_PARTITION, toBucket, toPartitionId } from '../../src/base/index.js'
 import type { BucketRange } from '../../src/base/index.js'
 import {
-  ALL_FRONT, batchKey, dataKeyOn, dataRange, decodeLogStart, decodeSides, draftKey, hardStateKey, installingKey, isDataKey, logRange, logStartKey, mapKey, replicaStateKey, retiredKey, sessionRange,
-  sidesKey, systemMapKey, verifiedPayload
+  ALL_FRONT,
+  batchKey,
+  dataKeyOn,
+  dataRange,
+  decodeLogStart,
+  decodeSides,
+  draftKey,
+  hardStateKey,
+  installingKey,
+  isDataKey,
+  logRange,
+  logStartKey,
+  mapKey,
+  replicaStateKey,
+  retiredKey,
+  sessionRange,
+  sidesKey,
+  systemMapKey,
+  verifiedPayload
 } from '../../src/disk-format/index.js'
 import type { Sides } from '../../src/disk-format/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
@@ -35,44 +52,49 @@ const SESSION = prefixOf(sessionRange(first).from)
 
 /** Receives the content of a disk's records. A method whose name ends in `Gone` is called for a deleted record. */
 export interface RecordVisitor {
-  batch (number: number): void
-  map (map: MapView): void
-  hardState (partition: number, term: number, vote: number, commitIndex: number): void
+  batch(number: number): void
+  map(map: MapView): void
+  hardState(partition: number, term: number, vote: number, commitIndex: number): void
   /** The replica's term and vote were deleted. No other record of the replica may remain. */
-  gone (partition: number): void
+  gone(partition: number): void
   /** `hashes` are the hashes of the entries, in the record's order. */
-  log (partition: number, record: LogRecord, hashes: readonly number[], configurations: readonly SeenConfiguration[]): void
-  logGone (partition: number, first: number): void
+  log(
+    partition: number,
+    record: LogRecord,
+    hashes: readonly number[],
+    configurations: readonly SeenConfiguration[]
+  ): void
+  logGone(partition: number, first: number): void
   /** `voters` lists the group's initial voters, which no log entry records. It is undefined if the voters come from a log entry instead. */
-  logStart (partition: number, index: number, term: number, voters: readonly number[] | undefined): void
-  logStartGone (partition: number): void
-  replicaState (partition: number, state: ScannedState): void
-  replicaStateGone (partition: number): void
+  logStart(partition: number, index: number, term: number, voters: readonly number[] | undefined): void
+  logStartGone(partition: number): void
+  replicaState(partition: number, state: ScannedState): void
+  replicaStateGone(partition: number): void
   /** A snapshot is being installed. `range` is the replica's buckets (hash slots) during the installation, or undefined if it has none. */
-  installing (partition: number, range: BucketRange | undefined): void
-  installingGone (partition: number): void
+  installing(partition: number, range: BucketRange | undefined): void
+  installingGone(partition: number): void
   /**
    * A replica is retired: its Raft group has removed it. Only its term, its vote and `index` (up to which it may have acknowledged entries)
    * are kept.
    */
-  retired (partition: number, index: number): void
-  retiredGone (partition: number): void
+  retired(partition: number, index: number): void
+  retiredGone(partition: number): void
   /**
    * A record of a replica's state that is not client data: a session, or the system partition's cluster map. `hash` is 0 if the record was deleted.
    */
-  state (partition: number, key: number, hash: number): void
+  state(partition: number, key: number, hash: number): void
   /**
    * Some buckets have switched sides. Each bucket has two key ranges on disk, its front and back sides, and only one holds the current data
    * (`BucketSides` in src/node).
    */
-  sides (sides: Sides): void
+  sides(sides: Sides): void
   /** A snapshot starts to arrive on the unused side of a partition's buckets or, if `isReplaced`, has replaced the partition's data. */
-  draft (partition: number, isReplaced: boolean): void
+  draft(partition: number, isReplaced: boolean): void
   /**
    * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the same `hash` on either side,
    * but a different `key`.
    */
-  data (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
+  data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }
 
 /** The content of a replica's state record. */
@@ -99,11 +121,22 @@ const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
  * @param logs the log records of the same write batch, already decoded when the batch was passed to the disk
  * @throws {DecodeError}
  */
-export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visitor: RecordVisitor, logs?: ScannedLogs): void {
+export function scanRecord(
+  key: Uint8Array,
+  value: Uint8Array | undefined,
+  visitor: RecordVisitor,
+  logs?: ScannedLogs
+): void {
   if (isDataKey(key)) {
     const keyHash = hashBytes(key)
     const isBack = isOnBack(key)
-    visitor.data(bucketAt(key), keyHash, value === undefined ? 0 : hashRecord(isBack ? hashBytes(dataKeyOn(false, key)) : keyHash, value), isBack, holdsKey(key))
+    visitor.data(
+      bucketAt(key),
+      keyHash,
+      value === undefined ? 0 : hashRecord(isBack ? hashBytes(dataKeyOn(false, key)) : keyHash, value),
+      isBack,
+      holdsKey(key)
+    )
     return
   }
   switch (key[0]) {
@@ -126,8 +159,12 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
       if (value === undefined) visitor.replicaStateGone(numberAt(key))
       else visitor.replicaState(numberAt(key), scanState(value))
       return
-    case SESSION: scanSession(numberAt(key), key, value, visitor); return
-    case SYSTEM_MAP: scanSession(SYSTEM_PARTITION, key, value, visitor); return
+    case SESSION:
+      scanSession(numberAt(key), key, value, visitor)
+      return
+    case SYSTEM_MAP:
+      scanSession(SYSTEM_PARTITION, key, value, visitor)
+      return
     case INSTALLING:
       if (value === undefined) visitor.installingGone(numberAt(key))
       else {
@@ -142,7 +179,9 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
         visitor.retired(numberAt(key), numbers[1] as number)
       }
       return
-    case SIDES: visitor.sides(value === undefined ? ALL_FRONT : decodeSides(value)); return
+    case SIDES:
+      visitor.sides(value === undefined ? ALL_FRONT : decodeSides(value))
+      return
     case DRAFT:
       if (value === undefined) return
       readNumbers(value)
@@ -171,12 +210,21 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
  * The partition that a record belongs to. `isState` says whether the record holds state machine data: a session, or the system partition's cluster
  * map. Returns undefined for client data and for records that belong to no replica.
  */
-export function placeOf (key: Uint8Array): { readonly partition: number, readonly isState: boolean } | undefined {
+export function placeOf(key: Uint8Array): { readonly partition: number; readonly isState: boolean } | undefined {
   switch (key[0]) {
-    case SYSTEM_MAP: return { partition: SYSTEM_PARTITION, isState: true }
-    case SESSION: return { partition: numberAt(key), isState: true }
-    case LOG: case HARD_STATE: case LOG_START: case REPLICA_STATE: case INSTALLING: case RETIRED: return { partition: numberAt(key), isState: false }
-    default: return undefined
+    case SYSTEM_MAP:
+      return { partition: SYSTEM_PARTITION, isState: true }
+    case SESSION:
+      return { partition: numberAt(key), isState: true }
+    case LOG:
+    case HARD_STATE:
+    case LOG_START:
+    case REPLICA_STATE:
+    case INSTALLING:
+    case RETIRED:
+      return { partition: numberAt(key), isState: false }
+    default:
+      return undefined
   }
 }
 
@@ -188,9 +236,10 @@ export const bucketAt = (key: Uint8Array): number => (key[1] ?? 0) * 0x100 + (ke
 export const isOnBack = (key: Uint8Array): boolean => key[0] !== FRONT_DATA
 
 /** The partition id in the four bytes after the prefix. */
-export const numberAt = (key: Uint8Array): number => (key[1] ?? 0) * 0x1000000 + (key[2] ?? 0) * 0x10000 + (key[3] ?? 0) * 0x100 + (key[4] ?? 0)
+export const numberAt = (key: Uint8Array): number =>
+  (key[1] ?? 0) * 0x1000000 + (key[2] ?? 0) * 0x10000 + (key[3] ?? 0) * 0x100 + (key[4] ?? 0)
 
-function indexAt (key: Uint8Array): number {
+function indexAt(key: Uint8Array): number {
   let index = 0
   for (let at = 5; at < 13; at++) index = index * 0x100 + (key[at] ?? 0)
   return index
@@ -200,7 +249,7 @@ function indexAt (key: Uint8Array): number {
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
 /** Reads the varint fields 1 to 8 of a record, after its checksum. @returns the position where other fields begin, or the record's end */
-function readNumbers (value: Uint8Array): number {
+function readNumbers(value: Uint8Array): number {
   numbers.fill(0)
   const reader = new Reader(value, CHECKSUM_BYTES)
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -211,24 +260,38 @@ function readNumbers (value: Uint8Array): number {
 }
 
 /** The bucket range in `field` and the next field; 0 to 0 if they are missing. */
-const rangeAt = (field: number): BucketRange => ({ first: toBucket(numbers[field] as number), last: toBucket(numbers[field + 1] as number) })
+const rangeAt = (field: number): BucketRange => ({
+  first: toBucket(numbers[field] as number),
+  last: toBucket(numbers[field + 1] as number)
+})
 
 /** Reads a record that `encodeReplicaState` (src/disk-format/replica-records.ts) has written. */
-function scanState (record: Uint8Array): ScannedState {
+function scanState(record: Uint8Array): ScannedState {
   const countsAt = readNumbers(record)
-  const [, appliedIndex = 0, appliedTerm = 0, revision = 0, keyCount = 0, first = 0, last = 0, sizeBytes = 0, sealed = 0] = numbers
-  if (countsAt === record.length) return { appliedIndex, appliedTerm, revision, keyCount, range: undefined, sealed: 0, sliceHash: 0, record }
-  const sliceHash = hashBytes(record, (first * 1024 + last + 1) * 2 ** 20 + sizeBytes % 2 ** 20 + sealed, countsAt)
+  const [
+    ,
+    appliedIndex = 0,
+    appliedTerm = 0,
+    revision = 0,
+    keyCount = 0,
+    first = 0,
+    last = 0,
+    sizeBytes = 0,
+    sealed = 0
+  ] = numbers
+  if (countsAt === record.length)
+    return { appliedIndex, appliedTerm, revision, keyCount, range: undefined, sealed: 0, sliceHash: 0, record }
+  const sliceHash = hashBytes(record, (first * 1024 + last + 1) * 2 ** 20 + (sizeBytes % 2 ** 20) + sealed, countsAt)
   return { appliedIndex, appliedTerm, revision, keyCount, range: rangeAt(5), sealed, sliceHash, record }
 }
 
-function scanSession (partition: number, key: Uint8Array, value: Uint8Array | undefined, visitor: RecordVisitor): void {
+function scanSession(partition: number, key: Uint8Array, value: Uint8Array | undefined, visitor: RecordVisitor): void {
   const keyHash = hashBytes(key)
   visitor.state(partition, keyHash, value === undefined ? 0 : hashRecord(keyHash, value))
 }
 
 /** Hashes only the checksum at the record's start, not the whole record, because sessions are long and are written often. */
-export function hashRecord (keyHash: number, value: Uint8Array): number {
+export function hashRecord(keyHash: number, value: Uint8Array): number {
   return hashBytes(value, keyHash + value.length, 0, Math.min(CHECKSUM_BYTES, value.length))
 }
 
@@ -241,7 +304,7 @@ export interface ScannedLog {
   /** The Raft configurations (sets of voters) among the entries. */
   readonly configurations: readonly SeenConfiguration[]
   /** The entries that change the map or the partition's buckets. */
-  readonly commands: ReadonlyArray<{ readonly index: number, readonly command: CommandName }>
+  readonly commands: ReadonlyArray<{ readonly index: number; readonly command: CommandName }>
 }
 
 /** The decoded log records of one batch. They are kept until the batch is durable, because decoding them again would be expensive. */
@@ -249,12 +312,12 @@ export class ScannedLogs {
   readonly #logs: ScannedLog[] = []
   #at = 0
 
-  add (log: ScannedLog): void {
+  add(log: ScannedLog): void {
     this.#logs.push(log)
   }
 
   /** Returns the next record if it is of this partition and begins at this index; otherwise undefined. */
-  take (partition: number, first: number): ScannedLog | undefined {
+  take(partition: number, first: number): ScannedLog | undefined {
     const log = this.#logs[this.#at]
     if (log === undefined || log.partition !== partition || log.record.first !== first) return undefined
     this.#at++
@@ -262,7 +325,7 @@ export class ScannedLogs {
   }
 }
 
-function scanLog (partition: number, first: number, value: Uint8Array): ScannedLog {
+function scanLog(partition: number, first: number, value: Uint8Array): ScannedLog {
   const runs: number[] = []
   const hashes: number[] = []
   const configurations: SeenConfiguration[] = []
@@ -291,30 +354,36 @@ function scanLog (partition: number, first: number, value: Uint8Array): ScannedL
 
 /** Receives records as soon as they are passed to the disk, but only those from which facts (events such as a new term) are derived. */
 export interface SubmittedVisitor {
-  hardState (partition: number, term: number, vote: number, commitIndex: number): void
-  log (log: ScannedLog): void
-  installing (partition: number): void
+  hardState(partition: number, term: number, vote: number, commitIndex: number): void
+  log(log: ScannedLog): void
+  installing(partition: number): void
   /** A snapshot has replaced the state; the new state follows. */
-  replaced (partition: number): void
-  replicaState (partition: number, state: ScannedState): void
+  replaced(partition: number): void
+  replicaState(partition: number, state: ScannedState): void
 }
 
 /** Like `scanRecord`, for the records from which facts are derived. @throws {DecodeError} */
-export function scanSubmitted (key: Uint8Array, value: Uint8Array | undefined, visitor: SubmittedVisitor): void {
+export function scanSubmitted(key: Uint8Array, value: Uint8Array | undefined, visitor: SubmittedVisitor): void {
   if (value === undefined) return
   switch (key[0]) {
     case HARD_STATE:
       readNumbers(value)
       visitor.hardState(numberAt(key), numbers[1] as number, numbers[2] as number, numbers[3] as number)
       return
-    case LOG: visitor.log(scanLog(numberAt(key), indexAt(key), value)); return
-    case INSTALLING: visitor.installing(numberAt(key)); return
+    case LOG:
+      visitor.log(scanLog(numberAt(key), indexAt(key), value))
+      return
+    case INSTALLING:
+      visitor.installing(numberAt(key))
+      return
     case DRAFT:
       readNumbers(value)
       if (numbers[3] === 1) visitor.replaced(numberAt(key))
       else visitor.installing(numberAt(key))
       return
-    case REPLICA_STATE: visitor.replicaState(numberAt(key), scanState(value)); return
+    case REPLICA_STATE:
+      visitor.replicaState(numberAt(key), scanState(value))
+      return
     default: // not needed for any fact
   }
 }

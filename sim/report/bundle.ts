@@ -10,13 +10,13 @@ const EXPORT = /^export (?=(?:async )?(?:function|class|const) )/
  *
  * @param entry the compiled module to begin with
  */
-export function bundle (entry: URL): string {
+export function bundle(entry: URL): string {
   const sources: string[] = []
   include(entry, new Set(), sources)
   return `'use strict';\n(() => {\n${sources.join('\n')}\n})()\n`
 }
 
-function include (url: URL, seen: Set<string>, sources: string[]): void {
+function include(url: URL, seen: Set<string>, sources: string[]): void {
   if (seen.has(url.href)) return
   seen.add(url.href)
   const kept: string[] = []

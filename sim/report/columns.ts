@@ -3,8 +3,21 @@ import type { RecordedMessage } from '../run/recording.js'
 import type { FactColumns, MessageColumns } from './page-data.js'
 
 /** The kinds of facts (events on nodes). In the page's data, a kind is written as its position in this list. */
-const FACT_KINDS = ['started', 'crashed', 'term', 'voted', 'won', 'deposed', 'appended', 'acknowledged', 'committed', 'installing', 'installed', 'command'] as const satisfies ReadonlyArray<Fact['kind']>
-type Missing = Exclude<Fact['kind'], typeof FACT_KINDS[number]>
+const FACT_KINDS = [
+  'started',
+  'crashed',
+  'term',
+  'voted',
+  'won',
+  'deposed',
+  'appended',
+  'acknowledged',
+  'committed',
+  'installing',
+  'installed',
+  'command'
+] as const satisfies ReadonlyArray<Fact['kind']>
+type Missing = Exclude<Fact['kind'], (typeof FACT_KINDS)[number]>
 /** Breaks the build if a kind of fact is missing in `FACT_KINDS`. */
 export const everyFactHasACode: Missing extends never ? true : never = true
 
@@ -13,8 +26,16 @@ const STAGES: readonly CommandStage[] = ['appended', 'committed', 'applied']
 /** Returns the position of a text in a table. If the text is not in the table yet, it is added. */
 export type Intern = (text: string) => number
 
-export function encodeFacts (facts: readonly Fact[], nodeOf: Intern, textOf: Intern): FactColumns {
-  const columns = { kind: [] as number[], atUs: [] as number[], node: [] as number[], partition: [] as number[], term: [] as number[], a: [] as number[], b: [] as number[] }
+export function encodeFacts(facts: readonly Fact[], nodeOf: Intern, textOf: Intern): FactColumns {
+  const columns = {
+    kind: [] as number[],
+    atUs: [] as number[],
+    node: [] as number[],
+    partition: [] as number[],
+    term: [] as number[],
+    a: [] as number[],
+    b: [] as number[]
+  }
   let lastUs = 0
   for (const fact of facts) {
     const [a, b] = details(fact, textOf)
@@ -30,20 +51,33 @@ export function encodeFacts (facts: readonly Fact[], nodeOf: Intern, textOf: Int
   return columns
 }
 
-function details (fact: Fact, textOf: Intern): readonly [number, number] {
+function details(fact: Fact, textOf: Intern): readonly [number, number] {
   switch (fact.kind) {
-    case 'term': return [fact.vote, 0]
-    case 'voted': return [0, textOf(fact.peer)]
-    case 'appended': return [fact.first, fact.last]
-    case 'acknowledged': return [fact.index, textOf(fact.peer)]
-    case 'committed': return [fact.index, 0]
-    case 'command': return [STAGES.indexOf(fact.stage), textOf(fact.command)]
-    default: return [0, 0]
+    case 'term':
+      return [fact.vote, 0]
+    case 'voted':
+      return [0, textOf(fact.peer)]
+    case 'appended':
+      return [fact.first, fact.last]
+    case 'acknowledged':
+      return [fact.index, textOf(fact.peer)]
+    case 'committed':
+      return [fact.index, 0]
+    case 'command':
+      return [STAGES.indexOf(fact.stage), textOf(fact.command)]
+    default:
+      return [0, 0]
   }
 }
 
 /** The fact at position `i`. @param atUs its absolute time, which the caller must supply because the columns store only differences */
-export function decodeFact (columns: FactColumns, i: number, atUs: number, nodes: readonly string[], texts: readonly string[]): Fact {
+export function decodeFact(
+  columns: FactColumns,
+  i: number,
+  atUs: number,
+  nodes: readonly string[],
+  texts: readonly string[]
+): Fact {
   const at = (column: readonly number[]): number => column[i] ?? 0
   const node = nodes[at(columns.node)] ?? '?'
   const common = { atUs, node, partition: at(columns.partition), term: at(columns.term) }
@@ -52,22 +86,38 @@ export function decodeFact (columns: FactColumns, i: number, atUs: number, nodes
   const kind = FACT_KINDS[at(columns.kind)] ?? 'started'
   switch (kind) {
     case 'started':
-    case 'crashed': return { kind, atUs, node }
-    case 'term': return { kind, ...common, vote: a }
-    case 'voted': return { kind, ...common, peer: texts[b] ?? '?' }
+    case 'crashed':
+      return { kind, atUs, node }
+    case 'term':
+      return { kind, ...common, vote: a }
+    case 'voted':
+      return { kind, ...common, peer: texts[b] ?? '?' }
     case 'won':
-    case 'deposed': return { kind, ...common }
-    case 'appended': return { kind, atUs, node, partition, term, first: a, last: b }
-    case 'acknowledged': return { kind, ...common, index: a, peer: texts[b] ?? '?' }
-    case 'committed': return { kind, atUs, node, partition, index: a }
+    case 'deposed':
+      return { kind, ...common }
+    case 'appended':
+      return { kind, atUs, node, partition, term, first: a, last: b }
+    case 'acknowledged':
+      return { kind, ...common, index: a, peer: texts[b] ?? '?' }
+    case 'committed':
+      return { kind, atUs, node, partition, index: a }
     case 'installing':
-    case 'installed': return { kind, atUs, node, partition }
-    case 'command': return { kind, atUs, node, partition, command: texts[b] as CommandName, stage: STAGES[a] ?? 'appended' }
+    case 'installed':
+      return { kind, atUs, node, partition }
+    case 'command':
+      return { kind, atUs, node, partition, command: texts[b] as CommandName, stage: STAGES[a] ?? 'appended' }
   }
 }
 
-export function encodeMessages (messages: readonly RecordedMessage[], nodeOf: Intern, textOf: Intern): MessageColumns {
-  const columns = { sentUs: [] as number[], tookUs: [] as number[], from: [] as number[], to: [] as number[], channel: [] as number[], text: [] as number[] }
+export function encodeMessages(messages: readonly RecordedMessage[], nodeOf: Intern, textOf: Intern): MessageColumns {
+  const columns = {
+    sentUs: [] as number[],
+    tookUs: [] as number[],
+    from: [] as number[],
+    to: [] as number[],
+    channel: [] as number[],
+    text: [] as number[]
+  }
   let lastUs = 0
   for (const { sentUs, deliveredUs, from, to, channel, text } of messages) {
     columns.sentUs.push(sentUs - lastUs)

@@ -5,14 +5,23 @@ import type { Intern } from './columns.js'
 import type { FaultSpan, ProcessSpan } from './page-data.js'
 
 /** Network faults that last until a `heal`. */
-const CUTS: ReadonlySet<Action['do']> = new Set(['cut', 'cut-one-way', 'isolate', 'bridge', 'ring', 'chain', 'star', 'flap'])
+const CUTS: ReadonlySet<Action['do']> = new Set([
+  'cut',
+  'cut-one-way',
+  'isolate',
+  'bridge',
+  'ring',
+  'chain',
+  'star',
+  'flap'
+])
 /** Lasting faults of disks. */
 const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-room', 'read-error', 'lies'])
 /** The text that is recorded when the network heals. */
 const HEAL = 'heal'
 
 /** The time span of each recorded fault. Its end is derived from the scenario step that caused the fault, or from a later `heal` event. */
-export function faultSpans (recording: Recording, nodeOf: Intern): FaultSpan[] {
+export function faultSpans(recording: Recording, nodeOf: Intern): FaultSpan[] {
   const { faults, scenario, endUs } = recording
   const actions = actionsById(scenario)
   const worldEndUs = recording.healedUs ?? endUs
@@ -22,19 +31,26 @@ export function faultSpans (recording: Recording, nodeOf: Intern): FaultSpan[] {
     const action = actions.get(fault.step)
     const isFirst = !seen.has(fault.step)
     seen.add(fault.step)
-    const toUs = action === undefined ? fault.atUs : Math.max(fault.atUs, Math.min(endOf(action, fault, isFirst, heals, worldEndUs), endUs))
+    const toUs =
+      action === undefined
+        ? fault.atUs
+        : Math.max(fault.atUs, Math.min(endOf(action, fault, isFirst, heals, worldEndUs), endUs))
     return { fromUs: fault.atUs, toUs, step: fault.step, text: fault.text, nodes: fault.nodes.map(nodeOf) }
   })
 }
 
 /** The spans of time in which processes were paused. */
-export function pauseSpans (recording: Recording, nodeOf: Intern): ProcessSpan[] {
+export function pauseSpans(recording: Recording, nodeOf: Intern): ProcessSpan[] {
   const actions = actionsById(recording.scenario)
-  const pauses = faultSpans(recording, nodeOf).filter(({ step, fromUs, toUs }) => actions.get(step)?.do === 'pause' && toUs > fromUs)
-  return pauses.flatMap(({ nodes, fromUs, toUs }) => nodes.map((node): ProcessSpan => ({ kind: 'paused', node, fromUs, toUs })))
+  const pauses = faultSpans(recording, nodeOf).filter(
+    ({ step, fromUs, toUs }) => actions.get(step)?.do === 'pause' && toUs > fromUs
+  )
+  return pauses.flatMap(({ nodes, fromUs, toUs }) =>
+    nodes.map((node): ProcessSpan => ({ kind: 'paused', node, fromUs, toUs }))
+  )
 }
 
-function actionsById ({ steps }: Scenario): Map<number, Action> {
+function actionsById({ steps }: Scenario): Map<number, Action> {
   return new Map(steps.map(({ id, action }) => [id, action]))
 }
 
@@ -42,7 +58,13 @@ function actionsById ({ steps }: Scenario): Map<number, Action> {
  * @param isFirst whether `fault` is the first record of its scenario step; a later record marks the end of the fault
  * @param worldEndUs when all faults end
  */
-function endOf (action: Action, fault: RecordedFault, isFirst: boolean, heals: readonly number[], worldEndUs: number): number {
+function endOf(
+  action: Action,
+  fault: RecordedFault,
+  isFirst: boolean,
+  heals: readonly number[],
+  worldEndUs: number
+): number {
   const { atUs } = fault
   if (fault.text === HEAL) return atUs
   if (CUTS.has(action.do)) return Math.min(heals.find((healUs) => healUs > atUs) ?? Infinity, worldEndUs)

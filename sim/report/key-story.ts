@@ -3,7 +3,10 @@ import { operationText, valueText } from './format.js'
 import type { KeyStory } from './page-data.js'
 
 /** The linearizability checker's result for each key: keys with violations first, then by name. */
-export function keyStories ({ operations, linearizations }: Pick<Recording, 'operations' | 'linearizations'>): KeyStory[] {
+export function keyStories({
+  operations,
+  linearizations
+}: Pick<Recording, 'operations' | 'linearizations'>): KeyStory[] {
   const byKey = new Map<string, RecordedOperation[]>()
   for (const operation of operations) {
     const list = byKey.get(operation.key)
@@ -24,7 +27,10 @@ const rank = ({ verdict }: KeyStory): number => RANKS[verdict]
 /** `key-2` before `key-10`. */
 const byName = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : a > b ? 1 : 0)
 
-function broken ({ verdict, order }: { readonly verdict: 'illegal' | 'unknown' | 'ok', readonly order: readonly number[] }, operations: readonly RecordedOperation[]): Omit<KeyStory, 'key'> {
+function broken(
+  { verdict, order }: { readonly verdict: 'illegal' | 'unknown' | 'ok'; readonly order: readonly number[] },
+  operations: readonly RecordedOperation[]
+): Omit<KeyStory, 'key'> {
   const placed = new Set(order)
   const byNumber = new Map(operations.map((operation) => [operation.number, operation]))
   const inOrder = order.map((number) => byNumber.get(number)).filter((operation) => operation !== undefined)
@@ -36,26 +42,41 @@ function broken ({ verdict, order }: { readonly verdict: 'illegal' | 'unknown' |
     if (blocked === undefined || operation.returnedUs < (blocked.returnedUs ?? Infinity)) blocked = operation
   }
   const found = `${order.length} operations can be put into a valid order.`
-  if (verdict === 'unknown') return { verdict, order, blocked: -1, text: `Too hard to decide. The best attempt: ${found}` }
+  if (verdict === 'unknown')
+    return { verdict, order, blocked: -1, text: `Too hard to decide. The best attempt: ${found}` }
   if (blocked === undefined) return { verdict, order, blocked: -1, text: found }
-  return { verdict, order, blocked: blocked.number, text: `${found} The next one cannot: ${operationText(blocked)}. ${reason(blocked, inOrder, operations)}` }
+  return {
+    verdict,
+    order,
+    blocked: blocked.number,
+    text: `${found} The next one cannot: ${operationText(blocked)}. ${reason(blocked, inOrder, operations)}`
+  }
 }
 
 /** Why an operation cannot follow the operations in `inOrder`. */
-function reason (blocked: RecordedOperation, inOrder: readonly RecordedOperation[], operations: readonly RecordedOperation[]): string {
+function reason(
+  blocked: RecordedOperation,
+  inOrder: readonly RecordedOperation[],
+  operations: readonly RecordedOperation[]
+): string {
   const writes = inOrder.filter(({ kind }) => kind !== 'get')
   const last = writes[writes.length - 1]
-  const now = last === undefined ? 'The key is missing at that point.' : `At that point the value is ${valueText(effectOf(last))}, written by #${last.number}.`
+  const now =
+    last === undefined
+      ? 'The key is missing at that point.'
+      : `At that point the value is ${valueText(effectOf(last))}, written by #${last.number}.`
   if (blocked.kind !== 'get') return now
   const isSame = (write: RecordedOperation): boolean => effectOf(write) === blocked.value
   const at = writes.findLastIndex(isSame)
   const [write, next] = [writes[at], writes[at + 1]]
-  if (write !== undefined && next !== undefined) return `${now} ${valueText(blocked.value)} was written by #${write.number} and overwritten by #${next.number}.`
+  if (write !== undefined && next !== undefined)
+    return `${now} ${valueText(blocked.value)} was written by #${write.number} and overwritten by #${next.number}.`
   if (blocked.value === undefined) return `${now} No remaining operation could have deleted it.`
   const source = operations.find((operation) => operation.kind === 'set' && operation.value === blocked.value)
   if (source === undefined) return `${now} No client ever wrote ${valueText(blocked.value)}.`
-  if (source.calledUs > (blocked.returnedUs ?? Infinity)) return `${now} ${valueText(blocked.value)} was written by #${source.number} only later.`
+  if (source.calledUs > (blocked.returnedUs ?? Infinity))
+    return `${now} ${valueText(blocked.value)} was written by #${source.number} only later.`
   return `${now} ${valueText(blocked.value)} was written by #${source.number} (${source.answer}), which cannot come before it.`
 }
 
-const effectOf = ({ kind, value }: RecordedOperation): string | undefined => kind === 'set' ? value : undefined
+const effectOf = ({ kind, value }: RecordedOperation): string | undefined => (kind === 'set' ? value : undefined)

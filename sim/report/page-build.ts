@@ -12,7 +12,7 @@ class Table {
   readonly texts: string[] = []
   readonly #positions = new Map<string, number>()
 
-  constructor (texts: readonly string[]) {
+  constructor(texts: readonly string[]) {
     for (const text of texts) this.intern(text)
   }
 
@@ -28,7 +28,7 @@ class Table {
 }
 
 /** Converts a recording to the data that the page draws. */
-export function pageData (recording: Recording): PageData {
+export function pageData(recording: Recording): PageData {
   const { facts, messages, operations, endUs } = recording
   const nodes = new Table(Array.from({ length: recording.scenario.nodes }, (_, i) => `node${i + 1}`))
   const texts = new Table([])
@@ -40,7 +40,9 @@ export function pageData (recording: Recording): PageData {
     warmUpEndUs: recording.warmUpEndUs,
     healedUs: recording.healedUs ?? -1,
     endUs,
-    violations: recording.violations.map((violation) => pageViolation(violation, keys, nodeOf)).sort((a, b) => a.atUs - b.atUs),
+    violations: recording.violations
+      .map((violation) => pageViolation(violation, keys, nodeOf))
+      .sort((a, b) => a.atUs - b.atUs),
     processes: [...processSpans(facts, nodeOf, endUs), ...pauseSpans(recording, nodeOf)],
     roles: roleSpans(facts, nodeOf, endUs),
     faults: faultSpans(recording, nodeOf),
@@ -56,15 +58,29 @@ export function pageData (recording: Recording): PageData {
  * Converts a violation. The text of a linearizability violation names a key, and `operation` is then the first operation on this key that does not
  * fit into a valid order.
  */
-function pageViolation ({ atUs, invariant, node, partition, text }: Violation, keys: readonly KeyStory[], nodeOf: (name: string) => number): PageViolation {
-  const story = invariant === 'linearizability' ? keys.find(({ key, blocked }) => blocked >= 0 && ` ${text} `.includes(` ${key} `)) : undefined
-  return { atUs, invariant, node: node === undefined ? -1 : nodeOf(node), partition: partition ?? -1, operation: story?.blocked ?? -1, text }
+function pageViolation(
+  { atUs, invariant, node, partition, text }: Violation,
+  keys: readonly KeyStory[],
+  nodeOf: (name: string) => number
+): PageViolation {
+  const story =
+    invariant === 'linearizability'
+      ? keys.find(({ key, blocked }) => blocked >= 0 && ` ${text} `.includes(` ${key} `))
+      : undefined
+  return {
+    atUs,
+    invariant,
+    node: node === undefined ? -1 : nodeOf(node),
+    partition: partition ?? -1,
+    operation: story?.blocked ?? -1,
+    text
+  }
 }
 
 /** For each node, the partitions that it was ever active in; the system partition comes first. */
-function replicasOf ({ facts }: Recording, nodes: readonly string[]): number[][] {
+function replicasOf({ facts }: Recording, nodes: readonly string[]): number[][] {
   const seen = new Map(nodes.map((node) => [node, new Set<number>()]))
   for (const fact of facts) if ('partition' in fact) seen.get(fact.node)?.add(fact.partition)
-  const rank = (partition: number): number => partition === SYSTEM ? -1 : partition
-  return nodes.map((node) => [...seen.get(node) ?? []].sort((a, b) => rank(a) - rank(b)))
+  const rank = (partition: number): number => (partition === SYSTEM ? -1 : partition)
+  return nodes.map((node) => [...(seen.get(node) ?? [])].sort((a, b) => rank(a) - rank(b)))
 }

@@ -23,7 +23,10 @@ export interface RecorderOptions {
 }
 
 /** The parts of a recording that are known only at the end of the run. */
-export type Outcome = Pick<Recording, 'seed' | 'commit' | 'scenario' | 'traceHash' | 'linearizations' | 'warmUpEndUs' | 'healedUs' | 'endUs'>
+export type Outcome = Pick<
+  Recording,
+  'seed' | 'commit' | 'scenario' | 'traceHash' | 'linearizations' | 'warmUpEndUs' | 'healedUs' | 'endUs'
+>
 
 const MESSAGES_MAX = 200_000
 const FACTS_MAX = 200_000
@@ -75,7 +78,7 @@ export class Recorder {
   #omitted = 0
   #isPast = false
 
-  constructor (options: RecorderOptions) {
+  constructor(options: RecorderOptions) {
     this.#describe = options.describe
     this.#operationsMax = options.operationsMax ?? OPERATIONS_MAX
     this.#focusUs = options.focusUs
@@ -84,7 +87,7 @@ export class Recorder {
     this.#roleFacts = new Window(options.factsMax ?? FACTS_MAX)
   }
 
-  fact (fact: Fact): void {
+  fact(fact: Fact): void {
     this.#checkFocus(fact.atUs)
     const numbered = { number: this.#factCount++, fact }
     switch (fact.kind) {
@@ -93,14 +96,18 @@ export class Recorder {
       case 'committed':
         this.#entryFacts.push(numbered)
         return
-      default: this.#roleFacts.push(numbered)
+      default:
+        this.#roleFacts.push(numbered)
     }
   }
 
   /** A frame is sent. @param payload identifies the frame: `delivered` is later called with the same array object */
-  sent (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  sent(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#checkFocus(atUs)
-    const entry = this.#keep({ sentUs: atUs, deliveredUs: undefined, from, to, channel, remark: '', other: this.#byPayload.get(payload) }, payload)
+    const entry = this.#keep(
+      { sentUs: atUs, deliveredUs: undefined, from, to, channel, remark: '', other: this.#byPayload.get(payload) },
+      payload
+    )
     if (entry !== undefined) this.#byPayload.set(payload, entry)
   }
 
@@ -108,65 +115,91 @@ export class Recorder {
    * A frame is delivered: for the first time, as a duplicate, or injected (no node sent it). If the recorder is full, a frame whose sending was not
    * recorded is ignored here, because `sent` has already counted it as omitted.
    */
-  delivered (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  delivered(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#checkFocus(atUs)
     let entry = this.#byPayload.get(payload)
     while (entry !== undefined && !(entry.from === from && entry.to === to)) entry = entry.other
     if (entry !== undefined && entry.deliveredUs === undefined) entry.deliveredUs = atUs
-    else if (entry !== undefined || !this.#messages.isFull) this.#keep({ sentUs: entry?.sentUs ?? atUs, deliveredUs: atUs, from, to, channel, remark: entry === undefined ? '(injected) ' : '(again) ', other: undefined }, payload)
+    else if (entry !== undefined || !this.#messages.isFull)
+      this.#keep(
+        {
+          sentUs: entry?.sentUs ?? atUs,
+          deliveredUs: atUs,
+          from,
+          to,
+          channel,
+          remark: entry === undefined ? '(injected) ' : '(again) ',
+          other: undefined
+        },
+        payload
+      )
   }
 
-  fault (fault: RecordedFault): void {
+  fault(fault: RecordedFault): void {
     this.#first(this.#faults, fault, FAULTS_MAX)
   }
 
-  operation (operation: RecordedOperation): void {
+  operation(operation: RecordedOperation): void {
     this.#first(this.#operations, operation, this.#operationsMax)
   }
 
-  violation (violation: Violation): void {
+  violation(violation: Violation): void {
     this.#first(this.#violations, violation, VIOLATIONS_MAX)
     if (this.#focusUs === undefined) this.#pass()
   }
 
-  finish (outcome: Outcome): Recording {
-    const facts = [...this.#roleFacts.items(), ...this.#entryFacts.items()].sort((a, b) => a.number - b.number).map(({ fact }) => fact)
-    const messages = this.#messages.items().map((entry) => this.#message(entry)).sort((a, b) => a.sentUs - b.sentUs)
+  finish(outcome: Outcome): Recording {
+    const facts = [...this.#roleFacts.items(), ...this.#entryFacts.items()]
+      .sort((a, b) => a.number - b.number)
+      .map(({ fact }) => fact)
+    const messages = this.#messages
+      .items()
+      .map((entry) => this.#message(entry))
+      .sort((a, b) => a.sentUs - b.sentUs)
     return {
-      ...outcome, violations: this.#violations, facts, messages, faults: this.#faults, operations: this.#operations,
+      ...outcome,
+      violations: this.#violations,
+      facts,
+      messages,
+      faults: this.#faults,
+      operations: this.#operations,
       omitted: this.#omitted + this.#messages.omitted + this.#entryFacts.omitted + this.#roleFacts.omitted
     }
   }
 
   /** Called for each event: notices when the time `focusUs` is reached. */
-  #checkFocus (nowUs: number): void {
+  #checkFocus(nowUs: number): void {
     if (this.#focusUs !== undefined && nowUs >= this.#focusUs && !this.#isPast) this.#pass()
   }
 
-  #pass (): void {
+  #pass(): void {
     this.#isPast = true
     this.#messages.pass()
     this.#entryFacts.pass()
     this.#roleFacts.pass()
   }
 
-  #keep (frame: Omit<Entry, 'payload' | 'text'>, payload: Uint8Array): Entry | undefined {
+  #keep(frame: Omit<Entry, 'payload' | 'text'>, payload: Uint8Array): Entry | undefined {
     if (this.#messages.isFull) {
       this.#omitted++
       return undefined
     }
     const isHeld = payload.length <= PAYLOAD_HELD_BYTES_MAX
-    const entry = { ...frame, payload: isHeld ? payload : undefined, text: isHeld ? undefined : this.#describe(frame.channel, payload) }
+    const entry = {
+      ...frame,
+      payload: isHeld ? payload : undefined,
+      text: isHeld ? undefined : this.#describe(frame.channel, payload)
+    }
     this.#messages.push(entry)
     return entry
   }
 
-  #message ({ sentUs, deliveredUs, from, to, channel, payload, text, remark }: Entry): RecordedMessage {
+  #message({ sentUs, deliveredUs, from, to, channel, payload, text, remark }: Entry): RecordedMessage {
     const said = text ?? (payload === undefined ? '' : this.#describe(channel, payload))
     return { sentUs, deliveredUs, from, to, channel, text: `${remark}${said}` }
   }
 
-  #first<Item> (list: Item[], item: Item, max: number): void {
+  #first<Item>(list: Item[], item: Item, max: number): void {
     if (list.length < max) list.push(item)
     else this.#omitted++
   }

@@ -13,7 +13,7 @@ import { STYLE } from './styles.js'
  *
  * @param again the command that repeats the run; by default derived from the recording
  */
-export function renderReport (recording: Recording, again: string = againCommand(recording)): string {
+export function renderReport(recording: Recording, again: string = againCommand(recording)): string {
   const data = pageData(recording)
   const script = bundle(new URL('./page/main.js', import.meta.url))
   const policy = `default-src 'none'; style-src '${hashOf(STYLE)}'; script-src '${hashOf(script)}'; base-uri 'none'; form-action 'none'`

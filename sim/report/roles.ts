@@ -6,7 +6,7 @@ type Open = Omit<RoleSpan, 'toUs'>
 type PlacedFact = Extract<Fact, { readonly partition: number }>
 
 /** The spans of time in which processes ran. A process whose start was not recorded is assumed to have run from time 0. */
-export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number): ProcessSpan[] {
+export function processSpans(facts: readonly Fact[], nodeOf: Intern, endUs: number): ProcessSpan[] {
   const spans: ProcessSpan[] = []
   const since = new Map<string, number | undefined>()
   for (const { kind, node, atUs } of facts) {
@@ -18,7 +18,8 @@ export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: num
       if (fromUs !== undefined) spans.push({ kind: 'up', node: nodeOf(node), fromUs, toUs: atUs })
     } else if (!since.has(node)) since.set(node, 0)
   }
-  for (const [node, fromUs] of since) if (fromUs !== undefined) spans.push({ kind: 'up', node: nodeOf(node), fromUs, toUs: endUs })
+  for (const [node, fromUs] of since)
+    if (fromUs !== undefined) spans.push({ kind: 'up', node: nodeOf(node), fromUs, toUs: endUs })
   return spans
 }
 
@@ -28,7 +29,7 @@ export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: num
  * - an id that the node voted for in an election that it won, or
  * - the node's position in the node list, counted from 1. This position is the id of every node that was there from the start.
  */
-export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
+export function roleSpans(facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
   const spans: RoleSpan[] = []
   const open = new Map<string, Open>()
   const ids = ownIds(facts, nodeOf)
@@ -58,17 +59,25 @@ export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number
         break
       }
       case 'won':
-        for (const [place, span] of open) if (span.kind === 'candidate' && span.partition === fact.partition && span.term <= fact.term) close(place, atUs)
+        for (const [place, span] of open)
+          if (span.kind === 'candidate' && span.partition === fact.partition && span.term <= fact.term)
+            close(place, atUs)
         begin('master', fact, fact.term)
         break
-      case 'deposed': close(placeOf(fact.node, fact.partition), atUs); break
+      case 'deposed':
+        close(placeOf(fact.node, fact.partition), atUs)
+        break
       case 'acknowledged': {
         const span = open.get(placeOf(fact.node, fact.partition))
         if (span?.kind === 'candidate') close(placeOf(fact.node, fact.partition), atUs)
         break
       }
-      case 'installing': begin('installing', fact, 0); break
-      case 'installed': close(placeOf(fact.node, fact.partition), atUs); break
+      case 'installing':
+        begin('installing', fact, 0)
+        break
+      case 'installed':
+        close(placeOf(fact.node, fact.partition), atUs)
+        break
       case 'voted':
       case 'appended':
       case 'committed':
@@ -81,9 +90,9 @@ export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number
 
 const placeOf = (node: string, partition: number): string => `${node}/${partition}`
 
-function ownIds (facts: readonly Fact[], nodeOf: Intern): Map<string, Set<number>> {
+function ownIds(facts: readonly Fact[], nodeOf: Intern): Map<string, Set<number>> {
   const ids = new Map<string, Set<number>>()
-  const votes = new Map<string, { readonly term: number, readonly vote: number }>()
+  const votes = new Map<string, { readonly term: number; readonly vote: number }>()
   for (const fact of facts) {
     if (fact.kind === 'term') votes.set(placeOf(fact.node, fact.partition), fact)
     if (fact.kind !== 'won') continue

@@ -17,22 +17,22 @@ export class Window<Item> {
   #omitted = 0
 
   /** @param max maximum number of items */
-  constructor (max: number) {
+  constructor(max: number) {
     assert(Number.isSafeInteger(max) && max >= 2, `a window must have room for at least two items, not ${max}`)
     this.#max = max
     this.#beforeMax = Math.max(1, Math.floor(max * BEFORE_SHARE))
   }
 
-  get omitted (): number {
+  get omitted(): number {
     return this.#omitted
   }
 
   /** Whether no further items are accepted. */
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.#isPast && this.#items.length >= this.#max
   }
 
-  push (item: Item): void {
+  push(item: Item): void {
     if (this.isFull) {
       this.#omitted++
     } else if (this.#isPast || this.#items.length < this.#beforeMax) {
@@ -45,7 +45,7 @@ export class Window<Item> {
   }
 
   /** Marks the moment of interest. */
-  pass (): void {
+  pass(): void {
     if (this.#isPast) return
     this.#items = this.items()
     this.#oldest = 0
@@ -53,7 +53,7 @@ export class Window<Item> {
   }
 
   /** The kept items, the oldest first. */
-  items (): Item[] {
+  items(): Item[] {
     return [...this.#items.slice(this.#oldest), ...this.#items.slice(0, this.#oldest)]
   }
 }

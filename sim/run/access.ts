@@ -52,7 +52,7 @@ export class Access {
   #count = 0
 
   /** @param lost the nodes that are no longer expected to run. Revoked ones are added */
-  constructor (context: AccessContext, lost: Set<string>) {
+  constructor(context: AccessContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost
     this.holders = new TokenHolders(context)
@@ -62,7 +62,7 @@ export class Access {
     const stubborn = this.#stubborn
     for (const node of context.world.nodes.values()) {
       node.Driver = class extends SimulatedDriver {
-        override fatal (reason: string): void {
+        override fatal(reason: string): void {
           if (!stubborn.has(node.peer) || !reason.includes('refused this node')) super.fatal(reason)
         }
       }
@@ -70,33 +70,68 @@ export class Access {
     this.#look()
   }
 
-  carryOut (action: AccessAction, selection: SelectionContext, note: (text: string, nodes: readonly string[]) => void): void {
+  carryOut(
+    action: AccessAction,
+    selection: SelectionContext,
+    note: (text: string, nodes: readonly string[]) => void
+  ): void {
     const { world, commands } = this.#context
     const through = selectNode(world, action.through, selection)
     if (through?.driver === undefined) return
-    note(`${action.do}${'name' in action ? ` ${action.name}` : action.do === 'invite' ? ` [${action.nodes.join(', ')}]` : ''} through ${through.name}`, [through.name])
+    note(
+      `${action.do}${'name' in action ? ` ${action.name}` : action.do === 'invite' ? ` [${action.nodes.join(', ')}]` : ''} through ${through.name}`,
+      [through.name]
+    )
     switch (action.do) {
-      case 'invite': return this.#invite(through, action.nodes.flatMap((selector) => selectNode(world, selector, selection) ?? []), action.ttlUs / 1000)
-      case 'cancel-invites': return through.driver.changeAdmission({ kind: 'cancel-invites', reopens: false }, TIMEOUT, commands.ask(action.do, through, () => undefined))
+      case 'invite':
+        return this.#invite(
+          through,
+          action.nodes.flatMap((selector) => selectNode(world, selector, selection) ?? []),
+          action.ttlUs / 1000
+        )
+      case 'cancel-invites':
+        return through.driver.changeAdmission(
+          { kind: 'cancel-invites', reopens: false },
+          TIMEOUT,
+          commands.ask(action.do, through, () => undefined)
+        )
       case 'add-token': {
         const { name } = action
-        const token = { name, hash: String(++this.#count).padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: false, read: [], write: ['a*'], databases: [] }
-        const broken = (nodes: readonly VirtualNode[]): string | undefined => this.#unwanted.has(name) ? undefined : nodes.find((node) => hashOf(node, name) !== token.hash)?.name.concat(' lacks it')
+        const token = {
+          name,
+          hash: String(++this.#count).padStart(64, '0'),
+          createdAtMs: 1,
+          expiresAtMs: undefined,
+          isAdmin: false,
+          read: [],
+          write: ['a*'],
+          databases: []
+        }
+        const broken = (nodes: readonly VirtualNode[]): string | undefined =>
+          this.#unwanted.has(name)
+            ? undefined
+            : nodes.find((node) => hashOf(node, name) !== token.hash)?.name.concat(' lacks it')
         this.holders.use(token.hash)
-        return through.driver.changeTokens({ kind: 'add', token }, TIMEOUT, commands.ask(`add-token ${name}`, through, broken))
+        return through.driver.changeTokens(
+          { kind: 'add', token },
+          TIMEOUT,
+          commands.ask(`add-token ${name}`, through, broken)
+        )
       }
       case 'revoke-token': {
         const { name } = action
         const hash = hashOf(through, name)
         this.#unwanted.add(name)
-        const broken = (nodes: readonly VirtualNode[]): string | undefined => hash && nodes.find((node) => hashOf(node, name) === hash)?.name.concat(' has it')
+        const broken = (nodes: readonly VirtualNode[]): string | undefined =>
+          hash && nodes.find((node) => hashOf(node, name) === hash)?.name.concat(' has it')
         const answered = commands.ask(`revoke-token ${name}`, through, broken)
         return through.driver.changeTokens({ kind: 'revoke', name }, TIMEOUT, (failure) => {
           if (failure === undefined && hash !== undefined) this.holders.revoked(hash)
           answered(failure)
         })
       }
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
@@ -105,7 +140,12 @@ export class Access {
    * @param isOver whether the faults have ended, after which it is not asked for again
    * @param revoked called once a durable map has the revocation
    */
-  revoke (node: VirtualNode, { stubborn }: Action & { readonly do: 'revoke' }, isOver: () => boolean, revoked: () => void): void {
+  revoke(
+    node: VirtualNode,
+    { stubborn }: Action & { readonly do: 'revoke' },
+    isOver: () => boolean,
+    revoked: () => void
+  ): void {
     const { world, commands } = this.#context
     const { name, peer } = node
     node.isStolen = true
@@ -117,18 +157,24 @@ export class Access {
       revoked()
     })
     const broken = (nodes: readonly VirtualNode[]): string | undefined =>
-      nodes.find(({ driver }) => driver?.accessList()?.admission?.revoked.includes(peer) !== true)?.name.concat(' does not know that')
+      nodes
+        .find(({ driver }) => driver?.accessList()?.admission?.revoked.includes(peer) !== true)
+        ?.name.concat(' does not know that')
     const ask = (): void => {
       if (!this.#revoking.has(peer) || isOver()) return
       const through = canSpare(this.#context, node) ? this.#anyMember() : undefined
-      through?.driver?.changeAdmission({ kind: 'revoke-node', node: peer, force: false }, TIMEOUT, commands.ask(`revoke ${name}`, through, broken))
+      through?.driver?.changeAdmission(
+        { kind: 'revoke-node', node: peer, force: false },
+        TIMEOUT,
+        commands.ask(`revoke ${name}`, through, broken)
+      )
       world.events.after(AGAIN_US, ask)
     }
     ask()
   }
 
   /** Whether a process had reason to end: it was revoked or removed, or its invite is no longer valid. Such a node is not simply restarted. */
-  excuses (node: VirtualNode, reason: string): boolean {
+  excuses(node: VirtualNode, reason: string): boolean {
     if (!this.#canClose || !reason.includes(NEW_INVITE_ADVICE)) return false
     if (reason.includes(REVOKED_TEXT)) return node.isStolen
     if (reason.includes('no longer a member')) {
@@ -137,37 +183,41 @@ export class Access {
     }
     const { world, observer, violate } = this.#context
     const certificate = node.invite?.proof.certificate
-    if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000) return true
+    if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000)
+      return true
     // A node may refuse by a map that is not durable yet, so the verdict has to wait.
     world.events.after(AGAIN_US, () => {
-      const isUnused = observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
+      const isUnused =
+        observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
       if (isUnused) violate('no-crash', `its invite is valid, but it stopped: ${reason}`, node.name)
     })
     return !this.#isListed(node)
   }
 
   /** Waits until the operators have got every node admitted. To be called after healing. */
-  async settle (): Promise<void> {
+  async settle(): Promise<void> {
     await this.holders.close()
     if (!this.#canClose) return
     const { world, violate } = this.#context
-    const waiting = (): VirtualNode[] => [...world.nodes.values()].filter((node) => !this.#lost.has(node.name) && node.driver?.status().admitted !== true)
+    const waiting = (): VirtualNode[] =>
+      [...world.nodes.values()].filter((node) => !this.#lost.has(node.name) && node.driver?.status().admitted !== true)
     await world.run(TIMEOUT.timeoutMs) // for the commands that are under way
     for (let waitedMs = 0; waitedMs < ADMITTED_MS && waiting().length > 0; waitedMs += 100) await world.run(100)
-    for (const { name, driver, fatal } of waiting()) violate('liveness', `after healing, it is not admitted: ${fatal ?? driver?.status().reasons.join('; ')}`, name)
+    for (const { name, driver, fatal } of waiting())
+      violate('liveness', `after healing, it is not admitted: ${fatal ?? driver?.status().reasons.join('; ')}`, name)
   }
 
-  #isListed ({ peer }: VirtualNode): boolean {
-    return [...this.#context.observer.access.newest?.peers.values() ?? []].includes(peer)
+  #isListed({ peer }: VirtualNode): boolean {
+    return [...(this.#context.observer.access.newest?.peers.values() ?? [])].includes(peer)
   }
 
-  #anyMember (): VirtualNode | undefined {
+  #anyMember(): VirtualNode | undefined {
     const members = this.#context.world.running().filter((node) => !node.isStolen && this.#isListed(node))
     return members[this.#random.below(Math.max(1, members.length))]
   }
 
   /** Gives one invite to all of these nodes that are no members, and starts them with it. */
-  #invite (through: VirtualNode, nodes: readonly VirtualNode[], ttlMs: number): void {
+  #invite(through: VirtualNode, nodes: readonly VirtualNode[], ttlMs: number): void {
     const { world, observer, commands } = this.#context
     const answered = commands.ask('invite', through, () => undefined)
     const give = (invite: SimulatedInvite): void => {
@@ -180,11 +230,14 @@ export class Access {
     }
     askForInvite(world, through.name, String(++this.#count), ttlMs, (answer) => {
       answered('code' in answer ? answer : undefined)
-      if (!('code' in answer)) world.events.after(0, () => { give(answer) })
+      if (!('code' in answer))
+        world.events.after(0, () => {
+          give(answer)
+        })
     })
   }
 
-  #look (): void {
+  #look(): void {
     const { world, observer } = this.#context
     const { nowUs } = world.events
     for (const peer of observer.access.newest?.admission?.revoked ?? []) {
@@ -196,20 +249,34 @@ export class Access {
       const through = this.#needsInvite(node) ? this.#anyMember() : undefined
       if (through !== undefined) this.#invite(through, [node], TTL_MS)
       else if (!node.isUp && node.fatal === undefined && node.isGone && this.#stubborn.has(node.peer)) node.start()
-      else if (!node.isUp && node.fatal?.includes(NEW_INVITE_ADVICE) === true && !this.#lost.has(node.name) && this.#isListed(node)) world.startIfStopped(node.name)
+      else if (
+        !node.isUp &&
+        node.fatal?.includes(NEW_INVITE_ADVICE) === true &&
+        !this.#lost.has(node.name) &&
+        this.#isListed(node)
+      )
+        world.startIfStopped(node.name)
       else continue
       this.#leftUntilUs.set(node, nowUs + AGAIN_US)
     }
-    world.events.after(CHECK_EVERY_US, () => { this.#look() })
+    world.events.after(CHECK_EVERY_US, () => {
+      this.#look()
+    })
   }
 
   /** Whether a node says that it needs an invite, or has one that names only members that are gone. */
-  #needsInvite (node: VirtualNode): boolean {
+  #needsInvite(node: VirtualNode): boolean {
     const { driver, fatal, invite, name } = node
     if (this.#lost.has(name) || this.#isListed(node)) return false
     if (invite === undefined) return driver?.status().reasons.join().includes(NEW_INVITE_ADVICE) === true
-    return fatal?.includes(NEW_INVITE_ADVICE) === true || ![...this.#context.world.nodes.values()].some((other) => !this.#lost.has(other.name) && invite.members.includes(other.peer))
+    return (
+      fatal?.includes(NEW_INVITE_ADVICE) === true ||
+      ![...this.#context.world.nodes.values()].some(
+        (other) => !this.#lost.has(other.name) && invite.members.includes(other.peer)
+      )
+    )
   }
 }
 
-const hashOf = ({ driver }: VirtualNode, name: string): string | undefined => driver?.accessList()?.tokens?.find((token) => token.name === name)?.hash
+const hashOf = ({ driver }: VirtualNode, name: string): string | undefined =>
+  driver?.accessList()?.tokens?.find((token) => token.name === name)?.hash

@@ -28,14 +28,24 @@ export interface ActionContext {
   readonly observer: Observer
   readonly commands: Commands
   /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
-  coordinator (): string | undefined
-  violate (invariant: string, text: string, node?: string): void
+  coordinator(): string | undefined
+  violate(invariant: string, text: string, node?: string): void
   /** Records what a step did, for the trace and the HTML report. */
-  note (step: number, text: string, nodes: readonly string[]): void
+  note(step: number, text: string, nodes: readonly string[]): void
 }
 
 /** Disk faults after which a node is allowed to exit on its own. */
-const DAMAGE: ReadonlySet<DiskFault> = new Set(['fsync-error', 'fsync-error-lands', 'read-error', 'full', 'out-of-room', 'bit-rot-log', 'bit-rot-data', 'bit-rot-meta', 'lies'])
+const DAMAGE: ReadonlySet<DiskFault> = new Set([
+  'fsync-error',
+  'fsync-error-lands',
+  'read-error',
+  'full',
+  'out-of-room',
+  'bit-rot-log',
+  'bit-rot-data',
+  'bit-rot-meta',
+  'lies'
+])
 /** How often a condition is polled, in µs of virtual time. */
 const CHECK_EVERY_US = 10_000
 
@@ -64,7 +74,7 @@ export class Actions {
   readonly #strangers: Strangers
   #isOver = false
 
-  constructor (context: ActionContext) {
+  constructor(context: ActionContext) {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
     this.access = new Access(context, this.lost)
@@ -74,21 +84,25 @@ export class Actions {
   }
 
   /** Whether a node is allowed to exit on its own, because its disk was damaged or restored to an earlier state. */
-  isExcused (node: VirtualNode): boolean {
+  isExcused(node: VirtualNode): boolean {
     return this.#excused.has(node.name)
   }
 
   /** Ends all faults that are still active. */
-  end (): void {
+  end(): void {
     this.#isOver = true
     this.#lasting.endAll()
   }
 
   /** @param triggerNode the node on which the step's trigger occurred, or undefined if the step has a fixed time */
-  carryOut (step: Step, triggerNode: string | undefined): void {
+  carryOut(step: Step, triggerNode: string | undefined): void {
     const { action } = step
     const { world, seed } = this.#context
-    const selection: SelectionContext = { it: triggerNode, coordinator: this.#context.coordinator(), random: new Prng(`${seed}/step ${step.id}`) }
+    const selection: SelectionContext = {
+      it: triggerNode,
+      coordinator: this.#context.coordinator(),
+      random: new Prng(`${seed}/step ${step.id}`)
+    }
     if (!('node' in action)) {
       this.#count(action)
       this.#toWorld(step, action, selection)
@@ -100,18 +114,22 @@ export class Actions {
     this.#toNode(step, action, node, selection)
   }
 
-  #count (action: Action): void {
+  #count(action: Action): void {
     this.counts.set(action.do, (this.counts.get(action.do) ?? 0) + 1)
   }
 
-  #toNode (step: Step, action: NodeAction, node: VirtualNode, selection: SelectionContext): void {
+  #toNode(step: Step, action: NodeAction, node: VirtualNode, selection: SelectionContext): void {
     const { world } = this.#context
     const { name } = node
-    const note = (text: string): void => { this.#context.note(step.id, text, [name]) }
+    const note = (text: string): void => {
+      this.#context.note(step.id, text, [name])
+    }
     switch (action.do) {
       case 'crash':
         if (!node.isUp) return
-        note(`crash ${name}, losing ${action.loses}${action.effects === 0 ? '' : `, after ${action.effects} more effects`}`)
+        note(
+          `crash ${name}, losing ${action.loses}${action.effects === 0 ? '' : `, after ${action.effects} more effects`}`
+        )
         if (action.effects > 0) node.limitEffects(action.effects, action.loses)
         else world.crash(name, action.loses)
         if (action.restartUs !== undefined) this.#startLater(step, name, action.restartUs)
@@ -135,7 +153,8 @@ export class Actions {
       case 'lose':
         this.#lose(action, node, note)
         return
-      case 'revoke': return this.#revoke(action, node, note)
+      case 'revoke':
+        return this.#revoke(action, node, note)
       case 'pause':
       case 'slow':
       case 'clock-jump':
@@ -169,46 +188,68 @@ export class Actions {
       case 'leave':
         this.#leave(name, selectNode(world, action.through, selection), note)
         return
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
-  #leave (name: string, through: VirtualNode | undefined, note: (text: string) => void): void {
+  #leave(name: string, through: VirtualNode | undefined, note: (text: string) => void): void {
     if (through?.driver === undefined) return
     note(`${name} leaves, asked through ${through.name}`)
     this.#context.commands.leave(name, through)
   }
 
   /** Restarts a node with an edited configuration file. */
-  #edit (action: EditAction, node: VirtualNode, note: (text: string) => void, selection: SelectionContext): void {
-    const { world, commands: { settings } } = this.#context
+  #edit(action: EditAction, node: VirtualNode, note: (text: string) => void, selection: SelectionContext): void {
+    const {
+      world,
+      commands: { settings }
+    } = this.#context
     const { name, origin: before } = node
     const base = action.like === undefined ? before : selectNode(world, action.like, selection)?.origin
-    if (before.kind !== 'named' || base?.kind !== 'named' || node.driver === undefined || node.hasDeparted || settings.isUnanswered(name)) return
+    if (
+      before.kind !== 'named' ||
+      base?.kind !== 'named' ||
+      node.driver === undefined ||
+      node.hasDeparted ||
+      settings.isUnanswered(name)
+    )
+      return
     const partitions = action.partitions ?? base.partitions
-    const groups = action.groups ?? (action.replicas === undefined ? base.groups?.map(({ master, slaves }) => [master, ...slaves]) : undefined)
-    const replicas = groups === undefined ? action.replicas ?? base.replicas : 0
-    note(`${name} restarts with a file for ${partitions} partitions and ${groups === undefined ? `${replicas} replicas` : `the groups ${groups.join(' and ')}`}`)
+    const groups =
+      action.groups ??
+      (action.replicas === undefined ? base.groups?.map(({ master, slaves }) => [master, ...slaves]) : undefined)
+    const replicas = groups === undefined ? (action.replicas ?? base.replicas) : 0
+    note(
+      `${name} restarts with a file for ${partitions} partitions and ${groups === undefined ? `${replicas} replicas` : `the groups ${groups.join(' and ')}`}`
+    )
     world.crash(name, 'nothing')
-    node.origin = namedOrigin(base.peers.map((peer) => peer.name), { partitions, groups, replicas, configuration: 'simulated', world: [...world.nodes.keys()] })
+    node.origin = namedOrigin(
+      base.peers.map((peer) => peer.name),
+      { partitions, groups, replicas, configuration: 'simulated', world: [...world.nodes.keys()] }
+    )
     settings.edited(name, before, node.origin)
     world.startIfStopped(name)
   }
 
   /** Pauses or slows a node, or changes its clock. */
-  #toTime (action: TimeAction, node: VirtualNode, note: (text: string) => void): void {
+  #toTime(action: TimeAction, node: VirtualNode, note: (text: string) => void): void {
     const { world } = this.#context
     const { name } = node
     switch (action.do) {
       case 'pause':
         note(`pause ${name} for ${ms(action.forUs)}`)
         world.pause(name, action.forUs)
-        this.#lasting.endLater(action.forUs, () => { note(`${name} continues`) })
+        this.#lasting.endLater(action.forUs, () => {
+          note(`${name} continues`)
+        })
         return
       case 'slow':
         note(`${name} is ${action.factor} times slower for ${ms(action.forUs)}`)
         node.slowness = action.factor
-        this.#lasting.endLater(action.forUs, () => { node.slowness = this.#context.scenario.slowness[name] ?? 1 })
+        this.#lasting.endLater(action.forUs, () => {
+          node.slowness = this.#context.scenario.slowness[name] ?? 1
+        })
         return
       case 'clock-jump':
         note(`the clock of ${name} jumps ${ms(action.byUs)}`)
@@ -224,12 +265,13 @@ export class Actions {
         node.clock.wallErrorMs = (action.aheadUs - action.behindUs) / 1000
         note(`the wall clock of ${name} is wrong by ${node.clock.wallErrorMs} ms`)
         return
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
   /** Saves a node's disk, restores an earlier state of it, or starts a copy of the node. */
-  #toImage (action: ImageAction, node: VirtualNode, note: (text: string) => void): void {
+  #toImage(action: ImageAction, node: VirtualNode, note: (text: string) => void): void {
     const { world } = this.#context
     const { name } = node
     switch (action.do) {
@@ -252,12 +294,14 @@ export class Actions {
         const image = action.from === undefined ? node.disk.image() : this.#images.get(action.from)
         if (image === undefined) return
         // If a new node were copied before the members have learned of it, they could not tell the original from the copy.
-        if (action.from === undefined && node.driver?.status().admitted === false) return note(`${name} is not copied, because it is not a member yet`)
+        if (action.from === undefined && node.driver?.status().admitted === false)
+          return note(`${name} is not copied, because it is not a member yet`)
         note(`a copy of ${name} is started${action.from === undefined ? '' : ` from ${action.from}`}`)
         this.#watchCopy(world.copy(name, image), world.events.nowUs)
         return
       }
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
@@ -265,7 +309,7 @@ export class Actions {
    * Removes a machine permanently, provided that the cluster can continue without it. With `replacedUs`, an empty machine with the same name starts
    * after that time.
    */
-  #lose ({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
+  #lose({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
     const { world, commands } = this.#context
     const { name, peer } = node
     if (node.isGone || node.isStolen || !canSpare(this.#context, node)) return
@@ -281,16 +325,22 @@ export class Actions {
     if (replacedUs !== undefined) this.#replaceLater(node, replacedUs, note)
   }
 
-  #revoke (action: Action & { readonly do: 'revoke' }, node: VirtualNode, note: (text: string) => void): void {
-    if (node.isGone || node.isStolen || node.driver?.status().admitted !== true || !canSpare(this.#context, node)) return
+  #revoke(action: Action & { readonly do: 'revoke' }, node: VirtualNode, note: (text: string) => void): void {
+    if (node.isGone || node.isStolen || node.driver?.status().admitted !== true || !canSpare(this.#context, node))
+      return
     note(`${node.name} is to be revoked${action.stubborn ? ', and ignores refusals' : ''}`)
-    this.access.revoke(node, action, () => this.#isOver, () => {
-      note(`${node.name} is revoked`)
-      if (action.replacedUs !== undefined && !this.#isOver) this.#replaceLater(node, action.replacedUs, note)
-    })
+    this.access.revoke(
+      node,
+      action,
+      () => this.#isOver,
+      () => {
+        note(`${node.name} is revoked`)
+        if (action.replacedUs !== undefined && !this.#isOver) this.#replaceLater(node, action.replacedUs, note)
+      }
+    )
   }
 
-  #replaceLater (node: VirtualNode, replacedUs: number, note: (text: string) => void): void {
+  #replaceLater(node: VirtualNode, replacedUs: number, note: (text: string) => void): void {
     const { world, observer } = this.#context
     const { name } = node
     this.#lasting.endLater(replacedUs, () => {
@@ -309,14 +359,22 @@ export class Actions {
   }
 
   /** Whether the node's configuration file names another current member whose machine still exists. */
-  #isKnownByFile ({ name: self, origin }: VirtualNode): boolean {
+  #isKnownByFile({ name: self, origin }: VirtualNode): boolean {
     const members = this.#context.world.running().flatMap(({ driver }) => driver?.map()?.members ?? [])
-    return origin.kind === 'named' && origin.peers.some(({ name }) => name !== self && !this.lost.has(name) && members.some((member) => !member.leaving && member.name === name))
+    return (
+      origin.kind === 'named' &&
+      origin.peers.some(
+        ({ name }) =>
+          name !== self && !this.lost.has(name) && members.some((member) => !member.leaving && member.name === name)
+      )
+    )
   }
 
-  #toWorld (step: Step, action: WorldAction, selection: SelectionContext): void {
+  #toWorld(step: Step, action: WorldAction, selection: SelectionContext): void {
     const { world } = this.#context
-    const note = (text: string, nodes: readonly string[] = []): void => { this.#context.note(step.id, text, nodes) }
+    const note = (text: string, nodes: readonly string[] = []): void => {
+      this.#context.note(step.id, text, nodes)
+    }
     const names = (selectors: readonly string[]): VirtualNode[] =>
       selectors.map((selector) => selectNode(world, selector, selection)).filter((node) => node !== undefined)
     switch (action.do) {
@@ -325,12 +383,14 @@ export class Actions {
         for (const node of world.nodes.values()) {
           if (!node.isUp) continue
           world.crash(node.name, action.loses)
-          if (action.restartUs !== undefined) this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
+          if (action.restartUs !== undefined)
+            this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
         }
         return
       case 'start-all':
         note('start all')
-        for (const node of world.nodes.values()) if (node.processNumber > 0 && !this.lost.has(node.name)) world.startIfStopped(node.name)
+        for (const node of world.nodes.values())
+          if (node.processNumber > 0 && !this.lost.has(node.name)) world.startIfStopped(node.name)
         return
       case 'cut':
       case 'cut-one-way':
@@ -358,7 +418,12 @@ export class Actions {
       case 'cancel-plan': {
         const [through] = names([action.through])
         if (through?.driver === undefined) return
-        note(action.do === 'scale' ? `scale to ${action.partitions} partitions through ${through.name}` : `cancel the plan through ${through.name}`, [through.name])
+        note(
+          action.do === 'scale'
+            ? `scale to ${action.partitions} partitions through ${through.name}`
+            : `cancel the plan through ${through.name}`,
+          [through.name]
+        )
         // The cluster may refuse the command, depending on what else is in progress.
         if (action.do === 'scale') this.#context.commands.scale(action.partitions, through)
         else this.#context.commands.cancelPlan(through)
@@ -367,18 +432,21 @@ export class Actions {
       case 'invite':
       case 'cancel-invites':
       case 'add-token':
-      case 'revoke-token': return this.access.carryOut(action, selection, note)
+      case 'revoke-token':
+        return this.access.carryOut(action, selection, note)
       case 'set':
       case 'delete':
       case 'get':
         this.#request(step, action, selection)
         return
-      case 'check': return this.#check(action, selection)
-      default: unreachable(action)
+      case 'check':
+        return this.#check(action, selection)
+      default:
+        unreachable(action)
     }
   }
 
-  #check (action: Action & { readonly do: 'check' }, selection: SelectionContext): void {
+  #check(action: Action & { readonly do: 'check' }, selection: SelectionContext): void {
     const { world } = this.#context
     const untilUs = world.events.nowUs + patienceUs(action.check)
     const check = (): void => {
@@ -390,14 +458,18 @@ export class Actions {
     check()
   }
 
-  #toDisk (action: DiskAction, node: VirtualNode, note: (text: string) => void): void {
+  #toDisk(action: DiskAction, node: VirtualNode, note: (text: string) => void): void {
     const { disk, name } = node
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
     // A node can only lack room for a snapshot if the scenario lowers `smallPartitionBytes`. With the default value, all simulated snapshots count
     // as small enough to be accepted even on a full disk.
-    if ((fault === 'full' || fault === 'out-of-room') && this.#context.scenario.tuning.smallPartitionBytes !== undefined) this.#context.observer.lacksRoom(name)
+    if (
+      (fault === 'full' || fault === 'out-of-room') &&
+      this.#context.scenario.tuning.smallPartitionBytes !== undefined
+    )
+      this.#context.observer.lacksRoom(name)
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)
       begin()
@@ -405,18 +477,78 @@ export class Actions {
       else this.#lasting.add(end)
     }
     switch (fault) {
-      case 'stall': lasts(`the disk of ${name} stalls`, () => { disk.stall(true) }, () => { disk.stall(false) }); return
-      case 'slow': lasts(`the disk of ${name} is ${action.factor ?? 10} times slower`, () => { disk.flushFactor = action.factor ?? 10 }, () => { disk.flushFactor = 1 }); return
-      case 'full': lasts(`the disk of ${name} is nearly full`, () => { disk.availableBytes = 0 }, () => { disk.availableBytes = AVAILABLE_BYTES }); return
-      case 'out-of-room': lasts(`the disk of ${name} has no room`, () => { disk.availableBytes = -1 }, () => { disk.availableBytes = AVAILABLE_BYTES }); return
-      case 'read-error':
-        lasts(`the disk of ${name} cannot be read`, () => { disk.failReads(new DiskError('read_failed', 'simulated read error')) }, () => { disk.failReads(undefined) })
+      case 'stall':
+        lasts(
+          `the disk of ${name} stalls`,
+          () => {
+            disk.stall(true)
+          },
+          () => {
+            disk.stall(false)
+          }
+        )
         return
-      case 'lies': lasts(`the disk of ${name} lies about fsync`, () => { disk.lie(true) }, () => { disk.lie(false) }); return
+      case 'slow':
+        lasts(
+          `the disk of ${name} is ${action.factor ?? 10} times slower`,
+          () => {
+            disk.flushFactor = action.factor ?? 10
+          },
+          () => {
+            disk.flushFactor = 1
+          }
+        )
+        return
+      case 'full':
+        lasts(
+          `the disk of ${name} is nearly full`,
+          () => {
+            disk.availableBytes = 0
+          },
+          () => {
+            disk.availableBytes = AVAILABLE_BYTES
+          }
+        )
+        return
+      case 'out-of-room':
+        lasts(
+          `the disk of ${name} has no room`,
+          () => {
+            disk.availableBytes = -1
+          },
+          () => {
+            disk.availableBytes = AVAILABLE_BYTES
+          }
+        )
+        return
+      case 'read-error':
+        lasts(
+          `the disk of ${name} cannot be read`,
+          () => {
+            disk.failReads(new DiskError('read_failed', 'simulated read error'))
+          },
+          () => {
+            disk.failReads(undefined)
+          }
+        )
+        return
+      case 'lies':
+        lasts(
+          `the disk of ${name} lies about fsync`,
+          () => {
+            disk.lie(true)
+          },
+          () => {
+            disk.lie(false)
+          }
+        )
+        return
       case 'fsync-error':
       case 'fsync-error-lands':
         note(`the next flush of ${name} fails${fault === 'fsync-error' ? '' : ', but its data reach the disk'}`)
-        disk.failNextWrite(new DiskError('write_failed', 'simulated fsync error'), { reachesDisk: fault === 'fsync-error-lands' })
+        disk.failNextWrite(new DiskError('write_failed', 'simulated fsync error'), {
+          reachesDisk: fault === 'fsync-error-lands'
+        })
         return
       case 'bit-rot-log':
       case 'bit-rot-data':
@@ -426,41 +558,61 @@ export class Actions {
         note(`a bit of ${name}'s ${what} flips: ${rotten ?? 'there is none'}`)
         return
       }
-      default: unreachable(fault)
+      default:
+        unreachable(fault)
     }
   }
 
-  #request (step: Step, action: RequestAction, selection: SelectionContext): void {
+  #request(step: Step, action: RequestAction, selection: SelectionContext): void {
     const node = selectNode(this.#context.world, action.through, selection)
     const expected = action.answer
     if (node?.driver === undefined) {
-      if (expected !== undefined) this.#context.violate('expectation', `step ${step.id}: ${action.through} does not run and cannot be asked`)
+      if (expected !== undefined)
+        this.#context.violate('expectation', `step ${step.id}: ${action.through} does not run and cannot be asked`)
       return
     }
     const request: Request = {
-      kind: action.do, key: action.key, value: action.do === 'set' ? action.value : undefined, through: node.name, timeoutUs: action.timeoutUs,
+      kind: action.do,
+      key: action.key,
+      value: action.do === 'set' ? action.value : undefined,
+      through: node.name,
+      timeoutUs: action.timeoutUs,
       consistency: action.do === 'get' ? action.consistency : 'linearizable'
     }
     this.#context.clients.send(node, request, (answer) => {
       if (expected === undefined) return
       const text = answer === undefined ? 'lost' : answerText(answer)
       const value = answer?.kind === 'value' ? Buffer.from(answer.value).toString() : undefined
-      const isMet = expected.startsWith('value:') ? value === expected.slice('value:'.length) : expected === 'failed' ? text !== 'ok' && text !== 'missing' : text === expected
-      if (!isMet) this.#context.violate('expectation', `${action.do} ${action.key} through ${node.name} was answered ${text}${value === undefined ? '' : ` (${value})`}; expected ${expected}`, node.name)
+      const isMet = expected.startsWith('value:')
+        ? value === expected.slice('value:'.length)
+        : expected === 'failed'
+          ? text !== 'ok' && text !== 'missing'
+          : text === expected
+      if (!isMet)
+        this.#context.violate(
+          'expectation',
+          `${action.do} ${action.key} through ${node.name} was answered ${text}${value === undefined ? '' : ` (${value})`}; expected ${expected}`,
+          node.name
+        )
     })
   }
 
   /** Reports a violation if a copy of a node ever becomes ready: the cluster must not accept the copy in place of the original. */
-  #watchCopy (copy: VirtualNode, sinceUs: number): void {
+  #watchCopy(copy: VirtualNode, sinceUs: number): void {
     const { events } = this.#context.world
     const check = (): void => {
-      if (copy.driver?.readiness().ready === true) this.#context.violate('one-self', `the copy of ${copy.name} that was started at ${ms(sinceUs)} is ready`, copy.name)
+      if (copy.driver?.readiness().ready === true)
+        this.#context.violate(
+          'one-self',
+          `the copy of ${copy.name} that was started at ${ms(sinceUs)} is ready`,
+          copy.name
+        )
       else events.after(CHECK_EVERY_US, check)
     }
     check()
   }
 
-  #startLater (step: Step, name: string, delayUs: number): void {
+  #startLater(step: Step, name: string, delayUs: number): void {
     const { world } = this.#context
     world.events.after(delayUs, () => {
       if (world.node(name).isUp) return

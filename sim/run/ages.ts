@@ -16,7 +16,7 @@ const ASK_AGAIN_MS = 500
 const ANSWER_MS = 5000
 
 /** A key of the given partition, different for each node. */
-export function keyIn (partition: number, partitions: number, name: string): string {
+export function keyIn(partition: number, partitions: number, name: string): string {
   for (let i = 0; ; i++) {
     const key = `probe-${name}-${i}`
     if (partitionOf(bucketOf(Buffer.from(key)), partitions) === partition) return key
@@ -28,7 +28,12 @@ export function keyIn (partition: number, partitions: number, name: string): str
  * answer "age unknown".
  * @returns a description of a node that still states no useful age after `limitMs`, with its answer, or undefined if all nodes state a useful age
  */
-export async function vagueAge (world: World, clients: Clients, names: readonly string[], limitMs: number): Promise<string | undefined> {
+export async function vagueAge(
+  world: World,
+  clients: Clients,
+  names: readonly string[],
+  limitMs: number
+): Promise<string | undefined> {
   await world.run(QUIET_MS)
   for (const untilMs = world.nowMs + limitMs; ; await world.run(ASK_AGAIN_MS)) {
     const problem = await vagueAgeNow(world, clients, names)
@@ -37,7 +42,7 @@ export async function vagueAge (world: World, clients: Clients, names: readonly 
 }
 
 /** Reads a key of each partition through every node, and sends all these requests at the same time. */
-async function vagueAgeNow (world: World, clients: Clients, names: readonly string[]): Promise<string | undefined> {
+async function vagueAgeNow(world: World, clients: Clients, names: readonly string[]): Promise<string | undefined> {
   const problems: string[] = []
   let waiting = 0
   for (const name of names) {
@@ -46,11 +51,16 @@ async function vagueAgeNow (world: World, clients: Clients, names: readonly stri
     for (let partition = 0; partition < partitions; partition++) {
       waiting++
       const key = keyIn(partition, partitions, name)
-      clients.send(node, { kind: 'get', key, value: undefined, through: name, timeoutUs: ANSWER_MS * 1000, consistency: 'local' }, (answer) => {
-        waiting--
-        const vagueness = answer === undefined ? undefined : vaguenessOf(answer)
-        if (vagueness !== undefined) problems.push(`${name} answers a local read of partition ${partition} with ${vagueness}`)
-      })
+      clients.send(
+        node,
+        { kind: 'get', key, value: undefined, through: name, timeoutUs: ANSWER_MS * 1000, consistency: 'local' },
+        (answer) => {
+          waiting--
+          const vagueness = answer === undefined ? undefined : vaguenessOf(answer)
+          if (vagueness !== undefined)
+            problems.push(`${name} answers a local read of partition ${partition} with ${vagueness}`)
+        }
+      )
     }
   }
   await world.until(() => waiting === 0, 2 * ANSWER_MS)
@@ -58,7 +68,7 @@ async function vagueAgeNow (world: World, clients: Clients, names: readonly stri
 }
 
 /** Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a useful age. */
-function vaguenessOf (answer: KvAnswer): string | undefined {
+function vaguenessOf(answer: KvAnswer): string | undefined {
   if (answer.kind === 'failed') return JSON.stringify(answer.detail)
   if (!('ageMsMax' in answer) || answer.ageMsMax < QUIET_AGE_MS_MAX) return undefined
   return answer.ageMsMax === Number.MAX_SAFE_INTEGER ? 'an unknown age' : `an age of up to ${answer.ageMsMax / 1000} s`

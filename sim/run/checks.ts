@@ -6,40 +6,61 @@ import type { SelectionContext } from './selectors.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /** How long a scenario's check waits at most for its condition to hold, in virtual µs. */
-export function patienceUs (check: Check): number {
+export function patienceUs(check: Check): number {
   return check.kind === 'running' ? 0 : check.withinUs
 }
 
 /** Describes why a check's condition does not hold. Returns undefined if it holds. */
-export function problemOf (check: Check, { world, observer }: { readonly world: World, readonly observer: Observer }, context: SelectionContext): string | undefined {
+export function problemOf(
+  check: Check,
+  { world, observer }: { readonly world: World; readonly observer: Observer },
+  context: SelectionContext
+): string | undefined {
   switch (check.kind) {
     case 'one-master': {
       const masters = mastersOf(world, check.partition)
-      return masters.length === 1 ? undefined : `partition ${check.partition} has ${masters.length === 0 ? 'no master' : `the masters ${masters.join(', ')}`}`
+      return masters.length === 1
+        ? undefined
+        : `partition ${check.partition} has ${masters.length === 0 ? 'no master' : `the masters ${masters.join(', ')}`}`
     }
     case 'no-master-among': {
       const names = check.nodes.map((selector) => selectNode(world, selector, context)?.name)
       const masters = mastersOf(world, check.partition).filter((name) => names.includes(name))
-      return masters.length === 0 ? undefined : `${masters.join(', ')} is still a master of partition ${check.partition}`
+      return masters.length === 0
+        ? undefined
+        : `${masters.join(', ')} is still a master of partition ${check.partition}`
     }
     case 'master': {
       const wanted = selectNode(world, check.node, context)?.name
       const masters = mastersOf(world, check.partition)
-      return wanted !== undefined && masters.length === 1 && masters[0] === wanted ? undefined : `${wanted ?? check.node} should be the master of partition ${check.partition}, but the masters are: ${masters.join(', ') || 'none'}`
+      return wanted !== undefined && masters.length === 1 && masters[0] === wanted
+        ? undefined
+        : `${wanted ?? check.node} should be the master of partition ${check.partition}, but the masters are: ${masters.join(', ') || 'none'}`
     }
     case 'running': {
       const node = selectNode(world, check.node, context)
       const isRunning = node?.driver !== undefined
-      return isRunning === check.running ? undefined : `${node?.name ?? check.node} ${isRunning ? 'runs' : `does not run${node?.fatal === undefined ? '' : `: ${node.fatal}`}`}`
+      return isRunning === check.running
+        ? undefined
+        : `${node?.name ?? check.node} ${isRunning ? 'runs' : `does not run${node?.fatal === undefined ? '' : `: ${node.fatal}`}`}`
     }
-    case 'caught-up': return lag(world, check.partition)
-    case 'partitions': return observer.planProblem(world.running().map(({ name }) => name), check.count)
-    default: return unreachable(check)
+    case 'caught-up':
+      return lag(world, check.partition)
+    case 'partitions':
+      return observer.planProblem(
+        world.running().map(({ name }) => name),
+        check.count
+      )
+    default:
+      return unreachable(check)
   }
 }
 
-function mastersOf (world: World, partition: number): string[] {
-  return world.running().filter((node) => node.driver?.partitions()[partition]?.role === 'master').map((node) => node.name)
+function mastersOf(world: World, partition: number): string[] {
+  return world
+    .running()
+    .filter((node) => node.driver?.partitions()[partition]?.role === 'master')
+    .map((node) => node.name)
 }
 
 /**
@@ -47,7 +68,7 @@ function mastersOf (world: World, partition: number): string[] {
  * partition, which replicates the cluster map, is checked differently: every node, voter or not, must be ready and have the same version of the map.
  * @param except nodes that are ignored
  */
-export function lag (world: World, partition: number, except: ReadonlySet<string> = new Set()): string | undefined {
+export function lag(world: World, partition: number, except: ReadonlySet<string> = new Set()): string | undefined {
   if (partition === SYSTEM_PARTITION) return mapLag(world.running().filter((node) => !except.has(node.name)))
   const states = new Map<string, string>()
   for (const node of world.running()) {
@@ -55,13 +76,19 @@ export function lag (world: World, partition: number, except: ReadonlySet<string
     const report = node.driver?.partitions()[partition]
     if (report === undefined) return `${node.name} has no map`
     if (report.role === 'none') continue
-    if (report.role === 'installing' || report.role === 'failed') return `partition ${partition} on ${node.name} is ${report.role}`
-    states.set(`applied ${report.appliedIndex} of ${report.commitIndex}, revision ${report.revision}, ${report.keyCount} keys`, node.name)
+    if (report.role === 'installing' || report.role === 'failed')
+      return `partition ${partition} on ${node.name} is ${report.role}`
+    states.set(
+      `applied ${report.appliedIndex} of ${report.commitIndex}, revision ${report.revision}, ${report.keyCount} keys`,
+      node.name
+    )
   }
-  return states.size <= 1 ? undefined : `partition ${partition}: ${[...states].map(([state, name]) => `${name} ${state}`).join('; ')}`
+  return states.size <= 1
+    ? undefined
+    : `partition ${partition}: ${[...states].map(([state, name]) => `${name} ${state}`).join('; ')}`
 }
 
-function mapLag (nodes: readonly VirtualNode[]): string | undefined {
+function mapLag(nodes: readonly VirtualNode[]): string | undefined {
   const epochs = new Map<number, string>()
   for (const { name, driver } of nodes) {
     if (driver === undefined) continue
@@ -69,5 +96,7 @@ function mapLag (nodes: readonly VirtualNode[]): string | undefined {
     if (broken !== undefined) return `${name} is not ready: ${broken.name}: ${broken.detail}`
     epochs.set(driver.status().epoch, name)
   }
-  return epochs.size <= 1 ? undefined : `system partition: ${[...epochs].map(([epoch, name]) => `${name} has the map of epoch ${epoch}`).join('; ')}`
+  return epochs.size <= 1
+    ? undefined
+    : `system partition: ${[...epochs].map(([epoch, name]) => `${name} has the map of epoch ${epoch}`).join('; ')}`
 }

@@ -16,9 +16,9 @@ const NEARBY_TIMEOUT_MS_MIN = 200
 
 export interface ClientsListener {
   /** A write was acknowledged by this node. */
-  acknowledged (node: string): void
+  acknowledged(node: string): void
   /** A client saw something that must never happen. */
-  broken (text: string): void
+  broken(text: string): void
 }
 
 interface Waiting {
@@ -39,7 +39,7 @@ export class Clients {
   #isActive = true
 
   /** @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, answers and the history have the short values */
-  constructor (world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
+  constructor(world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
     this.#paddedOneIn = paddedOneIn
     this.#world = world
     this.#seed = seed
@@ -47,12 +47,12 @@ export class Clients {
   }
 
   /** Number of requests that are not answered yet. */
-  get waitingCount (): number {
+  get waitingCount(): number {
     return this.#waiting.size
   }
 
   /** Sends the load's operations for `durationUs` from now on. The time, kind and key of each operation are random. */
-  run (load: ClientLoad, durationUs: number): void {
+  run(load: ClientLoad, durationUs: number): void {
     if (load.operationsPerSecond <= 0) return
     const gaps = new Prng(`${this.#seed}/clients`)
     const gapUsMax = Math.round(2_000_000 / load.operationsPerSecond)
@@ -67,63 +67,88 @@ export class Clients {
   }
 
   /** Stops sending new operations and retries. */
-  stop (): void {
+  stop(): void {
     this.#isActive = false
   }
 
-  #operation (load: ClientLoad, number: number, attempt: number): void {
+  #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
     const running = [...this.#world.nodes.values()].filter(({ driver }) => driver !== undefined) // clients do not know that a node was revoked
     const node = running.length === 0 ? undefined : running[random.below(running.length)]
     const dice = random.below(load.sets + load.deletes + load.gets)
     const kind = dice < load.sets ? 'set' : dice < load.sets + load.deletes ? 'delete' : 'get'
     const retry = (): void => {
-      if (attempt < load.retries && this.#isActive) this.#world.events.after(random.between(1000, RETRY_US_MAX), () => { this.#operation(load, number, attempt + 1) })
+      if (attempt < load.retries && this.#isActive)
+        this.#world.events.after(random.between(1000, RETRY_US_MAX), () => {
+          this.#operation(load, number, attempt + 1)
+        })
     }
     if (node === undefined) {
       retry()
       return
     }
     const request: Request = {
-      kind, key: `key-${random.below(load.keys)}`, value: kind === 'set' ? `v${number}${attempt === 0 ? '' : `-${attempt}`}` : undefined, through: node.name,
-      timeoutUs: random.between(load.timeoutUsMin, load.timeoutUsMax), consistency: 'linearizable'
+      kind,
+      key: `key-${random.below(load.keys)}`,
+      value: kind === 'set' ? `v${number}${attempt === 0 ? '' : `-${attempt}`}` : undefined,
+      through: node.name,
+      timeoutUs: random.between(load.timeoutUsMin, load.timeoutUsMax),
+      consistency: 'linearizable'
     }
-    this.send(node, request, (answer) => { if (answer?.kind === 'failed') retry() })
+    this.send(node, request, (answer) => {
+      if (answer?.kind === 'failed') retry()
+    })
     // The answer to this local read includes an upper bound on its staleness. That bound is checked at the end of the run.
-    if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined) this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
+    if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined)
+      this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
   }
 
   /** Sends one request to a running node. `over` gets the answer, or undefined if the process ended before it answered. */
-  send (node: VirtualNode, request: Request, over: (answer: KvAnswer | undefined) => void): void {
+  send(node: VirtualNode, request: Request, over: (answer: KvAnswer | undefined) => void): void {
     const { events } = this.#world
     const number = this.history.call(request, events.nowUs)
     this.#waiting.set(number, { node, processNumber: node.processNumber, over })
     const answer = (given: KvAnswer): void => {
-      const result = given.kind === 'value' ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) } : given
+      const result =
+        given.kind === 'value'
+          ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) }
+          : given
       if (!this.#waiting.delete(number)) {
         this.#listener.broken(`operation ${number} was answered twice, now with ${answerText(result)}`)
         return
       }
       const isDone = this.history.answered(number, result, events.nowUs)
       if (isDone && request.kind !== 'get') this.#listener.acknowledged(node.name)
-      if (result.kind === 'failed' && result.detail.code === 'internal') this.#listener.broken(`operation ${number}: ${result.detail.reason}`)
+      if (result.kind === 'failed' && result.detail.code === 'internal')
+        this.#listener.broken(`operation ${number}: ${result.detail.reason}`)
       over(result)
     }
     const key = Buffer.from(request.key)
     const timeoutMs = Math.max(1, Math.round(request.timeoutUs / 1000))
-    const isNearby = request.consistency === 'linearizable' && number % NEARBY_READ_EVERY === 0 && timeoutMs >= NEARBY_TIMEOUT_MS_MIN
-    const isSent = request.kind === 'get'
-      ? isNearby ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, answer) : node.get(key, { consistency: request.consistency, timeoutMs }, answer)
-      : node.write(request.kind === 'set' ? { op: 'set', key, value: Buffer.from(padded(request.value ?? '', this.#paddedOneIn)) } : { op: 'delete', key }, { timeoutMs }, answer)
+    const isNearby =
+      request.consistency === 'linearizable' && number % NEARBY_READ_EVERY === 0 && timeoutMs >= NEARBY_TIMEOUT_MS_MIN
+    const isSent =
+      request.kind === 'get'
+        ? isNearby
+          ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, answer)
+          : node.get(key, { consistency: request.consistency, timeoutMs }, answer)
+        : node.write(
+            request.kind === 'set'
+              ? { op: 'set', key, value: Buffer.from(padded(request.value ?? '', this.#paddedOneIn)) }
+              : { op: 'delete', key },
+            { timeoutMs },
+            answer
+          )
     if (!isSent) this.#lose(number)
   }
 
   /** A process has ended: its open requests are never answered, and their outcome is unknown. */
-  nodeEnded (node: VirtualNode): void {
-    for (const [number, waiting] of this.#waiting) if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number)
+  nodeEnded(node: VirtualNode): void {
+    for (const [number, waiting] of this.#waiting)
+      if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number)
   }
 
-  #lose (number: number): void {
+  #lose(number: number): void {
     const waiting = this.#waiting.get(number)
     if (waiting === undefined) return
     this.#waiting.delete(number)

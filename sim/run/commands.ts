@@ -43,21 +43,25 @@ export class Commands {
   /** The names of the lost machines that the operators ask the cluster to remove, by peer id. */
   readonly #declared = new Map<PeerId, string>()
 
-  constructor (world: World, seed: string) {
+  constructor(world: World, seed: string) {
     this.settings = new SettingsWatch(world)
     this.#world = world
     this.#seed = seed
   }
 
   /** Asks the cluster to remove a member. Unless the cluster refuses, the member hands over its data and stops. */
-  leave (name: string, through: VirtualNode): void {
+  leave(name: string, through: VirtualNode): void {
     const member = memberAs(name, through)
     this.settings.askedToLeave(name)
     const command = this.#ask(`leave ${name}`, through, (nodes) => {
       // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so there is nothing to check.
-      return member === undefined || member.peer === undefined ? undefined : staying(nodes, ({ memberId }) => memberId === member.memberId)
+      return member === undefined || member.peer === undefined
+        ? undefined
+        : staying(nodes, ({ memberId }) => memberId === member.memberId)
     })
-    through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure) })
+    through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => {
+      settle(command, failure)
+    })
     if (member !== undefined) this.#watch(command, member.memberId)
   }
 
@@ -66,10 +70,14 @@ export class Commands {
    * revoke the removal; this method then sets `command.isRevoked`. The watch begins when the request is sent, because the answer may arrive after the
    * revocation.
    */
-  #watch (command: Command, member: number): void {
+  #watch(command: Command, member: number): void {
     let wasLeaving = false
     const check = (): void => {
-      if (command.answer !== DONE && (command.answer !== undefined || command.through.processNumber !== command.processNumber)) return
+      if (
+        command.answer !== DONE &&
+        (command.answer !== undefined || command.through.processNumber !== command.processNumber)
+      )
+        return
       const maps = this.#world.running().flatMap(({ driver }) => driver?.map() ?? [])
       const newest = maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
       const found = newest?.members.find(({ memberId }) => memberId === member)
@@ -84,19 +92,30 @@ export class Commands {
     check()
   }
 
-  scale (partitions: number, through: VirtualNode): void {
+  scale(partitions: number, through: VirtualNode): void {
     let hasBegun = false
-    const command = this.#ask(`scale ${partitions}`, through, () => hasBegun ? undefined : 'no node\'s map ever had such a plan')
+    const command = this.#ask(`scale ${partitions}`, through, () =>
+      hasBegun ? undefined : "no node's map ever had such a plan"
+    )
     /** Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others soon after. */
     const check = (leftUs: number): void => {
-      hasBegun ||= this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
-      if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
+      hasBegun ||= this.#world
+        .running()
+        .some(
+          ({ driver }) =>
+            driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions
+        )
+      if (!hasBegun && leftUs > 0)
+        this.#world.events.after(CHECK_EVERY_US, () => {
+          check(leftUs - CHECK_EVERY_US)
+        })
     }
     // Start polling without waiting for the answer, or the plan could be missed: if the node that was asked is paused, it may get the answer only
     // after this plan has ended and another has begun.
     const watch = (): void => {
       check(0)
-      if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber) this.#world.events.after(CHECK_EVERY_US, watch)
+      if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber)
+        this.#world.events.after(CHECK_EVERY_US, watch)
     }
     this.#world.events.after(CHECK_EVERY_US, watch)
     const decided = this.settings.scaled(partitions, through.name)
@@ -106,14 +125,16 @@ export class Commands {
     })
   }
 
-  cancelPlan (through: VirtualNode): void {
+  cancelPlan(through: VirtualNode): void {
     const command = this.#ask('cancel the plan', through, () => undefined)
     const decided = this.settings.cancelled()
-    through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure, decided) })
+    through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => {
+      settle(command, failure, decided)
+    })
   }
 
   /** Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has removed it. */
-  declareGone (name: string, peer: PeerId): void {
+  declareGone(name: string, peer: PeerId): void {
     this.#declared.set(peer, name)
     const random = new Prng(`${this.#seed}/gone ${peer}`)
     const ask = (): void => {
@@ -130,13 +151,15 @@ export class Commands {
    * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that these nodes' maps contradict. Returns
    * undefined if there is no such problem.
    */
-  problem (nodes: readonly VirtualNode[]): string | undefined {
+  problem(nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {
       const problem = staying(nodes, (member) => member.peer === peer)
-      if (problem !== undefined) return `${name} is lost and was declared gone: ${problem}; the last answer was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
+      if (problem !== undefined)
+        return `${name} is lost and was declared gone: ${problem}; the last answer was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
     }
     for (const { text, answer, isRevoked, through, processNumber, broken } of this.#asked) {
-      if (answer === undefined && through.processNumber === processNumber) return `"${text}" through ${through.name} was never answered`
+      if (answer === undefined && through.processNumber === processNumber)
+        return `"${text}" through ${through.name} was never answered`
       const problem = answer === DONE && !isRevoked ? broken(nodes) : undefined
       if (problem !== undefined) return `"${text}" through ${through.name} was answered "done": ${problem}`
     }
@@ -144,32 +167,43 @@ export class Commands {
   }
 
   /** Records a command that the caller gives to a node. @returns the function to call with the answer */
-  ask (text: string, through: VirtualNode, broken: Command['broken']): (failure: KvErrorDetail | undefined) => void {
+  ask(text: string, through: VirtualNode, broken: Command['broken']): (failure: KvErrorDetail | undefined) => void {
     const command = this.#ask(text, through, broken)
-    return (failure) => { settle(command, failure) }
+    return (failure) => {
+      settle(command, failure)
+    }
   }
 
-  #ask (text: string, through: VirtualNode, broken: Command['broken']): Command {
-    const command: Command = { text, answer: undefined, isRevoked: false, broken, through, processNumber: through.processNumber }
+  #ask(text: string, through: VirtualNode, broken: Command['broken']): Command {
+    const command: Command = {
+      text,
+      answer: undefined,
+      isRevoked: false,
+      broken,
+      through,
+      processNumber: through.processNumber
+    }
     this.#asked.push(command)
     return command
   }
 }
 
 /** Records the answer to a command. If the outcome is known, also tells `decided` whether the command succeeded. */
-function settle (command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
+function settle(command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
   if (failure?.code !== 'change_unknown') decided?.(failure === undefined)
   command.answer = failure === undefined ? DONE : describeKvError(failure)
 }
 
 /** The member with this name in the node's map. */
-const memberAs = (name: string, { driver }: VirtualNode): Member | undefined => driver?.map()?.members.find((member) => member.name === name)
+const memberAs = (name: string, { driver }: VirtualNode): Member | undefined =>
+  driver?.map()?.members.find((member) => member.name === name)
 
 /** Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count, because it is a new member. */
-function staying (nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
+function staying(nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
   for (const { name: through, driver } of nodes) {
     const member = driver?.map()?.members.find(isMeant)
-    if (member !== undefined) return `by the map of ${through}, ${member.name} is still a member${member.leaving ? ', and is leaving' : ', and is not leaving'}`
+    if (member !== undefined)
+      return `by the map of ${through}, ${member.name} is still a member${member.leaving ? ', and is leaving' : ', and is not leaving'}`
   }
   return undefined
 }

@@ -37,31 +37,44 @@ const AGE_MS_MAX = 1e9
  * count if a `delete` might have taken effect after it.
  */
 const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | undefined =>
-  known.find((set) => set.request.kind === 'set' && !writes.some(({ request, returnedUs = Infinity }) => request.kind === 'delete' && returnedUs > set.calledUs))
+  known.find(
+    (set) =>
+      set.request.kind === 'set' &&
+      !writes.some(({ request, returnedUs = Infinity }) => request.kind === 'delete' && returnedUs > set.calledUs)
+  )
 
 /** All requests of clients, with their answers. */
 export class History {
   readonly #entries: Entry[] = []
   #acknowledgedCount = 0
 
-  get count (): number {
+  get count(): number {
     return this.#entries.length
   }
 
   /** Number of writes that were acknowledged to a client. */
-  get acknowledgedCount (): number {
+  get acknowledgedCount(): number {
     return this.#acknowledgedCount
   }
 
   /** @returns the operation's number */
-  call (request: Request, calledUs: number): number {
+  call(request: Request, calledUs: number): number {
     const number = this.#entries.length
-    this.#entries.push({ number, request, calledUs, returnedUs: undefined, answer: 'open', value: request.kind === 'set' ? request.value : undefined, revision: undefined, ageMsMax: 0 })
+    this.#entries.push({
+      number,
+      request,
+      calledUs,
+      returnedUs: undefined,
+      answer: 'open',
+      value: request.kind === 'set' ? request.value : undefined,
+      revision: undefined,
+      ageMsMax: 0
+    })
     return number
   }
 
   /** @returns whether the operation succeeded */
-  answered (number: number, result: KvAnswer, atUs: number): boolean {
+  answered(number: number, result: KvAnswer, atUs: number): boolean {
     const entry = this.#entries[number] as Entry
     entry.answer = answerText(result)
     if (result.kind === 'failed') return false
@@ -74,19 +87,23 @@ export class History {
   }
 
   /** The process that received the request has ended without an answer. */
-  lost (number: number): void {
-    (this.#entries[number] as Entry).answer = 'lost'
+  lost(number: number): void {
+    ;(this.#entries[number] as Entry).answer = 'lost'
   }
 
   /**
    * The operations on each key, for the linearizability checker. Unanswered reads are left out, and so are operations that certainly had no effect:
    * they prove nothing. Local reads are left out, because they need not be linearizable.
    */
-  byKey (): Map<string, Array<RegisterOperation & { readonly number: number }>> {
+  byKey(): Map<string, Array<RegisterOperation & { readonly number: number }>> {
     const histories = new Map<string, Array<RegisterOperation & { readonly number: number }>>()
     for (const { number, request, calledUs, returnedUs, answer, value } of this.#entries) {
       if (request.consistency === 'local') continue
-      if (returnedUs === undefined && (request.kind === 'get' || (answer !== 'unknown' && answer !== 'lost' && answer !== 'open'))) continue
+      if (
+        returnedUs === undefined &&
+        (request.kind === 'get' || (answer !== 'unknown' && answer !== 'lost' && answer !== 'open'))
+      )
+        continue
       let history = histories.get(request.key)
       if (history === undefined) {
         history = []
@@ -101,7 +118,7 @@ export class History {
    * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises it. An operation is compared
    * with the operations that were answered before it was sent. Returns the first pair that breaks the rule, or undefined if there is none.
    */
-  revisionProblem (): string | undefined {
+  revisionProblem(): string | undefined {
     const told = new Map<string, Entry[]>()
     for (const entry of this.#entries) {
       if (entry.revision === undefined || entry.request.consistency === 'local') continue
@@ -109,28 +126,34 @@ export class History {
       if (entries === undefined) told.set(entry.request.key, [entry])
       else entries.push(entry)
     }
-    for (const byCall of told.values()) { // entries are in the order in which they were sent
+    for (const byCall of told.values()) {
+      // entries are in the order in which they were sent
       const byReturn = [...byCall].sort((a, b) => (a.returnedUs ?? 0) - (b.returnedUs ?? 0))
       let at = 0
       let newest: Entry | undefined
       for (const entry of byCall) {
-        for (let before = byReturn[at]; before !== undefined && (before.returnedUs ?? 0) < entry.calledUs; before = byReturn[++at]) {
+        for (
+          let before = byReturn[at];
+          before !== undefined && (before.returnedUs ?? 0) < entry.calledUs;
+          before = byReturn[++at]
+        ) {
           if ((before.revision ?? 0) > (newest?.revision ?? -1)) newest = before
         }
         const least = (newest?.revision ?? -1) + (entry.request.kind === 'set' ? 1 : 0)
-        if (newest !== undefined && (entry.revision ?? 0) < least) return `${this.text(newest.number)} with revision ${newest.revision}, and later ${this.text(entry.number)} with revision ${entry.revision}`
+        if (newest !== undefined && (entry.revision ?? 0) < least)
+          return `${this.text(newest.number)} with revision ${newest.revision}, and later ${this.text(entry.number)} with revision ${entry.revision}`
       }
     }
     return undefined
   }
 
   /** All keys that occur in any request, successful or not. */
-  keys (): ReadonlySet<string> {
+  keys(): ReadonlySet<string> {
     return new Set(this.#entries.map(({ request }) => request.key))
   }
 
   /** Finds a local read that was staler than the node claimed: its value had been overwritten more than `ageMsMax` before the read. */
-  ageProblem (): string | undefined {
+  ageProblem(): string | undefined {
     const writes = new Map<string, Entry[]>()
     for (const entry of this.#entries) {
       if (entry.request.kind === 'get') continue
@@ -141,38 +164,60 @@ export class History {
     for (const read of this.#entries) {
       if (read.request.consistency !== 'local' || read.returnedUs === undefined || read.ageMsMax > AGE_MS_MAX) continue
       const oldestUs = read.calledUs - read.ageMsMax * 1000 * (1 + CLOCK_DRIFT_MAX) - 1000
-      const known = (writes.get(read.request.key) ?? []).filter(({ returnedUs }) => returnedUs !== undefined && returnedUs < oldestUs)
-      const newer = read.revision === undefined ? unseen(known, writes.get(read.request.key) ?? []) : known.find(({ revision = 0 }) => revision > (read.revision ?? 0))
-      if (newer !== undefined) return `${this.text(read.number)} with revision ${read.revision}, at most ${read.ageMsMax} ms old, though ${this.text(newer.number)} with revision ${newer.revision} at ${(newer.returnedUs ?? 0) / 1000} ms`
+      const known = (writes.get(read.request.key) ?? []).filter(
+        ({ returnedUs }) => returnedUs !== undefined && returnedUs < oldestUs
+      )
+      const newer =
+        read.revision === undefined
+          ? unseen(known, writes.get(read.request.key) ?? [])
+          : known.find(({ revision = 0 }) => revision > (read.revision ?? 0))
+      if (newer !== undefined)
+        return `${this.text(read.number)} with revision ${read.revision}, at most ${read.ageMsMax} ms old, though ${this.text(newer.number)} with revision ${newer.revision} at ${(newer.returnedUs ?? 0) / 1000} ms`
     }
     return undefined
   }
 
   /** One operation as readable text, e.g. `#17 get key-3 through node2 at 3512.25 ms, answered ok "v12"`. */
-  text (number: number): string {
-    const { request: { kind, key, through }, calledUs, answer, value } = this.#entries[number] as Entry
+  text(number: number): string {
+    const {
+      request: { kind, key, through },
+      calledUs,
+      answer,
+      value
+    } = this.#entries[number] as Entry
     const what = value === undefined ? '' : ` ${JSON.stringify(value)}`
     return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, answered ${answer}${kind === 'get' ? what : ''}`
   }
 
-  records (): RecordedOperation[] {
-    return this.#entries.map(({ number, request, calledUs, returnedUs, answer, value }) =>
-      ({ number, kind: request.kind, key: request.key, value, through: request.through, calledUs, returnedUs, answer }))
+  records(): RecordedOperation[] {
+    return this.#entries.map(({ number, request, calledUs, returnedUs, answer, value }) => ({
+      number,
+      kind: request.kind,
+      key: request.key,
+      value,
+      through: request.through,
+      calledUs,
+      returnedUs,
+      answer
+    }))
   }
 
   /** All requests in the order in which they were sent, for the shrinker, which reduces a failing scenario to a smaller one. */
-  requests (): Array<{ readonly number: number, readonly calledUs: number, readonly request: Request }> {
+  requests(): Array<{ readonly number: number; readonly calledUs: number; readonly request: Request }> {
     return this.#entries.map(({ number, calledUs, request }) => ({ number, calledUs, request }))
   }
 }
 
 /** `ok`, `missing`, `unknown` (a write may or may not have taken effect) or `unavailable` (nothing was changed). */
-export function answerText (result: KvAnswer): string {
+export function answerText(result: KvAnswer): string {
   switch (result.kind) {
     case 'set':
     case 'delete':
-    case 'value': return 'ok'
-    case 'missing': return 'missing'
-    case 'failed': return outcomeByCode[result.detail.code] === 'unknown' ? 'unknown' : 'unavailable'
+    case 'value':
+      return 'ok'
+    case 'missing':
+      return 'missing'
+    case 'failed':
+      return outcomeByCode[result.detail.code] === 'unknown' ? 'unknown' : 'unavailable'
   }
 }

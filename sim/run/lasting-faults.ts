@@ -5,33 +5,35 @@ export class LastingFaults {
   readonly #world: World
   readonly #ends = new Set<() => void>()
 
-  constructor (world: World) {
+  constructor(world: World) {
     this.#world = world
   }
 
   /** Adds a fault that lasts until all faults end. */
-  add (end: () => void): void {
+  add(end: () => void): void {
     this.#ends.add(end)
   }
 
   /** Whether a fault is still active. */
-  has (end: () => void): boolean {
+  has(end: () => void): boolean {
     return this.#ends.has(end)
   }
 
   /** Removes a fault that has already ended. */
-  delete (end: () => void): void {
+  delete(end: () => void): void {
     this.#ends.delete(end)
   }
 
   /** Adds a fault that ends after `delayUs`, or with all other faults if that is earlier. */
-  endLater (delayUs: number, end: () => void): void {
-    const once = (): void => { if (this.#ends.delete(once)) end() }
+  endLater(delayUs: number, end: () => void): void {
+    const once = (): void => {
+      if (this.#ends.delete(once)) end()
+    }
     this.#ends.add(once)
     this.#world.events.after(delayUs, once)
   }
 
-  endAll (): void {
+  endAll(): void {
     for (const end of this.#ends) end()
     this.#ends.clear()
   }

@@ -11,8 +11,14 @@ import type { SelectionContext } from './selectors.js'
 
 type FlapAction = Extract<Action, { readonly do: 'flap' }>
 type AroundAction = Extract<Action, { readonly do: 'isolate' | 'bridge' | 'star' }>
-export type NetworkAction = Extract<Action, { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' | 'lose-frames' }>
-export type LinkAction = Extract<Action, { readonly do: 'reset' | 'forget-flows' | 'half-open' | 'replay' | 'garble' | 'rumour' }>
+export type NetworkAction = Extract<
+  Action,
+  { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' | 'lose-frames' }
+>
+export type LinkAction = Extract<
+  Action,
+  { readonly do: 'reset' | 'forget-flows' | 'half-open' | 'replay' | 'garble' | 'rumour' }
+>
 /** Reports a fault and the nodes that it affects. */
 export type Note = (text: string, nodes?: readonly string[]) => void
 
@@ -29,17 +35,17 @@ export class NetworkFaults {
   readonly #lasting: LastingFaults
   #losses: Loss[] = []
 
-  constructor (world: World, lasting: LastingFaults) {
+  constructor(world: World, lasting: LastingFaults) {
     this.#world = world
     this.#lasting = lasting
   }
 
-  cut (cuts: readonly DirectedCut[]): void {
+  cut(cuts: readonly DirectedCut[]): void {
     for (const [from, to] of cuts) this.#world.network.cut(from, to)
   }
 
   /** Cuts links so that the given node is isolated, is the only bridge between two sides, or is the centre of a star. */
-  around (action: AroundAction, { name, address }: VirtualNode, note: (text: string) => void): void {
+  around(action: AroundAction, { name, address }: VirtualNode, note: (text: string) => void): void {
     const all = addressesOf(this.#world)
     switch (action.do) {
       case 'isolate':
@@ -54,12 +60,13 @@ export class NetworkFaults {
         note(`all nodes reach only ${name}`)
         this.cut(star(all, address))
         return
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
   /** @param names resolves selectors, such as 'any running', to nodes */
-  toNetwork (action: NetworkAction, note: Note, names: (selectors: readonly string[]) => VirtualNode[]): void {
+  toNetwork(action: NetworkAction, note: Note, names: (selectors: readonly string[]) => VirtualNode[]): void {
     const world = this.#world
     switch (action.do) {
       case 'cut': {
@@ -84,7 +91,11 @@ export class NetworkFaults {
         this.cut(chain(addressesOf(world)))
         return
       case 'flap':
-        this.#flap(action, action.groups.map((group) => names(group)), note)
+        this.#flap(
+          action,
+          action.groups.map((group) => names(group)),
+          note
+        )
         return
       case 'heal':
         note('heal')
@@ -93,29 +104,41 @@ export class NetworkFaults {
       case 'lose-frames': {
         const nodes = names([action.to])
         const losses: Loss[] = nodes.map(({ peer }) => ({ to: peer, channel: action.channel }))
-        note(`frames for ${list(nodes)} on the channel ${action.channel} are lost for ${ms(action.forUs)}`, nodes.map(({ name }) => name))
+        note(
+          `frames for ${list(nodes)} on the channel ${action.channel} are lost for ${ms(action.forUs)}`,
+          nodes.map(({ name }) => name)
+        )
         this.#losses.push(...losses)
-        world.network.isLost = (_from, to, channel) => this.#losses.some((loss) => loss.to === to && loss.channel === channel)
-        this.#lasting.endLater(action.forUs, () => { this.#losses = this.#losses.filter((loss) => !losses.includes(loss)) })
+        world.network.isLost = (_from, to, channel) =>
+          this.#losses.some((loss) => loss.to === to && loss.channel === channel)
+        this.#lasting.endLater(action.forUs, () => {
+          this.#losses = this.#losses.filter((loss) => !losses.includes(loss))
+        })
         return
       }
       case 'link': {
         const from = action.from === 'all' ? [...world.nodes.values()] : names([action.from])
         const to = action.to === 'all' ? [...world.nodes.values()] : names([action.to])
         const pairs = from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a, b] as const))
-        note(`link ${list(from)} → ${list(to)}: ${JSON.stringify(action.set)}`, from.map((node) => node.name))
+        note(
+          `link ${list(from)} → ${list(to)}: ${JSON.stringify(action.set)}`,
+          from.map((node) => node.name)
+        )
         for (const [a, b] of pairs) world.network.setLink(a.address, b.address, action.set)
-        const end = (): void => { for (const [a, b] of pairs) world.network.setLink(a.address, b.address, undefined) }
+        const end = (): void => {
+          for (const [a, b] of pairs) world.network.setLink(a.address, b.address, undefined)
+        }
         if (action.forUs !== undefined) this.#lasting.endLater(action.forUs, end)
         else this.#lasting.add(end)
         return
       }
-      default: unreachable(action)
+      default:
+        unreachable(action)
     }
   }
 
   /** Repeatedly cuts groups of nodes off from each other, and heals the network again. Each healing also ends all other cuts. */
-  #flap (action: FlapAction, groups: ReadonlyArray<readonly VirtualNode[]>, note: Note): void {
+  #flap(action: FlapAction, groups: ReadonlyArray<readonly VirtualNode[]>, note: Note): void {
     const world = this.#world
     const cuts = split(groups.map((group) => group.map((node) => node.address)))
     const endUs = world.events.nowUs + action.forUs
@@ -141,7 +164,7 @@ export class NetworkFaults {
   }
 
   /** Applies a fault to the connections from one node to another. */
-  toLink (action: LinkAction, from: VirtualNode, to: VirtualNode, note: Note, selection: SelectionContext): void {
+  toLink(action: LinkAction, from: VirtualNode, to: VirtualNode, note: Note, selection: SelectionContext): void {
     const world = this.#world
     const { network } = world
     const nodes = [from.name, to.name]

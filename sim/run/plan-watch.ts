@@ -19,31 +19,34 @@ export class PlanWatch {
   #problem: string | undefined
 
   /** @param through returns the name of the node to ask, or undefined if there is none */
-  constructor (world: World, through: () => string | undefined) {
+  constructor(world: World, through: () => string | undefined) {
     this.#world = world
     this.#through = through
   }
 
   /** The first problem that was found, or undefined if there has been none. */
-  get problem (): string | undefined {
+  get problem(): string | undefined {
     return this.#problem
   }
 
   /** Called repeatedly while plans run. */
-  tick (): void {
+  tick(): void {
     const { nowMs } = this.#world
     const name = this.#through()
     if (nowMs < this.#askAtMs || name === undefined) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#world.node(name).driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => { if (answer.kind === 'plan') this.#told(answer.plan) })
+    this.#world.node(name).driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => {
+      if (answer.kind === 'plan') this.#told(answer.plan)
+    })
   }
 
-  #told ({ state, partitions, steps, bytes, waitingFor }: PlanReport): void {
+  #told({ state, partitions, steps, bytes, waitingFor }: PlanReport): void {
     const { nowMs } = this.#world
     const progress = JSON.stringify({ state, partitions, steps, bytes })
     if (progress !== this.#progress || waitingFor !== '' || (state !== 'running' && state !== 'cancelling')) {
       this.#progress = progress
       this.#sinceMs = nowMs
-    } else if (nowMs - this.#sinceMs >= EXPLAINED_AFTER_MS) this.#problem ??= `for ${EXPLAINED_AFTER_MS / 1000} s, a plan made no progress and did not say what it waits for: ${progress}`
+    } else if (nowMs - this.#sinceMs >= EXPLAINED_AFTER_MS)
+      this.#problem ??= `for ${EXPLAINED_AFTER_MS / 1000} s, a plan made no progress and did not say what it waits for: ${progress}`
   }
 }

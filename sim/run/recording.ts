@@ -52,7 +52,10 @@ export interface Recording {
    * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
    * operations, `order` is the longest valid order that was found.
    */
-  readonly linearizations: ReadonlyMap<string, { readonly verdict: 'ok' | 'illegal' | 'unknown', readonly order: readonly number[] }>
+  readonly linearizations: ReadonlyMap<
+    string,
+    { readonly verdict: 'ok' | 'illegal' | 'unknown'; readonly order: readonly number[] }
+  >
   readonly warmUpEndUs: number
   /** The time at which the faults ended, or undefined if they never ended. */
   readonly healedUs: number | undefined

@@ -25,7 +25,7 @@ export interface ReunionContext {
  * connection that is noticed seconds later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
  * @returns a description of the problem, or undefined if there is none
  */
-export async function findReunionProblem (context: ReunionContext): Promise<string | undefined> {
+export async function findReunionProblem(context: ReunionContext): Promise<string | undefined> {
   const { world } = context
   let last = disagreement(context)
   let calmMs = 0
@@ -40,7 +40,7 @@ export async function findReunionProblem (context: ReunionContext): Promise<stri
 }
 
 /** Finds a running node that does not consider another running node alive. */
-function disagreement ({ world, lost }: ReunionContext): string | undefined {
+function disagreement({ world, lost }: ReunionContext): string | undefined {
   const running = world.running().filter((node) => !lost.has(node.name))
   for (const node of running) {
     const health = new Map(node.driver?.members().map((member) => [member.peer, member.health]))

@@ -18,17 +18,35 @@ const NOTHING_DURABLE = toBatchNumber(0)
  * made, and signs it with `about`'s private key. `to` treats "dead" only as a suspicion, but believes "left" immediately.
  * @returns the frame, or undefined if `from` or `to` is not running, or if `to` does not know `about`
  */
-export function rumourFrame (world: World, from: VirtualNode, to: VirtualNode, about: VirtualNode, says: MemberHealth): Buffer | undefined {
+export function rumourFrame(
+  world: World,
+  from: VirtualNode,
+  to: VirtualNode,
+  about: VirtualNode,
+  says: MemberHealth
+): Buffer | undefined {
   const status = from.driver?.status()
   const known = to.driver?.members().find(({ peer, generation }) => peer === about.peer && generation > 0)
   if (status === undefined || known === undefined) return undefined
   const isNews = says === 'alive' && about.driver === undefined
   const statement = {
-    peer: about.peer, name: toNodeName(known.name), generation: toGeneration(known.generation), incarnation: toIncarnation(known.incarnation + (isNews ? 1 : 0)),
-    health: says, ...(says === 'suspect' ? { accuser: from.peer } : {}), multiaddrs: known.multiaddrs as readonly Multiaddr[], http: known.http
+    peer: about.peer,
+    name: toNodeName(known.name),
+    generation: toGeneration(known.generation),
+    incarnation: toIncarnation(known.incarnation + (isNews ? 1 : 0)),
+    health: says,
+    ...(says === 'suspect' ? { accuser: from.peer } : {}),
+    multiaddrs: known.multiaddrs as readonly Multiaddr[],
+    http: known.http
   }
   const record = { ...statement, signature: world.signaturesOf(about.name).sign(encodeSelfStatement(statement)) }
-  return encodeMembershipFrame([{
-    kind: 'ack', sequence: UNASKED_SEQUENCE, epoch: toEpoch(status.epoch), durableBatch: NOTHING_DURABLE, updates: [record]
-  }])
+  return encodeMembershipFrame([
+    {
+      kind: 'ack',
+      sequence: UNASKED_SEQUENCE,
+      epoch: toEpoch(status.epoch),
+      durableBatch: NOTHING_DURABLE,
+      updates: [record]
+    }
+  ])
 }

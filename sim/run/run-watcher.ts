@@ -8,12 +8,12 @@ import type { RecordedFault, RecordedOperation } from './recording.js'
 
 /** Receives everything that happens in a run, for a trace or a report. */
 export interface RunSink {
-  fact (fact: Fact): void
-  sent (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void
-  delivered (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void
-  fault (fault: RecordedFault): void
-  operation (operation: RecordedOperation): void
-  violation (violation: Violation): void
+  fact(fact: Fact): void
+  sent(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void
+  delivered(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void
+  fault(fault: RecordedFault): void
+  operation(operation: RecordedOperation): void
+  violation(violation: Violation): void
 }
 
 /** The codes of events in the trace hash. */
@@ -26,25 +26,25 @@ export class RunWatcher implements Watcher {
   readonly #sink: RunSink | undefined
   readonly #store: StoreRun | undefined
 
-  constructor (hash: TraceHash, observer: Observer, sink: RunSink | undefined, store: StoreRun | undefined) {
+  constructor(hash: TraceHash, observer: Observer, sink: RunSink | undefined, store: StoreRun | undefined) {
     this.#hash = hash
     this.#observer = observer
     this.#sink = sink
     this.#store = store
   }
 
-  started (atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void {
+  started(atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void {
     this.#mark(MARK.started, atUs, node)
     this.#observer.started(atUs, node, peer, entries)
     this.#store?.started(node)
   }
 
-  crashed (atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void {
+  crashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void {
     this.#mark(MARK.crashed, atUs, node)
     this.#observer.crashed(atUs, node, entries)
   }
 
-  submitted (atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#mark(MARK.submitted, atUs, node)
     for (const operation of operations) {
       this.#hash.bytes(operation.key)
@@ -54,35 +54,35 @@ export class RunWatcher implements Watcher {
     this.#store?.submitted(atUs, operations)
   }
 
-  durable (atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  durable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#mark(MARK.durable, atUs, node)
     this.#observer.durable(atUs, node, operations)
   }
 
-  cleared (atUs: number, node: string, keys: readonly Uint8Array[]): void {
+  cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
     this.#mark(MARK.cleared, atUs, node)
     this.#observer.cleared(atUs, node, keys)
   }
 
-  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void {
+  sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void {
     this.#mark(MARK.sent, atUs, node)
     this.#hash.bytes(payload)
     this.#observer.sent(atUs, node, to, channel, payload, peer)
     this.#sink?.sent(atUs, node, to, channel, payload)
   }
 
-  delivered (atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void {
+  delivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void {
     this.#mark(MARK.delivered, atUs, node)
     this.#observer.delivered()
     this.#sink?.delivered(atUs, from, node, channel, payload)
   }
 
-  turned (atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
+  turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
     this.#mark(MARK.turned, atUs, node)
     this.#observer.turned(atUs, node, reports)
   }
 
-  #mark (mark: number, atUs: number, node: string): void {
+  #mark(mark: number, atUs: number, node: string): void {
     this.#hash.number(mark + 16 * node.charCodeAt(node.length - 1))
     this.#hash.number(atUs)
   }

@@ -66,7 +66,7 @@ const SUPERVISOR_US = 500_000
  * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are checked throughout the run and at
  * its end. The result depends only on the scenario and the seed.
  */
-export async function runScenario (scenario: Scenario, options: RunOptions): Promise<RunResult> {
+export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const run = new Run(scenario, options)
   return await run.go()
 }
@@ -91,52 +91,108 @@ class Run {
   #isChaos = false
   #isHealed = false
 
-  constructor (scenario: Scenario, options: RunOptions) {
+  constructor(scenario: Scenario, options: RunOptions) {
     const { seed } = options
     this.#scenario = scenario
     this.#options = options
     this.#names = Array.from({ length: scenario.nodes }, (_, i) => `node${i + 1}`)
     this.#world = new World({
-      seed, addresses: scenario.addresses, network: scenario.network, flushUsMin: scenario.disk.flushUsMin, flushUsMax: scenario.disk.flushUsMax, turnUs: scenario.turnUs, tuning: scenario.tuning,
+      seed,
+      addresses: scenario.addresses,
+      network: scenario.network,
+      flushUsMin: scenario.disk.flushUsMin,
+      flushUsMax: scenario.disk.flushUsMax,
+      turnUs: scenario.turnUs,
+      tuning: scenario.tuning,
       segments: scenario.segments,
-      log: (node) => tappedLogger(options.log?.(node) ?? silentLogger, (fields) => { this.#commands.settings.logged(node, fields) })
+      log: (node) =>
+        tappedLogger(options.log?.(node) ?? silentLogger, (fields) => {
+          this.#commands.settings.logged(node, fields)
+        })
     })
     const world = this.#world
     for (const name of this.#names) {
-      const node = world.add(name, this.#origin(name), this.#join(name), scenario.clocks[name] ?? { offsetUs: 0, driftPpm: 0 })
+      const node = world.add(
+        name,
+        this.#origin(name),
+        this.#join(name),
+        scenario.clocks[name] ?? { offsetUs: 0, driftPpm: 0 }
+      )
       node.slowness = scenario.slowness[name] ?? 1
     }
-    this.#observer = new Observer({ onFact: (fact) => { this.#fact(fact) }, onViolation: (violation) => { this.#violated(violation) } })
-    this.#store = scenario.store === undefined ? undefined : new StoreRun({
-      world, seed, scenario, load: scenario.store, observer: this.#observer,
-      violate: (invariant, atUs, text) => { this.#violated({ invariant, atUs, node: undefined, partition: undefined, text }) }
+    this.#observer = new Observer({
+      onFact: (fact) => {
+        this.#fact(fact)
+      },
+      onViolation: (violation) => {
+        this.#violated(violation)
+      }
     })
+    this.#store =
+      scenario.store === undefined
+        ? undefined
+        : new StoreRun({
+            world,
+            seed,
+            scenario,
+            load: scenario.store,
+            observer: this.#observer,
+            violate: (invariant, atUs, text) => {
+              this.#violated({ invariant, atUs, node: undefined, partition: undefined, text })
+            }
+          })
     world.watch(new RunWatcher(this.#hash, this.#observer, options.sink, this.#store))
-    this.#clients = new Clients(world, seed, {
-      acknowledged: (node) => { this.#occurred({ event: 'answered', node, partition: undefined }) },
-      broken: (text) => { this.#violate('client-contract', text) }
-    }, scenario.segments?.paddedOneIn)
+    this.#clients = new Clients(
+      world,
+      seed,
+      {
+        acknowledged: (node) => {
+          this.#occurred({ event: 'answered', node, partition: undefined })
+        },
+        broken: (text) => {
+          this.#violate('client-contract', text)
+        }
+      },
+      scenario.segments?.paddedOneIn
+    )
     this.#commands = new Commands(world, seed)
     this.#actions = new Actions({
-      world, seed, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands,
+      world,
+      seed,
+      scenario,
+      clients: this.#clients,
+      observer: this.#observer,
+      commands: this.#commands,
       coordinator: () => this.#coordinator,
-      violate: (invariant, text, node) => { this.#violate(invariant, text, node) },
+      violate: (invariant, text, node) => {
+        this.#violate(invariant, text, node)
+      },
       note: (step, text, nodes) => {
         this.#hash.text(text)
         options.sink?.fault({ atUs: world.events.nowUs, step, text, nodes })
       }
     })
-    this.#triggers = new Triggers(scenario.steps, (step, node, delayUs) => { world.events.after(delayUs, () => { if (this.#isChaos) this.#actions.carryOut(step, node) }) })
-    world.onEnd = (node) => { this.#ended(node) }
-    world.onBrokenDisk = (name, text) => { this.#violate('disk-contract', text, name) }
+    this.#triggers = new Triggers(scenario.steps, (step, node, delayUs) => {
+      world.events.after(delayUs, () => {
+        if (this.#isChaos) this.#actions.carryOut(step, node)
+      })
+    })
+    world.onEnd = (node) => {
+      this.#ended(node)
+    }
+    world.onBrokenDisk = (name, text) => {
+      this.#violate('disk-contract', text, name)
+    }
     world.onDeparted = ({ name, processNumber }) => {
       this.#departed.add(name)
       this.#actions.lost.add(name)
-      world.events.after(DEPARTED_MS * 1000, () => { if (world.node(name).processNumber === processNumber) world.stop(name) })
+      world.events.after(DEPARTED_MS * 1000, () => {
+        if (world.node(name).processNumber === processNumber) world.stop(name)
+      })
     }
   }
 
-  async go (): Promise<RunResult> {
+  async go(): Promise<RunResult> {
     const scenario = this.#scenario
     const world = this.#world
     let warmUpEndUs = 0
@@ -155,74 +211,112 @@ class Run {
         await this.#store?.close()
         if (scenario.expect.heals) await this.#actions.access.settle()
         linearizations = await verify({
-          world, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands, lost: this.#actions.lost, masterChanges: this.#masterChanges, store: this.#store,
-          violate: (invariant, text, node) => { this.#violate(invariant, text, node) }
+          world,
+          scenario,
+          clients: this.#clients,
+          observer: this.#observer,
+          commands: this.#commands,
+          lost: this.#actions.lost,
+          masterChanges: this.#masterChanges,
+          store: this.#store,
+          violate: (invariant, text, node) => {
+            this.#violate(invariant, text, node)
+          }
         })
         this.#store?.checkDisks()
         this.#cutPower()
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)
-      else this.#violate('no-crash', error instanceof Error ? error.stack ?? error.message : String(error))
+      else this.#violate('no-crash', error instanceof Error ? (error.stack ?? error.message) : String(error))
     }
     this.#expectViolations()
     for (const record of this.#clients.history.records()) this.#options.sink?.operation(record)
     return {
-      seed: this.#options.seed, scenario, violations: this.#violations, traceHash: this.#hash.digest(), virtualUs: world.events.nowUs,
-      totals: this.#totals(), operations: this.#clients.history.count, acknowledged: this.#clients.history.acknowledgedCount, faults: this.#actions.counts,
-      history: this.#clients.history, linearizations, warmUpEndUs, healedUs
+      seed: this.#options.seed,
+      scenario,
+      violations: this.#violations,
+      traceHash: this.#hash.digest(),
+      virtualUs: world.events.nowUs,
+      totals: this.#totals(),
+      operations: this.#clients.history.count,
+      acknowledged: this.#clients.history.acknowledgedCount,
+      faults: this.#actions.counts,
+      history: this.#clients.history,
+      linearizations,
+      warmUpEndUs,
+      healedUs
     }
   }
 
   /** The real log is compared with its model at every crash. A final crash also checks the records that were never read. */
-  #cutPower (): void {
+  #cutPower(): void {
     for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()
   }
 
-  #totals (): RunResult['totals'] {
+  #totals(): RunResult['totals'] {
     const totals = new Totals()
     totals.addAll(this.#store?.totals.counts ?? {})
     totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {
-      if (disk instanceof SegmentDisk) for (const [thing, count] of Object.entries(disk.counts)) totals.add(`segments: ${thing}`, count)
+      if (disk instanceof SegmentDisk)
+        for (const [thing, count] of Object.entries(disk.counts)) totals.add(`segments: ${thing}`, count)
     }
     return totals.counts
   }
 
   /** A broken disk always ends the run, because its nodes would repair their replicas again and again until every time limit has passed. */
-  get #isOver (): boolean {
+  get #isOver(): boolean {
     return this.#violations.some(({ invariant }) => this.#options.stopAtFirst === true || invariant === 'disk-contract')
   }
 
   /** How a node is started: with addresses to join, as the only node of a new cluster, or with a config file that lists the initial nodes. */
-  #origin (name: string): NodeOrigin {
+  #origin(name: string): NodeOrigin {
     const { partitions, groups, replicas, joiners } = this.#scenario
     if (joiners.includes(name)) return { kind: 'joiner' }
     const named = this.#names.filter((each) => !joiners.includes(each))
     if (named.length === 1 && joiners.length > 0) return { kind: 'lone', partitions, replicas: Math.max(1, replicas) }
-    return namedOrigin(named, { partitions, groups: replicas > 0 ? undefined : groups ?? [named], replicas, configuration: 'simulated', world: this.#names })
+    return namedOrigin(named, {
+      partitions,
+      groups: replicas > 0 ? undefined : (groups ?? [named]),
+      replicas,
+      configuration: 'simulated',
+      world: this.#names
+    })
   }
 
   /** The addresses that a joining node is given: those of all other nodes, since any of them may be down. */
-  #join (name: string): Multiaddr[] {
-    return this.#scenario.joiners.includes(name) ? this.#names.filter((other) => other !== name).map((other) => this.#addressOf(other)) : []
+  #join(name: string): Multiaddr[] {
+    return this.#scenario.joiners.includes(name)
+      ? this.#names.filter((other) => other !== name).map((other) => this.#addressOf(other))
+      : []
   }
 
   /** The address that `World` gives to a node. */
-  #addressOf (name: string): Multiaddr {
+  #addressOf(name: string): Multiaddr {
     return addressAt(this.#names.indexOf(name))
   }
 
-  async #warmUp (): Promise<void> {
+  async #warmUp(): Promise<void> {
     const world = this.#world
     const { late, joiners } = this.#scenario
     const early = this.#names.filter((name) => !late.includes(name) && !joiners.includes(name))
     for (const name of early) world.start(name)
-    const isReady = (): boolean => world.running().length === early.length && world.running().every((node) => node.driver?.readiness().ready === true)
+    const isReady = (): boolean =>
+      world.running().length === early.length &&
+      world.running().every((node) => node.driver?.readiness().ready === true)
     for (let waitedMs = 0; !isReady(); waitedMs += 50) {
       if (this.#isOver) return
       if (waitedMs >= WARM_UP_MS) {
-        this.#violate('liveness', `the cluster is not ready after ${WARM_UP_MS / 1000} s without faults: ${world.running().map((node) => `${node.name} ${JSON.stringify(node.driver?.readiness().checks.filter((check) => !check.ok))}`).join(', ')}`)
+        this.#violate(
+          'liveness',
+          `the cluster is not ready after ${WARM_UP_MS / 1000} s without faults: ${world
+            .running()
+            .map(
+              (node) => `${node.name} ${JSON.stringify(node.driver?.readiness().checks.filter((check) => !check.ok))}`
+            )
+            .join(', ')}`
+        )
         return
       }
       await world.run(50)
@@ -230,27 +324,32 @@ class Run {
     await world.run(this.#electionMs())
   }
 
-  #electionMs (): number {
+  #electionMs(): number {
     return this.#scenario.tuning.electionTimeoutMsMax ?? 2000
   }
 
-  async #chaos (startUs: number): Promise<void> {
+  async #chaos(startUs: number): Promise<void> {
     const scenario = this.#scenario
     const world = this.#world
     this.#isChaos = true
     this.#masterChanges = 0
     this.#triggers.start(startUs)
-    for (const step of scenario.steps) if (step.when.kind === 'at') world.events.after(step.when.atUs, () => { if (this.#isChaos) this.#actions.carryOut(step, undefined) })
+    for (const step of scenario.steps)
+      if (step.when.kind === 'at')
+        world.events.after(step.when.atUs, () => {
+          if (this.#isChaos) this.#actions.carryOut(step, undefined)
+        })
     if (scenario.clients !== undefined) this.#clients.run(scenario.clients, scenario.durationUs)
     this.#store?.start()
     const endUs = startUs + scenario.durationUs
-    while (world.events.nowUs < endUs && !this.#isOver) await world.run(Math.min(100, (endUs - world.events.nowUs) / US_PER_MS))
+    while (world.events.nowUs < endUs && !this.#isOver)
+      await world.run(Math.min(100, (endUs - world.events.nowUs) / US_PER_MS))
     this.#isChaos = false
     this.#triggers.stop()
   }
 
   /** Ends all faults, and starts the nodes that are down. */
-  #heal (): void {
+  #heal(): void {
     const world = this.#world
     this.#isHealed = true
     this.#actions.end()
@@ -265,7 +364,7 @@ class Run {
     }
   }
 
-  #fact (fact: Fact): void {
+  #fact(fact: Fact): void {
     this.#options.sink?.fact(fact)
     if (fact.kind === 'won') {
       if (fact.partition === SYSTEM_PARTITION) this.#coordinator = fact.node
@@ -274,13 +373,21 @@ class Run {
     if (fact.kind === 'started' && this.#departed.delete(fact.node)) this.#actions.lost.delete(fact.node)
     switch (fact.kind) {
       case 'crashed':
-      case 'term': return
-      case 'command': this.#occurred({ event: `${fact.command}-${fact.stage}`, node: fact.node, partition: fact.partition }); return
-      default: this.#occurred({ event: fact.kind, node: fact.node, partition: 'partition' in fact ? fact.partition : undefined })
+      case 'term':
+        return
+      case 'command':
+        this.#occurred({ event: `${fact.command}-${fact.stage}`, node: fact.node, partition: fact.partition })
+        return
+      default:
+        this.#occurred({
+          event: fact.kind,
+          node: fact.node,
+          partition: 'partition' in fact ? fact.partition : undefined
+        })
     }
   }
 
-  #occurred (occurrence: Occurrence): void {
+  #occurred(occurrence: Occurrence): void {
     this.#triggers.occurred(occurrence, this.#world.events.nowUs)
   }
 
@@ -288,11 +395,15 @@ class Run {
    * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless a disk fault could have
    * caused the exit or the scenario expects the exit.
    */
-  #ended (node: VirtualNode): void {
+  #ended(node: VirtualNode): void {
     this.#clients.nodeEnded(node)
     this.#store?.nodeEnded(node)
     const { fatal, processNumber } = node
-    const startAgain = (): void => { this.#world.events.after(SUPERVISOR_US, () => { if (node.processNumber === processNumber) this.#world.startIfStopped(node.name) }) }
+    const startAgain = (): void => {
+      this.#world.events.after(SUPERVISOR_US, () => {
+        if (node.processNumber === processNumber) this.#world.startIfStopped(node.name)
+      })
+    }
     if (fatal === undefined) {
       // If the node was still shutting down gracefully when `#heal` ran, `#heal` did not restart it, so it is restarted here.
       if (this.#isHealed && !this.#departed.has(node.name)) startAgain()
@@ -315,10 +426,11 @@ class Run {
    * Removes the violations that the scenario expects. Adds a violation if none of the expected ones occurred, and one for each node that should have
    * exited on its own but did not.
    */
-  #expectViolations (): void {
+  #expectViolations(): void {
     const { violated, ended } = this.#scenario.expect
     for (const name of Object.keys(ended)) {
-      if (!this.#endedAsExpected.has(name)) this.#violate('expectation', `${name} should have stopped by itself, saying "${ended[name]}"`, name)
+      if (!this.#endedAsExpected.has(name))
+        this.#violate('expectation', `${name} should have stopped by itself, saying "${ended[name]}"`, name)
     }
     if (violated.length === 0) return
     const isSeen = this.#violations.some(({ invariant }) => violated.includes(invariant))
@@ -327,11 +439,11 @@ class Run {
     if (!isSeen) this.#violate('expectation', `none of ${violated.join(', ')} was violated`)
   }
 
-  #violate (invariant: string, text: string, node?: string): void {
+  #violate(invariant: string, text: string, node?: string): void {
     this.#violated({ invariant, atUs: this.#world.events.nowUs, node, partition: undefined, text })
   }
 
-  #violated (violation: Violation): void {
+  #violated(violation: Violation): void {
     this.#options.sink?.violation(violation)
     if (this.#violations.length < VIOLATIONS_MAX) this.#violations.push(violation)
   }

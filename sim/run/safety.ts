@@ -14,7 +14,7 @@ export interface SafetyContext {
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** The newest cluster map (the replicated list of members and partitions) that any of the given nodes has. */
-function newestMap (nodes: readonly VirtualNode[]): MapReport | undefined {
+function newestMap(nodes: readonly VirtualNode[]): MapReport | undefined {
   const maps = nodes.flatMap(({ driver }) => driver?.map() ?? [])
   return maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
 }
@@ -23,7 +23,7 @@ function newestMap (nodes: readonly VirtualNode[]): MapReport | undefined {
 const groupsIn = (map: MapReport): number[] => [...map.partitions.map(({ id }) => id), SYSTEM_PARTITION]
 
 /** The Raft groups in the newest map of the given nodes, by partition id. */
-export function groupsOf (nodes: readonly VirtualNode[]): number[] {
+export function groupsOf(nodes: readonly VirtualNode[]): number[] {
   const map = newestMap(nodes)
   return map === undefined ? [] : groupsIn(map)
 }
@@ -33,15 +33,23 @@ export function groupsOf (nodes: readonly VirtualNode[]): number[] {
  * @param isPresent whether a node runs and can take part
  * @param countsAsVoter whether a present node's replica can vote; without this parameter, all of them can
  */
-export function toleranceOf ({ world, observer }: SafetyContext, partition: number, isPresent: (node: VirtualNode) => boolean, countsAsVoter: (node: VirtualNode) => boolean = () => true): number {
+export function toleranceOf(
+  { world, observer }: SafetyContext,
+  partition: number,
+  isPresent: (node: VirtualNode) => boolean,
+  countsAsVoter: (node: VirtualNode) => boolean = () => true
+): number {
   const present = [...world.nodes.values()].filter(isPresent)
   const peers = new Set<PeerId | undefined>(present.filter(countsAsVoter).map(({ peer }) => peer))
-  const [committed = []] = observer.votersOf(partition, present.map(({ name }) => name))
+  const [committed = []] = observer.votersOf(
+    partition,
+    present.map(({ name }) => name)
+  )
   return committed.filter((peer) => peers.has(peer)).length - quorumOf(committed.length)
 }
 
 /** Whether a node's replica of a group has its log and its state, and so counts towards a majority. Also true if the node has no such replica. */
-export function hasWholeReplica ({ driver }: VirtualNode, partition: number): boolean {
+export function hasWholeReplica({ driver }: VirtualNode, partition: number): boolean {
   if (partition === SYSTEM_PARTITION) return !(driver instanceof SimulatedDriver) || driver.hasWholeMapReplica
   const report = driver?.partitions().find(({ id }) => id === partition)
   return report?.role !== 'failed' && report?.role !== 'installing'
@@ -52,15 +60,24 @@ export function hasWholeReplica ({ driver }: VirtualNode, partition: number): bo
  * hold in every Raft configuration that may be in force. A replica that stopped after an error or is receiving a snapshot does not count. Neither
  * does a node that the cluster has declared lost, even if its process still runs: the other members ignore its messages.
  */
-export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
-  const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && !node.isStolen && node.processNumber > 0)
+export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
+  const left = [...world.nodes.values()].filter(
+    (node) => node !== lost && !node.isGone && !node.isStolen && node.processNumber > 0
+  )
   const names = [lost, ...left].map(({ name }) => name) // a configuration that only `lost` has in its log may already be in force
   const map = newestMap(left)
   const members = left.filter(({ peer }) => map?.members.some((member) => member.peer === peer))
-  return map !== undefined && groupsIn(map).every((partition) => {
-    const whole = new Set<PeerId | undefined>(members.filter((node) => hasWholeReplica(node, partition)).map(({ peer }) => peer))
-    return observer.votersOf(partition, names).every((voters) => voters.filter((peer) => whole.has(peer)).length >= quorumOf(voters.length))
-  })
+  return (
+    map !== undefined &&
+    groupsIn(map).every((partition) => {
+      const whole = new Set<PeerId | undefined>(
+        members.filter((node) => hasWholeReplica(node, partition)).map(({ peer }) => peer)
+      )
+      return observer
+        .votersOf(partition, names)
+        .every((voters) => voters.filter((peer) => whole.has(peer)).length >= quorumOf(voters.length))
+    })
+  )
 }
 
 /** Maximum number of voters of the system partition. */
@@ -72,7 +89,11 @@ const SYSTEM_VOTERS_MAX = 5
  * can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group
  */
-export function weakness (context: SafetyContext, replicas: number, isPresent: (node: VirtualNode) => boolean): string | undefined {
+export function weakness(
+  context: SafetyContext,
+  replicas: number,
+  isPresent: (node: VirtualNode) => boolean
+): string | undefined {
   const present = [...context.world.nodes.values()].filter(isPresent)
   if (present.length === 0) return undefined
   const map = newestMap(present)
@@ -80,13 +101,30 @@ export function weakness (context: SafetyContext, replicas: number, isPresent: (
   const able = present.filter(({ peer }) => map.members.some((member) => member.peer === peer && !member.leaving))
   for (const id of groupsIn(map)) {
     const desired = map.partitions.find((partition) => partition.id === id)?.replicas ?? []
-    const possibleCopies = id === SYSTEM_PARTITION ? Math.min(SYSTEM_VOTERS_MAX, able.length) : replicas > 0 ? Math.min(replicas, able.length) : able.filter(({ name }) => desired.includes(name)).length
-    const possibleTolerance = id !== SYSTEM_PARTITION && replicas === 0 ? possibleCopies - quorumOf(desired.length) : Math.floor((possibleCopies - 1) / 2)
+    const possibleCopies =
+      id === SYSTEM_PARTITION
+        ? Math.min(SYSTEM_VOTERS_MAX, able.length)
+        : replicas > 0
+          ? Math.min(replicas, able.length)
+          : able.filter(({ name }) => desired.includes(name)).length
+    const possibleTolerance =
+      id !== SYSTEM_PARTITION && replicas === 0
+        ? possibleCopies - quorumOf(desired.length)
+        : Math.floor((possibleCopies - 1) / 2)
     const tolerance = toleranceOf(context, id, isPresent)
     const what = id === SYSTEM_PARTITION ? 'the cluster map' : `partition ${id}`
-    if (tolerance < possibleTolerance) return `${what} tolerates the loss of ${tolerance} more nodes, but with ${able.length} present members it could tolerate ${possibleTolerance}`
-    const copyCount = id === SYSTEM_PARTITION ? possibleCopies : able.filter(({ driver }) => driver?.partitions().some((report) => report.id === id && (report.role === 'master' || report.role === 'slave'))).length
-    if (copyCount < possibleCopies) return `${what} has ${copyCount} copies, but there are members for ${possibleCopies}`
+    if (tolerance < possibleTolerance)
+      return `${what} tolerates the loss of ${tolerance} more nodes, but with ${able.length} present members it could tolerate ${possibleTolerance}`
+    const copyCount =
+      id === SYSTEM_PARTITION
+        ? possibleCopies
+        : able.filter(({ driver }) =>
+            driver
+              ?.partitions()
+              .some((report) => report.id === id && (report.role === 'master' || report.role === 'slave'))
+          ).length
+    if (copyCount < possibleCopies)
+      return `${what} has ${copyCount} copies, but there are members for ${possibleCopies}`
   }
   return undefined
 }

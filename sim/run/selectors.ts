@@ -15,14 +15,22 @@ export interface SelectionContext {
  * The node that a selector matches at this moment, or undefined if there is none. A selector is a node's name, `it`, `any`, `any running`,
  * `any stopped`, `master of P`, `slave of P` or `coordinator`.
  */
-export function selectNode (world: World, selector: string, context: SelectionContext): VirtualNode | undefined {
+export function selectNode(world: World, selector: string, context: SelectionContext): VirtualNode | undefined {
   const { it, random } = context
   switch (selector) {
-    case 'it': return it === undefined ? undefined : world.nodes.get(it)
-    case 'any': return draw([...world.nodes.values()], random)
-    case 'any running': return draw(world.running(), random)
-    case 'any stopped': return draw([...world.nodes.values()].filter((node) => node.driver === undefined), random)
-    case 'coordinator': return context.coordinator === undefined ? undefined : world.nodes.get(context.coordinator)
+    case 'it':
+      return it === undefined ? undefined : world.nodes.get(it)
+    case 'any':
+      return draw([...world.nodes.values()], random)
+    case 'any running':
+      return draw(world.running(), random)
+    case 'any stopped':
+      return draw(
+        [...world.nodes.values()].filter((node) => node.driver === undefined),
+        random
+      )
+    case 'coordinator':
+      return context.coordinator === undefined ? undefined : world.nodes.get(context.coordinator)
     default:
   }
   const [, role, partition] = /^(master|slave) of (\d+)$/.exec(selector) ?? []
@@ -31,7 +39,7 @@ export function selectNode (world: World, selector: string, context: SelectionCo
 }
 
 /** The running nodes whose replicas of the partition report this role. If there are several masters, only the one with the newest term counts. */
-function holders (world: World, partition: number, role: 'master' | 'slave'): VirtualNode[] {
+function holders(world: World, partition: number, role: 'master' | 'slave'): VirtualNode[] {
   const found: VirtualNode[] = []
   let newestTerm = -1
   for (const node of world.running()) {
@@ -47,6 +55,6 @@ function holders (world: World, partition: number, role: 'master' | 'slave'): Vi
   return found
 }
 
-function draw<Item> (items: readonly Item[], random: Prng): Item | undefined {
+function draw<Item>(items: readonly Item[], random: Prng): Item | undefined {
   return items.length === 0 ? undefined : items[random.below(items.length)]
 }

@@ -47,36 +47,51 @@ export class SettingsWatch {
   readonly #leaving = new Set<string>()
 
   /** @param world a world in which no node's configuration file has been edited yet */
-  constructor (world: World) {
+  constructor(world: World) {
     this.#world = world
-    const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? { kind: 'joiner' }
+    const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? {
+      kind: 'joiner'
+    }
     for (const setting of SETTINGS) {
-      this.#requests.push({ setting, value: valueIn(founding, setting), before: undefined, node: 'the founding', beginUs: -2, endUs: -1, isRefused: false })
+      this.#requests.push({
+        setting,
+        value: valueIn(founding, setting),
+        before: undefined,
+        node: 'the founding',
+        beginUs: -2,
+        endUs: -1,
+        isRefused: false
+      })
     }
   }
 
   /** Whether an edit of this node's file has not been answered yet. */
-  isUnanswered (node: string): boolean {
-    return this.#requests.some((request) => request.node === node && request.before !== undefined && request.endUs === Infinity)
+  isUnanswered(node: string): boolean {
+    return this.#requests.some(
+      (request) => request.node === node && request.before !== undefined && request.endUs === Infinity
+    )
   }
 
   /** A node is restarted with an edited configuration file. */
-  edited (node: string, before: NodeOrigin, after: NodeOrigin): void {
+  edited(node: string, before: NodeOrigin, after: NodeOrigin): void {
     for (const setting of SETTINGS) {
-      if (valueIn(before, setting) !== valueIn(after, setting)) this.#add(setting, valueIn(after, setting), valueIn(before, setting), node)
+      if (valueIn(before, setting) !== valueIn(after, setting))
+        this.#add(setting, valueIn(after, setting), valueIn(before, setting), node)
     }
   }
 
   /** A node has written a line to its log. A line with a setting and an outcome answers the node's edit. */
-  logged (node: string, fields: LogFields | undefined): void {
+  logged(node: string, fields: LogFields | undefined): void {
     if (fields?.['outcome'] === undefined) return
-    const request = this.#requests.findLast((each) => each.node === node && each.before !== undefined && each.setting === fields['setting'])
+    const request = this.#requests.findLast(
+      (each) => each.node === node && each.before !== undefined && each.setting === fields['setting']
+    )
     if (request?.endUs === Infinity) request.endUs = this.#world.events.nowUs
     if (request !== undefined && fields['outcome'] === 'waiting') request.wasPostponed = true
   }
 
   /** An operator runs `gokeydb scale`. @returns a function to call once the command is known to be done or known to be refused */
-  scaled (partitions: number, through: string): (isDone: boolean) => void {
+  scaled(partitions: number, through: string): (isDone: boolean) => void {
     const request = this.#add('partitions', String(partitions), undefined, through)
     return (isDone) => {
       request.endUs = this.#world.events.nowUs
@@ -85,7 +100,7 @@ export class SettingsWatch {
   }
 
   /** An operator cancels a plan. @returns as for `scaled` */
-  cancelled (): (isDone: boolean) => void {
+  cancelled(): (isDone: boolean) => void {
     const cancellation = { endUs: Infinity }
     this.#cancellations.add(cancellation)
     return (isDone) => {
@@ -94,47 +109,77 @@ export class SettingsWatch {
     }
   }
 
-  askedToLeave (node: string): void {
+  askedToLeave(node: string): void {
     this.#leaving.add(node)
   }
 
   /** Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is. */
-  async findProblem (present: () => readonly VirtualNode[]): Promise<string | undefined> {
+  async findProblem(present: () => readonly VirtualNode[]): Promise<string | undefined> {
     const world = this.#world
-    const unanswered = (): VirtualNode | undefined => present().find(({ name }) => this.isUnanswered(name) && !this.#leaving.has(name))
+    const unanswered = (): VirtualNode | undefined =>
+      present().find(({ name }) => this.isUnanswered(name) && !this.#leaving.has(name))
     const maps = (): MapReport[] => present().flatMap(({ driver }) => driver?.map() ?? [])
     const untilMs = world.nowMs + LIMIT_MS
     let lastPlan: number | undefined
     for (let quietMs = 0; quietMs < QUIET_MS; quietMs += CHECK_EVERY_MS) {
-      if (world.nowMs > untilMs) return unanswered() === undefined ? 'plans do not end' : `the edit of the file of ${unanswered()?.name} was never answered in its log`
+      if (world.nowMs > untilMs)
+        return unanswered() === undefined
+          ? 'plans do not end'
+          : `the edit of the file of ${unanswered()?.name} was never answered in its log`
       await world.run(CHECK_EVERY_MS)
       const newestPlan = Math.max(0, ...maps().map(({ plan }) => plan?.epoch ?? 0))
-      if (unanswered() !== undefined || newestPlan !== lastPlan || maps().some(({ plan }) => plan?.state === 'running' || plan?.state === 'cancelling')) quietMs = 0
+      if (
+        unanswered() !== undefined ||
+        newestPlan !== lastPlan ||
+        maps().some(({ plan }) => plan?.state === 'running' || plan?.state === 'cancelling')
+      )
+        quietMs = 0
       lastPlan = newestPlan
     }
     const [map] = maps().sort((one, other) => other.epoch - one.epoch)
     return map && SETTINGS.map((setting) => this.#problemOf(setting, map)).find((problem) => problem !== undefined)
   }
 
-  #problemOf (setting: Setting, map: MapReport): string | undefined {
+  #problemOf(setting: Setting, map: MapReport): string | undefined {
     const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
     // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced is not carried out either.
-    const mayBeAbandoned = (request: Request): boolean => request.before !== undefined && this.#leaving.has(request.node)
-    const mayBeReplaced = (request: Request): boolean => request.wasPostponed === true &&
+    const mayBeAbandoned = (request: Request): boolean =>
+      request.before !== undefined && this.#leaving.has(request.node)
+    const mayBeReplaced = (request: Request): boolean =>
+      request.wasPostponed === true &&
       requests.some((other) => other.wasPostponed === true && other.endUs > request.beginUs && mayBeAbandoned(other))
     // A cancellation may have reverted any earlier request.
-    const isCertain = (request: Request): boolean => standings.get(request) === 'new' && request.endUs < Infinity &&
-      !mayBeAbandoned(request) && !mayBeReplaced(request) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
-    const newest = requests.filter((request) => standings.get(request) !== 'repeated' && !requests.some((later) => later.beginUs > request.endUs && isCertain(later)))
+    const isCertain = (request: Request): boolean =>
+      standings.get(request) === 'new' &&
+      request.endUs < Infinity &&
+      !mayBeAbandoned(request) &&
+      !mayBeReplaced(request) &&
+      [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
+    const newest = requests.filter(
+      (request) =>
+        standings.get(request) !== 'repeated' &&
+        !requests.some((later) => later.beginUs > request.endUs && isCertain(later))
+    )
     if (newest.some((request) => isFollowed(request, map))) return undefined
-    const found = setting === 'partitions' ? map.partitions.length : map.replicas ?? JSON.stringify(map.partitions.map(({ replicas }) => replicas))
+    const found =
+      setting === 'partitions'
+        ? map.partitions.length
+        : (map.replicas ?? JSON.stringify(map.partitions.map(({ replicas }) => replicas)))
     return `the cluster has ${setting} ${found}, but the newest request is ${newest.map(describe).join(', or ')}`
   }
 
-  #add (setting: Setting, value: string, before: string | undefined, node: string): Request {
-    const request = { setting, value, before, node, beginUs: this.#world.events.nowUs, endUs: Infinity, isRefused: false }
+  #add(setting: Setting, value: string, before: string | undefined, node: string): Request {
+    const request = {
+      setting,
+      value,
+      before,
+      node,
+      beginUs: this.#world.events.nowUs,
+      endUs: Infinity,
+      isRefused: false
+    }
     this.#requests.push(request)
     return request
   }
@@ -144,37 +189,54 @@ export class SettingsWatch {
  * An edit from A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since then.
  * @param known the standings of the requests that began earlier
  */
-function standingOf (request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {
+function standingOf(request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {
   if (request.before === undefined) return 'new'
   const editsTo = (value: string | undefined): Request[] =>
-    requests.filter((each) => each !== request && each.before !== undefined && each.value === value && each.beginUs <= request.endUs && known.get(each) !== 'repeated')
+    requests.filter(
+      (each) =>
+        each !== request &&
+        each.before !== undefined &&
+        each.value === value &&
+        each.beginUs <= request.endUs &&
+        known.get(each) !== 'repeated'
+    )
   const isAfterAll = (edits: readonly Request[], others: readonly Request[]): boolean =>
-    edits.some((edit) => known.get(edit) === 'new' && edit.endUs < request.beginUs && others.every(({ endUs }) => endUs < edit.beginUs))
+    edits.some(
+      (edit) =>
+        known.get(edit) === 'new' && edit.endUs < request.beginUs && others.every(({ endUs }) => endUs < edit.beginUs)
+    )
   const [same, opposite] = [editsTo(request.value), editsTo(request.before)]
   if (same.length === 0 || isAfterAll(opposite, same)) return 'new'
   return isAfterAll(same, opposite) ? 'repeated' : 'open'
 }
 
-function valueIn (origin: NodeOrigin, setting: Setting): string {
+function valueIn(origin: NodeOrigin, setting: Setting): string {
   if (origin.kind === 'joiner') return ''
   const groups = origin.kind === 'named' ? origin.groups?.map(({ master, slaves }) => [master, ...slaves]) : undefined
-  return JSON.stringify(setting === 'partitions' ? origin.partitions : groups ?? origin.replicas)
+  return JSON.stringify(setting === 'partitions' ? origin.partitions : (groups ?? origin.replicas))
 }
 
-function isFollowed ({ setting, value }: Request, { partitions, replicas }: MapReport): boolean {
+function isFollowed({ setting, value }: Request, { partitions, replicas }: MapReport): boolean {
   const wanted = JSON.parse(value) as number | string[][]
   if (typeof wanted === 'number') return wanted === (setting === 'partitions' ? partitions.length : replicas)
-  return replicas === undefined && partitions.every((partition, position) => partition.replicas.join() === wanted[position % wanted.length]?.join())
+  return (
+    replicas === undefined &&
+    partitions.every((partition, position) => partition.replicas.join() === wanted[position % wanted.length]?.join())
+  )
 }
 
 const describe = ({ value, before, node, beginUs }: Request): string =>
-  beginUs < 0 ? `${value} at ${node}` : `${value} by ${before === undefined ? 'a command through' : 'the file of'} ${node} at ${beginUs / 1000} ms`
+  beginUs < 0
+    ? `${value} at ${node}`
+    : `${value} by ${before === undefined ? 'a command through' : 'the file of'} ${node} at ${beginUs / 1000} ms`
 
 /** A logger that also passes the fields of each line to `seen`. */
-export function tappedLogger (log: Logger, seen: (fields: LogFields | undefined) => void): Logger {
-  const tap = (level: keyof Logger) => (message: string, fields?: LogFields): void => {
-    seen(fields)
-    log[level](message, fields)
-  }
+export function tappedLogger(log: Logger, seen: (fields: LogFields | undefined) => void): Logger {
+  const tap =
+    (level: keyof Logger) =>
+    (message: string, fields?: LogFields): void => {
+      seen(fields)
+      log[level](message, fields)
+    }
   return { debug: tap('debug'), info: tap('info'), warn: tap('warn'), error: tap('error') }
 }

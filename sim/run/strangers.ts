@@ -39,31 +39,35 @@ export class Strangers {
   readonly #recorded = new Map<ChannelName, Uint8Array[]>()
   #count = 0
 
-  constructor (world: World, lasting: LastingFaults) {
+  constructor(world: World, lasting: LastingFaults) {
     this.#world = world
     this.#lasting = lasting
   }
 
-  visit (node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'strangers' }>, random: Prng): void {
+  visit(node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'strangers' }>, random: Prng): void {
     if (this.#count === 0) this.#record()
     for (let i = 0; i < count; i++) this.#add(node, forUs, random)
   }
 
-  #record (): void {
+  #record(): void {
     const { network } = this.#world
     const { onSent } = network
     network.onSent = (from, to, channel, payload) => {
       onSent?.(from, to, channel, payload)
-      if (!isStrangerAddress(from.address)) this.#recorded.set(channel, [...this.#recorded.get(channel) ?? [], payload].slice(-RECORDED_MAX))
+      if (!isStrangerAddress(from.address))
+        this.#recorded.set(channel, [...(this.#recorded.get(channel) ?? []), payload].slice(-RECORDED_MAX))
     }
   }
 
-  #add (node: VirtualNode, forUs: number, random: Prng): void {
+  #add(node: VirtualNode, forUs: number, random: Prng): void {
     const world = this.#world
     const role = ROLES[this.#count++ % ROLES.length] as Role
     const address = strangerAddressAt(this.#count)
     // Peer ids cannot contain the digit 0, so the number is written without it.
-    const stranger = new Stranger(world, node.name, { peer: peerOf(`stranger${String(this.#count).replaceAll('0', 'o')}`), address })
+    const stranger = new Stranger(world, node.name, {
+      peer: peerOf(`stranger${String(this.#count).replaceAll('0', 'o')}`),
+      address
+    })
     let isGone = false
     const act = (): void => {
       if (isGone) return
@@ -78,21 +82,26 @@ export class Strangers {
     })
   }
 
-  #act (stranger: Stranger, role: Role, victim: Multiaddr, random: Prng): void {
+  #act(stranger: Stranger, role: Role, victim: Multiaddr, random: Prng): void {
     if (!stranger.isConnected) stranger.dial(victim) // a node hangs up on a frame that it cannot decode
     else if (role === 'mute') return
     else if (role === 'impostor' && random.chance(1, 4)) stranger.greet()
-    else if (random.chance(1, 10)) stranger.send(pick(random, CHANNELS), Uint8Array.from({ length: random.between(1, RANDOM_BYTES_MAX) }, () => random.below(256)))
+    else if (random.chance(1, 10))
+      stranger.send(
+        pick(random, CHANNELS),
+        Uint8Array.from({ length: random.between(1, RANDOM_BYTES_MAX) }, () => random.below(256))
+      )
     else {
       const channel = pick(random, REPLAYED[role])
       const frames = this.#recorded.get(channel)
-      if (frames !== undefined) stranger.send(channel, random.chance(1, 3) ? damaged(pick(random, frames), random) : pick(random, frames))
+      if (frames !== undefined)
+        stranger.send(channel, random.chance(1, 3) ? damaged(pick(random, frames), random) : pick(random, frames))
     }
   }
 }
 
 /** A copy of a frame that is cut short, or has one bit flipped. */
-function damaged (frame: Uint8Array, random: Prng): Uint8Array {
+function damaged(frame: Uint8Array, random: Prng): Uint8Array {
   const copy = Buffer.from(frame)
   const at = random.below(copy.length)
   if (at > 0 && random.chance(1, 4)) return copy.subarray(0, at)

@@ -15,7 +15,7 @@ const lateKey = (number: number): Buffer => Buffer.from(`late-${number}`)
 export interface HoldersContext {
   readonly world: World
   readonly seed: string
-  violate (invariant: string, text: string, node?: string): void
+  violate(invariant: string, text: string, node?: string): void
 }
 
 /**
@@ -31,45 +31,51 @@ export class TokenHolders {
   #hasTriedLate = false
   #isOver = false
 
-  constructor (context: HoldersContext) {
+  constructor(context: HoldersContext) {
     this.#context = context
     this.#random = new Prng(`${context.seed}/token holders`)
   }
 
   /** Uses a token from now on. */
-  use (hash: string): void {
+  use(hash: string): void {
     if (this.#isOver) return
     const { world } = this.#context
     const isLate = this.#revoked.has(hash)
     for (const node of world.running()) this.#request(node, hash, isLate)
-    world.events.after(this.#random.between(1, isLate ? GAP_US_MAX.revoked : GAP_US_MAX.valid), () => { this.use(hash) })
+    world.events.after(this.#random.between(1, isLate ? GAP_US_MAX.revoked : GAP_US_MAX.valid), () => {
+      this.use(hash)
+    })
   }
 
-  revoked (hash: string): void {
+  revoked(hash: string): void {
     this.#revoked.add(hash)
     this.totals.add('tokens: revocations confirmed')
   }
 
   /** Ends the requests, and checks that none of the late writes was applied. To be called after healing. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     const { world, violate } = this.#context
     this.#isOver = true
     if (!this.#hasTriedLate) return
     await world.run(2000)
     let openCount = 0
     for (let number = 0; number < KEY_COUNT; number++) {
-      const isSent = world.running()[0]?.get(lateKey(number), { consistency: 'linearizable', timeoutMs: 10_000 }, ({ kind }) => {
-        openCount--
-        if (kind === 'value') violate('revocation', `a write of ${lateKey(number).toString()} with a revoked token was applied`)
-      })
+      const isSent = world
+        .running()[0]
+        ?.get(lateKey(number), { consistency: 'linearizable', timeoutMs: 10_000 }, ({ kind }) => {
+          openCount--
+          if (kind === 'value')
+            violate('revocation', `a write of ${lateKey(number).toString()} with a revoked token was applied`)
+        })
       if (isSent === true) openCount++
     }
     await world.until(() => openCount === 0, 11_000)
   }
 
-  #request (node: VirtualNode, hash: string, isLate: boolean): void {
+  #request(node: VirtualNode, hash: string, isLate: boolean): void {
     const { driver } = node
-    const lapse = (): KvErrorDetail | undefined => driver?.accessList()?.tokens?.some((token) => token.hash === hash) === true ? undefined : REVOKED
+    const lapse = (): KvErrorDetail | undefined =>
+      driver?.accessList()?.tokens?.some((token) => token.hash === hash) === true ? undefined : REVOKED
     if (driver === undefined || lapse() !== undefined) return
     const requester: Requester = { client: ownHolder(), lapse }
     const options = { requester, timeoutMs: this.#random.between(50, 2000), consistency: 'linearizable' } as const
@@ -77,12 +83,24 @@ export class TokenHolders {
     const key = isLate ? lateKey(number) : Buffer.from(`token-${number}`)
     const ended = (what: string, isServed: boolean): void => {
       this.totals.add(`tokens: ${isLate ? 'late' : 'other'} requests ${isServed ? 'served' : 'not served'}`)
-      if (isLate && isServed) this.#context.violate('revocation', `${what} succeeded, although it began after its token was revoked`, node.name)
+      if (isLate && isServed)
+        this.#context.violate(
+          'revocation',
+          `${what} succeeded, although it began after its token was revoked`,
+          node.name
+        )
     }
-    const answered = (what: string) => ({ kind }: Pick<KvAnswer, 'kind'>): void => { ended(what, kind !== 'failed') }
+    const answered =
+      (what: string) =>
+      ({ kind }: Pick<KvAnswer, 'kind'>): void => {
+        ended(what, kind !== 'failed')
+      }
     this.#hasTriedLate ||= isLate
     if (way === 0) node.get(key, options, answered('a get'))
-    else if (way === 1) driver.getNearby({ ...options, database: 0, keys: [key], bytesMax: Infinity }, ([found]) => { ended('a get from the own replica', found !== undefined) })
+    else if (way === 1)
+      driver.getNearby({ ...options, database: 0, keys: [key], bytesMax: Infinity }, ([found]) => {
+        ended('a get from the own replica', found !== undefined)
+      })
     else node.write({ op: 'set', key, value: key }, options, answered('a set'))
   }
 }

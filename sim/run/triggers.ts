@@ -25,7 +25,7 @@ export class Triggers {
   #startUs = Infinity
 
   /** @param fire called when a step fires. The event is still being handled, so `fire` must only schedule the step, to run after `delayUs`. */
-  constructor (steps: readonly Step[], fire: (step: Step, node: string, delayUs: number) => void) {
+  constructor(steps: readonly Step[], fire: (step: Step, node: string, delayUs: number) => void) {
     this.#fire = fire
     for (const step of steps) {
       const { when } = step
@@ -37,17 +37,17 @@ export class Triggers {
   }
 
   /** The scenario begins: `nowUs` is its time zero, and events count from now on. */
-  start (nowUs: number): void {
+  start(nowUs: number): void {
     this.#startUs = nowUs
   }
 
   /** Removes the steps that are still waiting, so that no step fires any more. */
-  stop (): void {
+  stop(): void {
     this.#waiting.clear()
   }
 
   /** Counts an event, and fires the steps for which it has now occurred often enough. */
-  occurred ({ event, node, partition }: Occurrence, nowUs: number): void {
+  occurred({ event, node, partition }: Occurrence, nowUs: number): void {
     const waiting = this.#waiting.get(event)
     if (waiting === undefined || nowUs < this.#startUs) return
     const fired: WaitingStep[] = []

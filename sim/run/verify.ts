@@ -18,7 +18,10 @@ import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
  * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
  * operations, `order` is the longest valid order that was found.
  */
-export type Linearizations = ReadonlyMap<string, { readonly verdict: 'ok' | 'illegal' | 'unknown', readonly order: readonly number[] }>
+export type Linearizations = ReadonlyMap<
+  string,
+  { readonly verdict: 'ok' | 'illegal' | 'unknown'; readonly order: readonly number[] }
+>
 
 export interface VerifyContext {
   readonly world: World
@@ -30,7 +33,7 @@ export interface VerifyContext {
   /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
   readonly masterChanges: number
-  violate (invariant: string, text: string, node?: string): void
+  violate(invariant: string, text: string, node?: string): void
 }
 
 /** If a clock drifts by more than this many parts per million, the data ages (staleness) that nodes report for local reads are not checked. */
@@ -59,7 +62,7 @@ const RECONNECT_MS = 15_000
  * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive, every history is
  * linearizable, and replicas are equal.
  */
-export async function verify (context: VerifyContext): Promise<Linearizations> {
+export async function verify(context: VerifyContext): Promise<Linearizations> {
   const { world, scenario, clients, lost } = context
   const { expect } = scenario
   const beginUs = world.events.nowUs
@@ -68,43 +71,61 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
     await checkSettings(context)
     await checkPlanEnds(context)
     await checkFaultTolerance(context)
-    if (!await world.until(() => clients.waitingCount === 0, 60_000)) context.violate('liveness', `${clients.waitingCount} requests were never answered`)
+    if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
+      context.violate('liveness', `${clients.waitingCount} requests were never answered`)
     await checkReads(context)
     const disagreement = await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
-    const partitions = world.running().find((node) => !lost.has(node.name))?.driver?.partitions().length ?? scenario.partitions
+    const partitions =
+      world
+        .running()
+        .find((node) => !lost.has(node.name))
+        ?.driver?.partitions().length ?? scenario.partitions
     for (const partition of [...Array.from({ length: partitions }).keys(), SYSTEM_PARTITION]) {
-      if (!await settles(world, () => lag(world, partition, lost) === undefined, CATCH_UP_MS)) {
+      if (!(await settles(world, () => lag(world, partition, lost) === undefined, CATCH_UP_MS))) {
         context.violate('replicas-equal', `after healing: ${lag(world, partition, lost)}`)
       }
     }
-    const compared = world.running().filter((node) => !lost.has(node.name)).map((node) => node.name)
+    const compared = world
+      .running()
+      .filter((node) => !lost.has(node.name))
+      .map((node) => node.name)
     // Applied values must reach the disks first.
     await settles(world, () => context.observer.areEqual(compared), CATCH_UP_MS)
     context.observer.atEnd(compared, world.events.nowUs)
     const untrue = (): string | undefined => statusProblem(context, compared)
-    if (!await settles(world, () => untrue() === undefined, CATCH_UP_MS)) context.violate('status', `after healing, ${untrue()}`)
+    if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
+      context.violate('status', `after healing, ${untrue()}`)
     const vague = clocksAreWild(scenario) ? undefined : await vagueAge(world, clients, compared, CATCH_UP_MS)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
     for (const name of compared) {
       const unstoredBytes = (): number => world.node(name).driver?.status().storage.unstoredBytes ?? 0
-      if (!await settles(world, () => unstoredBytes() === 0, CATCH_UP_MS)) context.violate('all-stored', `${unstoredBytes()} bytes were applied but never reached the disk`, name)
+      if (!(await settles(world, () => unstoredBytes() === 0, CATCH_UP_MS)))
+        context.violate('all-stored', `${unstoredBytes()} bytes were applied but never reached the disk`, name)
       const left = (): string => leftBehind(world.node(name).driver?.counts())
-      if (!await settles(world, () => left() === '', CATCH_UP_MS)) context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
+      if (!(await settles(world, () => left() === '', CATCH_UP_MS)))
+        context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
   } else await context.store?.verify(lost)
   if (clients.history.acknowledgedCount < expect.acknowledgedMin) {
-    context.violate('expectation', `${clients.history.acknowledgedCount} writes were acknowledged; at least ${expect.acknowledgedMin} should be`)
+    context.violate(
+      'expectation',
+      `${clients.history.acknowledgedCount} writes were acknowledged; at least ${expect.acknowledgedMin} should be`
+    )
   }
   if (expect.masterChangesMax !== undefined && context.masterChanges > expect.masterChangesMax) {
-    context.violate('expectation', `mastership changed ${context.masterChanges} times; at most ${expect.masterChangesMax} are expected`)
+    context.violate(
+      'expectation',
+      `mastership changed ${context.masterChanges} times; at most ${expect.masterChangesMax} are expected`
+    )
   }
   const outOfOrder = clients.history.revisionProblem()
   if (outOfOrder !== undefined) context.violate('revision-order', outOfOrder)
   const tooOld = clients.history.ageProblem()
-  if (tooOld !== undefined && !clocksAreWild(scenario) && !replaysReplication(scenario)) context.violate('stated-age', tooOld)
+  if (tooOld !== undefined && !clocksAreWild(scenario) && !replaysReplication(scenario))
+    context.violate('stated-age', tooOld)
   return linearizable(context)
 }
 
@@ -112,36 +133,54 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
  * A clear whose outcome is unknown may take effect after its client has given up, and delete the keys of `checkWrites`. The history gets a delete for
  * each such key. Whether the clear was allowed is checked with the store's other answers.
  */
-function addLateClears ({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
+function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
     for (const atUs of store?.clearedUs(key).filter((each) => each >= sinceUs) ?? []) {
-      history.lost(history.call({ kind: 'delete', key, value: undefined, through: 'a late clear', timeoutUs: 0, consistency: 'linearizable' }, atUs))
+      history.lost(
+        history.call(
+          { kind: 'delete', key, value: undefined, through: 'a late clear', timeoutUs: 0, consistency: 'linearizable' },
+          atUs
+        )
+      )
     }
   }
 }
 
 /** Whether a clock drifts so much that reported ages mean nothing, because nodes measure them with their own clocks. */
 const clocksAreWild = ({ clocks, steps }: Scenario): boolean =>
-  [...Object.values(clocks).map(({ driftPpm }) => driftPpm), ...steps.map(({ action }) => action.do === 'clock-drift' ? action.ppm : 0)].some((ppm) => Math.abs(ppm) > DRIFT_PPM_MAX)
+  [
+    ...Object.values(clocks).map(({ driftPpm }) => driftPpm),
+    ...steps.map(({ action }) => (action.do === 'clock-drift' ? action.ppm : 0))
+  ].some((ppm) => Math.abs(ppm) > DRIFT_PPM_MAX)
 
 /**
  * Whether the scenario replays replication frames. If so, the ages that nodes report for local reads are not checked. A frame that was meant for one
  * process may be replayed to the same node's next process, which mistakes it for an answer to its own message (seed 800115). Real connections never
  * deliver a frame to a later process. Scenarios replay such frames only to test the logs.
  */
-const replaysReplication = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'replay' && action.channel === 'replication')
+const replaysReplication = ({ steps }: Scenario): boolean =>
+  steps.some(({ action }) => action.do === 'replay' && action.channel === 'replication')
 
 /** Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if there is none. */
-function statusProblem ({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
+function statusProblem({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
   const isPresent = ({ driver, isGone }: VirtualNode): boolean => driver !== undefined && !isGone
   const nodes = compared.map((name) => world.node(name))
-  const tolerance = Math.max(0, Math.min(...groupsOf(nodes).map((partition) => toleranceOf({ world, observer }, partition, isPresent, (node) => hasWholeReplica(node, partition)))))
+  const tolerance = Math.max(
+    0,
+    Math.min(
+      ...groupsOf(nodes).map((partition) =>
+        toleranceOf({ world, observer }, partition, isPresent, (node) => hasWholeReplica(node, partition))
+      )
+    )
+  )
   for (const { name, driver } of nodes) {
     const said = driver?.status().failureTolerance
-    if (driver?.map() !== undefined && said !== tolerance) return `${name} says that ${said} nodes may be lost, but the number is ${tolerance}`
+    if (driver?.map() !== undefined && said !== tolerance)
+      return `${name} says that ${said} nodes may be lost, but the number is ${tolerance}`
     for (const { partition, master } of driver?.partitions() ?? []) {
       const role = master === undefined ? 'unknown' : world.node(master).driver?.partitions()[partition]?.role
-      if (role !== 'master') return `${name} says that the master of partition ${partition} is ${master}, which is ${role}`
+      if (role !== 'master')
+        return `${name} says that the master of partition ${partition} is ${master}, which is ${role}`
     }
   }
   return undefined
@@ -150,20 +189,22 @@ function statusProblem ({ world, observer }: VerifyContext, compared: readonly s
 /**
  * Lists a node's leaks: state kept for finished requests, and per-peer state with more entries than there are peers. Empty if there are none.
  */
-export function leftBehind (counts: NodeCounts | undefined): string {
+export function leftBehind(counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
   const { underWay, perPeer, peers } = counts
   return [
-    ...Object.entries(underWay).flatMap(([name, count]) => count === 0 ? [] : `${count} ${name}`),
-    ...Object.entries(perPeer).flatMap(([name, count]) => count <= peers ? [] : `${count} ${name} of ${peers} peers`)
+    ...Object.entries(underWay).flatMap(([name, count]) => (count === 0 ? [] : `${count} ${name}`)),
+    ...Object.entries(perPeer).flatMap(([name, count]) => (count <= peers ? [] : `${count} ${name} of ${peers} peers`))
   ].join(', ')
 }
 
 const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
 
 /** Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before checks that give commands. */
-async function checkSettings ({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
-  const problem = hasEdits(scenario) ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name))) : undefined
+async function checkSettings({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
+  const problem = hasEdits(scenario)
+    ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name)))
+    : undefined
   if (problem !== undefined) violate('newest-request', `after healing, ${problem}`)
 }
 
@@ -171,10 +212,16 @@ async function checkSettings ({ world, scenario, commands, lost, violate }: Veri
  * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this, and that a new plan works. A
  * plan that makes no progress must report what it is waiting for.
  */
-async function checkPlanEnds ({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
+async function checkPlanEnds({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
   if (!scenario.steps.some(({ action }) => action.do === 'scale')) return
   const limitMs = PLAN_MS + 3 * (scenario.tuning.planStallMsMax ?? defaultTuning.planStallMsMax)
-  const problem = (): string | undefined => observer.planProblem(world.running().filter(({ name }) => !lost.has(name)).map(({ name }) => name))
+  const problem = (): string | undefined =>
+    observer.planProblem(
+      world
+        .running()
+        .filter(({ name }) => !lost.has(name))
+        .map(({ name }) => name)
+    )
   const watch = new PlanWatch(world, () => world.running().find(({ name }) => !lost.has(name))?.name)
   const hasEnded = (): boolean => {
     watch.tick()
@@ -189,43 +236,64 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
   for (const node of world.running()) {
     let told = lost.has(node.name) ? undefined : await planReportedBy(world, node)
     // A plan that was requested just before the faults ended may have started only now.
-    for (const untilMs = world.nowMs + limitMs; told !== undefined && world.nowMs < untilMs; told = await planReportedBy(world, node)) await world.run(ASK_EVERY_MS)
-    if (told !== undefined) violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
+    for (
+      const untilMs = world.nowMs + limitMs;
+      told !== undefined && world.nowMs < untilMs;
+      told = await planReportedBy(world, node)
+    )
+      await world.run(ASK_EVERY_MS)
+    if (told !== undefined)
+      violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
   // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier request may take effect late and
   // replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
-  const isPresent = (): boolean => problem() === undefined && world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
+  const isPresent = (): boolean =>
+    problem() === undefined &&
+    world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
   let askAtMs = 0
   let answer = 'no answer'
   const isDone = (): boolean => {
     const through = world.running().find(({ name }) => !lost.has(name))
     if (world.nowMs >= askAtMs && problem() === undefined && !isPresent()) {
       askAtMs = world.nowMs + ASK_EVERY_MS
-      through?.driver?.scale(goal, { timeoutMs: ASK_EVERY_MS }, (failure) => { answer = failure === undefined ? 'accepted' : JSON.stringify(failure) })
+      through?.driver?.scale(goal, { timeoutMs: ASK_EVERY_MS }, (failure) => {
+        answer = failure === undefined ? 'accepted' : JSON.stringify(failure)
+      })
     }
     return isPresent()
   }
   // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after `replaceAfterMs`.
-  const nextMs = limitMs + (lost.size === 0 ? 0 : scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
+  const nextMs = limitMs + (lost.size === 0 ? 0 : (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs))
   // `scenario.replicas` is 0 if the configuration file names the nodes that hold each partition. No other node can then replace a lost member, and
   // the plan is reverted. So in that case the check is skipped if a member is lost.
-  if ((lost.size === 0 || scenario.replicas > 0) && !await settles(world, isDone, nextMs)) violate('plan', `${nextMs / 1000} s after a healed cluster was asked for ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`)
+  if ((lost.size === 0 || scenario.replicas > 0) && !(await settles(world, isDone, nextMs)))
+    violate(
+      'plan',
+      `${nextMs / 1000} s after a healed cluster was asked for ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`
+    )
 }
 
 /**
  * Asks a node for the plan status, at a time when no plan is running. Returns the answer if it is wrong: an error, or a report of a running plan.
  * Returns undefined if the node reports no running plan, or has stopped or left in the meantime.
  */
-async function planReportedBy (world: World, node: VirtualNode): Promise<string | undefined> {
+async function planReportedBy(world: World, node: VirtualNode): Promise<string | undefined> {
   const answers: PlanAnswer[] = []
-  node.driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => { answers.push(answer) })
+  node.driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => {
+    answers.push(answer)
+  })
   await world.until(() => answers.length > 0 || node.driver === undefined, 2 * ASK_EVERY_MS)
   const [told] = answers
-  if (told === undefined || node.hasDeparted) return node.driver === undefined || node.hasDeparted ? undefined : 'nothing'
+  if (told === undefined || node.hasDeparted)
+    return node.driver === undefined || node.hasDeparted ? undefined : 'nothing'
   if (told.kind === 'failed') return JSON.stringify(told.detail)
   const { state, left, waitingFor, partitions } = told.plan
-  const isOver = (state === 'none' || state === 'done' || state === 'cancelled') && left.length === 0 && waitingFor === '' && partitions.now === node.driver?.partitions().length
+  const isOver =
+    (state === 'none' || state === 'done' || state === 'cancelled') &&
+    left.length === 0 &&
+    waitingFor === '' &&
+    partitions.now === node.driver?.partitions().length
   return isOver ? undefined : JSON.stringify({ state, left, waitingFor, partitions })
 }
 
@@ -233,35 +301,63 @@ async function planReportedBy (world: World, node: VirtualNode): Promise<string 
  * Checks that the remaining nodes have, on their own, restored as much fault tolerance as their number allows. Also checks that every operator
  * command was answered, and that each command answered with "done" took effect: for example, that a removed member has left.
  */
-async function checkFaultTolerance ({ world, scenario, observer, commands, lost, violate }: VerifyContext): Promise<void> {
+async function checkFaultTolerance({
+  world,
+  scenario,
+  observer,
+  commands,
+  lost,
+  violate
+}: VerifyContext): Promise<void> {
   const isPresent = ({ name, driver }: VirtualNode): boolean => driver !== undefined && !lost.has(name)
   const limitMs = WHOLE_MS + (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
-  const replicas = hasEdits(scenario) ? world.running().find(isPresent)?.driver?.map()?.replicas ?? 0 : scenario.replicas
+  const replicas = hasEdits(scenario)
+    ? (world.running().find(isPresent)?.driver?.map()?.replicas ?? 0)
+    : scenario.replicas
   const weak = (): string | undefined => weakness({ world, observer }, replicas, isPresent)
-  if (!await settles(world, () => weak() === undefined, limitMs)) violate('safety', `${limitMs / 1000} s after healing, ${weak()}`)
+  if (!(await settles(world, () => weak() === undefined, limitMs)))
+    violate('safety', `${limitMs / 1000} s after healing, ${weak()}`)
   const broken = (): string | undefined => commands.problem(world.running().filter(isPresent))
-  if (!await settles(world, () => broken() === undefined, limitMs)) violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
+  if (!(await settles(world, () => broken() === undefined, limitMs)))
+    violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
 }
 
 /**
  * Whether all other members in a node's map were replaced while it was away. Such a node deliberately waits a minute before it trusts the new
  * members.
  */
-function knowsOnlyLostMembers (world: World, { peer, driver }: VirtualNode): boolean {
+function knowsOnlyLostMembers(world: World, { peer, driver }: VirtualNode): boolean {
   const map = driver?.map()
   const others = world.running().filter((other) => other.peer !== peer)
-  return map !== undefined && others.some((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch) && !others.some((other) => map.members.some((member) => member.peer === other.peer))
+  return (
+    map !== undefined &&
+    others.some((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch) &&
+    !others.some((other) => map.members.some((member) => member.peer === other.peer))
+  )
 }
 
 /** Checks that a write to every partition through every running node is acknowledged within ten election timeouts plus `RECONNECT_MS`. */
-async function checkWrites ({ world, scenario, clients, lost, violate }: VerifyContext): Promise<void> {
+async function checkWrites({ world, scenario, clients, lost, violate }: VerifyContext): Promise<void> {
   const limitMs = LIVENESS_ELECTIONS * (scenario.tuning.electionTimeoutMsMax ?? 2000) + RECONNECT_MS
-  const isUp = (): boolean => [...world.nodes.values()].every((node) => lost.has(node.name) || node.driver !== undefined)
-  if (!await settles(world, isUp, limitMs)) violate('liveness', `after healing, ${[...world.nodes.values()].filter((node) => node.driver === undefined && !lost.has(node.name)).map((node) => `${node.name} is not running (${node.fatal ?? 'never started'})`).join(', ')}`)
+  const isUp = (): boolean =>
+    [...world.nodes.values()].every((node) => lost.has(node.name) || node.driver !== undefined)
+  if (!(await settles(world, isUp, limitMs)))
+    violate(
+      'liveness',
+      `after healing, ${[...world.nodes.values()]
+        .filter((node) => node.driver === undefined && !lost.has(node.name))
+        .map((node) => `${node.name} is not running (${node.fatal ?? 'never started'})`)
+        .join(', ')}`
+    )
   await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
   // A plan may still be running, so use the highest number of partitions that occurs in the scenario.
-  const partitions = Math.max(scenario.partitions, ...scenario.steps.map(({ action }) => action.do === 'scale' || action.do === 'edit' ? action.partitions ?? 0 : 0))
+  const partitions = Math.max(
+    scenario.partitions,
+    ...scenario.steps.map(({ action }) =>
+      action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
+    )
+  )
   for (const node of world.running()) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
@@ -269,10 +365,27 @@ async function checkWrites ({ world, scenario, clients, lost, violate }: VerifyC
         let answer: KvAnswer | undefined | 'open' = 'open'
         const leftUs = startUs + limitMs * 1000 - world.events.nowUs
         if (leftUs <= 0) {
-          violate('liveness', `after healing, a write through ${node.name} was not acknowledged within ${limitMs / 1000} s`, node.name)
+          violate(
+            'liveness',
+            `after healing, a write through ${node.name} was not acknowledged within ${limitMs / 1000} s`,
+            node.name
+          )
           return
         }
-        clients.send(node, { kind: 'set', key, value: `probe-${attempt}`, through: node.name, timeoutUs: Math.min(leftUs, 5_000_000), consistency: 'linearizable' }, (result) => { answer = result })
+        clients.send(
+          node,
+          {
+            kind: 'set',
+            key,
+            value: `probe-${attempt}`,
+            through: node.name,
+            timeoutUs: Math.min(leftUs, 5_000_000),
+            consistency: 'linearizable'
+          },
+          (result) => {
+            answer = result
+          }
+        )
         await world.until(() => answer !== 'open', 60_000)
         if (isDone(answer)) break
         await world.run(20)
@@ -287,19 +400,37 @@ const isDone = (answer: KvAnswer | undefined | 'open'): boolean => typeof answer
  * Reads every key that was ever used. With these reads, the linearizability checker notices a lost acknowledged write, and a write that took
  * effect although it was answered with "nothing was changed".
  */
-async function checkReads ({ world, clients, violate }: VerifyContext): Promise<void> {
+async function checkReads({ world, clients, violate }: VerifyContext): Promise<void> {
   for (const [i, key] of [...clients.history.keys()].entries()) {
     for (let attempt = 0; ; attempt++) {
       const running = world.running()
       const node = running[(i + attempt) % running.length] // a node may still be stopping, so the next attempt asks another node
       let answer: KvAnswer | undefined | 'open' = 'open'
       if (node === undefined) answer = undefined
-      else clients.send(node, { kind: 'get', key, value: undefined, through: node.name, timeoutUs: 10_000_000, consistency: 'linearizable' }, (result) => { answer = result })
+      else
+        clients.send(
+          node,
+          {
+            kind: 'get',
+            key,
+            value: undefined,
+            through: node.name,
+            timeoutUs: 10_000_000,
+            consistency: 'linearizable'
+          },
+          (result) => {
+            answer = result
+          }
+        )
       await world.until(() => answer !== 'open', 60_000)
       const got = answer as KvAnswer | undefined | 'open'
       if (typeof got === 'object' && got.kind !== 'failed') break
       if (attempt === READ_RETRIES_MAX) {
-        violate('liveness', `after healing, ${key} cannot be read${node === undefined ? '' : ` through ${node.name}`}: ${JSON.stringify(got)}`, node?.name)
+        violate(
+          'liveness',
+          `after healing, ${key} cannot be read${node === undefined ? '' : ` through ${node.name}`}: ${JSON.stringify(got)}`,
+          node?.name
+        )
         return // without this, each further key of the partition could take as long to fail
       }
       await world.run(200)
@@ -307,7 +438,7 @@ async function checkReads ({ world, clients, violate }: VerifyContext): Promise<
   }
 }
 
-async function settles (world: World, condition: () => boolean, limitMs: number): Promise<boolean> {
+async function settles(world: World, condition: () => boolean, limitMs: number): Promise<boolean> {
   for (let waitedMs = 0; waitedMs < limitMs; waitedMs += 100) {
     if (condition()) return true
     await world.run(100)
@@ -315,17 +446,20 @@ async function settles (world: World, condition: () => boolean, limitMs: number)
   return condition()
 }
 
-function linearizable ({ clients, violate }: VerifyContext): Linearizations {
+function linearizable({ clients, violate }: VerifyContext): Linearizations {
   const histories = clients.history.byKey()
   const result = checkByKey(histories)
-  const linearizations = new Map<string, { verdict: 'ok' | 'illegal' | 'unknown', order: readonly number[] }>()
+  const linearizations = new Map<string, { verdict: 'ok' | 'illegal' | 'unknown'; order: readonly number[] }>()
   for (const [key, { verdict, order, offender }] of result.perKey) {
     const history = histories.get(key) ?? []
     linearizations.set(key, { verdict, order: order.map((position) => history[position]?.number ?? -1) })
     if (verdict === 'ok') continue
     const number = offender === undefined ? undefined : history[offender]?.number
     const blocked = number === undefined ? '' : `: no order explains ${clients.history.text(number)}`
-    violate('linearizability', `the history of ${key} is ${verdict === 'illegal' ? 'not linearizable' : 'too hard to decide'} (${history.length} operations)${blocked}`)
+    violate(
+      'linearizability',
+      `the history of ${key} is ${verdict === 'illegal' ? 'not linearizable' : 'too hard to decide'} (${history.length} operations)${blocked}`
+    )
   }
   return linearizations
 }

@@ -24,11 +24,23 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
 const LOSSES: readonly CrashLoss[] = ['everything', 'tail', 'subset', 'nothing']
 const DIRECTIONS: ReadonlyArray<(Action & { readonly do: 'isolate' })['direction']> = ['both', 'in', 'out']
 const CONSISTENCIES: ReadonlyArray<(Action & { readonly do: 'get' })['consistency']> = ['linearizable', 'local']
-const FAULTS: readonly DiskFault[] = ['stall', 'slow', 'full', 'out-of-room', 'fsync-error', 'fsync-error-lands', 'read-error', 'bit-rot-log', 'bit-rot-data', 'bit-rot-meta', 'lies']
+const FAULTS: readonly DiskFault[] = [
+  'stall',
+  'slow',
+  'full',
+  'out-of-room',
+  'fsync-error',
+  'fsync-error-lands',
+  'read-error',
+  'bit-rot-log',
+  'bit-rot-data',
+  'bit-rot-meta',
+  'lies'
+]
 
 /** One node, or a list of them. */
 const selectors: Kind<readonly NodeSelector[]> = {
-  read (located, name, context) {
+  read(located, name, context) {
     const list: Located = located.kind === 'text' ? { kind: 'list', at: located.at, items: [located] } : located
     return listOf(selector, 0, NODES_MAX).read(list, name, context)
   },
@@ -57,7 +69,7 @@ const onlyNode = form({ node }, 'node')
 
 /** An action without arguments. */
 const nothing: Kind<object> = {
-  read (located, name, { report }) {
+  read(located, name, { report }) {
     if (located.kind === 'nothing' || (located.kind === 'mapping' && located.entries.length === 0)) return { value: {} }
     report(located.at, `${name} takes nothing, found ${describe(located)}`)
     return undefined
@@ -65,81 +77,118 @@ const nothing: Kind<object> = {
   write: () => ''
 }
 
-const linkEnds = { from: defaulted('from', selectorOrAll, 'all'), to: defaulted('to', selectorOrAll, 'all'), forUs: forEver }
+const linkEnds = {
+  from: defaulted('from', selectorOrAll, 'all'),
+  to: defaulted('to', selectorOrAll, 'all'),
+  forUs: forEver
+}
 
 /** The arguments of `link`: which links to change, and their new options. */
 const link: Kind<ActionOf<'link'>> = {
-  read (located, name, context) {
+  read(located, name, context) {
     const mapping = new Mapping(name, located, context.report)
     const ends = mapping.readAll(linkEnds, context)
     const set = mapping.readSome(linkFields, context)
     mapping.finish(context)
     if (set !== undefined && Object.keys(set.value).length === 0) {
-      context.report(located.at, `${name} changes nothing; give at least one of ${Object.values(linkFields).map(({ key }) => key).join(', ')}`)
+      context.report(
+        located.at,
+        `${name} changes nothing; give at least one of ${Object.values(linkFields)
+          .map(({ key }) => key)
+          .join(', ')}`
+      )
       return undefined
     }
     return ends === undefined || set === undefined ? undefined : { value: { ...ends.value, set: set.value } }
   },
-  write: ({ set, ...ends }) => writeFlow([...writeFields(linkEnds, ends), ...writeFields(withoutDefaults(linkFields), set)])
+  write: ({ set, ...ends }) =>
+    writeFlow([...writeFields(linkEnds, ends), ...writeFields(withoutDefaults(linkFields), set)])
 }
 
-const checkNow: Kind<ActionOf<'check'>> = mapped(check, (written) => ({ check: written }), (action) => action.check)
+const checkNow: Kind<ActionOf<'check'>> = mapped(
+  check,
+  (written) => ({ check: written }),
+  (action) => action.check
+)
 
 /** For each action: how its arguments are written in a scenario file. */
 const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
-  'crash': form({ node, loses, restartUs: restart, effects: defaulted('effects', count(0, FACTOR_MAX), 0) }, 'node'),
+  crash: form({ node, loses, restartUs: restart, effects: defaulted('effects', count(0, FACTOR_MAX), 0) }, 'node'),
   'crash-all': form({ loses, restartUs: restart }),
-  'start': onlyNode,
+  start: onlyNode,
   'start-all': nothing,
-  'stop': onlyNode,
-  'wipe': onlyNode,
-  'lose': form({ node, replacedUs: replaced, declaredUs: defaulted('declared', optional(duration), undefined) }, 'node'),
-  'pause': form({ node, forUs: required('for', period) }),
-  'slow': form({ node, factor: required('factor', count(1, FACTOR_MAX)), forUs: required('for', period) }),
+  stop: onlyNode,
+  wipe: onlyNode,
+  lose: form({ node, replacedUs: replaced, declaredUs: defaulted('declared', optional(duration), undefined) }, 'node'),
+  pause: form({ node, forUs: required('for', period) }),
+  slow: form({ node, factor: required('factor', count(1, FACTOR_MAX)), forUs: required('for', period) }),
   'clock-jump': form({ node, byUs: required('by', period) }),
   'clock-drift': form({ node, ppm: required('drift', ppm) }),
-  'wall-clock': form({ node, aheadUs: defaulted('ahead', duration, 0), behindUs: defaulted('behind', duration, 0) }, 'node'),
-  'upgrade': onlyNode,
-  'cut': form({ groups }, 'groups'),
+  'wall-clock': form(
+    { node, aheadUs: defaulted('ahead', duration, 0), behindUs: defaulted('behind', duration, 0) },
+    'node'
+  ),
+  upgrade: onlyNode,
+  cut: form({ groups }, 'groups'),
   'cut-one-way': form({ from: required('from', selectors), to: required('to', selectors) }),
-  'isolate': form({ node, direction: defaulted('direction', oneOf(DIRECTIONS), 'both') }, 'node'),
-  'bridge': onlyNode,
-  'ring': nothing,
-  'chain': nothing,
-  'star': onlyNode,
-  'flap': form({ groups, everyUs: required('every', period), forUs: required('for', period) }),
-  'heal': nothing,
-  'readdress': onlyNode,
-  'link': link,
-  'reset': form({ from, to }),
+  isolate: form({ node, direction: defaulted('direction', oneOf(DIRECTIONS), 'both') }, 'node'),
+  bridge: onlyNode,
+  ring: nothing,
+  chain: nothing,
+  star: onlyNode,
+  flap: form({ groups, everyUs: required('every', period), forUs: required('for', period) }),
+  heal: nothing,
+  readdress: onlyNode,
+  link: link,
+  reset: form({ from, to }),
   'forget-flows': form({ from, to }),
   'half-open': form({ from, to, forUs: required('for', period) }),
   'lose-frames': form({ to, channel, forUs: required('for', period) }),
-  'replay': form({ from, to, channel, forUs: required('for', period), delayUs: required('delay', duration) }),
-  'garble': form({ from, to, channel }),
-  'rumour': form({ from, to, about: required('about', selector), says: required('says', oneOf(['alive', 'suspect', 'dead', 'left'])) }),
-  'strangers': form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
-  'disk': form({ node, fault: required('fault', oneOf(FAULTS)), forUs: forEver, factor: defaulted('factor', optional(count(1, FACTOR_MAX)), undefined), ifSpared: defaulted('if-spared', yesNo, false) }),
-  'image': form({ node, as: required('as', imageName) }),
-  'restore': form({ node, from: required('from', imageName) }),
-  'copy': form({ node, from: defaulted('from', optional(imageName), undefined) }, 'node'),
-  'scale': form({ partitions: required('partitions', partitionCount), through }, 'partitions'),
-  'edit': form({
-    node, like: defaulted('like', optional(selector), undefined), partitions: defaulted('partitions', optional(partitionCount), undefined),
+  replay: form({ from, to, channel, forUs: required('for', period), delayUs: required('delay', duration) }),
+  garble: form({ from, to, channel }),
+  rumour: form({
+    from,
+    to,
+    about: required('about', selector),
+    says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
+  }),
+  strangers: form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
+  disk: form({
+    node,
+    fault: required('fault', oneOf(FAULTS)),
+    forUs: forEver,
+    factor: defaulted('factor', optional(count(1, FACTOR_MAX)), undefined),
+    ifSpared: defaulted('if-spared', yesNo, false)
+  }),
+  image: form({ node, as: required('as', imageName) }),
+  restore: form({ node, from: required('from', imageName) }),
+  copy: form({ node, from: defaulted('from', optional(imageName), undefined) }, 'node'),
+  scale: form({ partitions: required('partitions', partitionCount), through }, 'partitions'),
+  edit: form({
+    node,
+    like: defaulted('like', optional(selector), undefined),
+    partitions: defaulted('partitions', optional(partitionCount), undefined),
     replicas: defaulted('replicas', optional(count(1, PARTITION_REPLICA_COUNT_MAX)), undefined),
-    groups: defaulted('groups', optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, NODES_MAX)), undefined)
+    groups: defaulted(
+      'groups',
+      optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, NODES_MAX)),
+      undefined
+    )
   }),
   'cancel-plan': form({ through }, 'through'),
-  'leave': form({ node, through }, 'node'),
-  'invite': form({ nodes: defaulted('nodes', selectors, []), ttlUs: defaulted('ttl', period, INVITE_TTL_US), through }, 'nodes'),
+  leave: form({ node, through }, 'node'),
+  invite: form(
+    { nodes: defaulted('nodes', selectors, []), ttlUs: defaulted('ttl', period, INVITE_TTL_US), through },
+    'nodes'
+  ),
   'cancel-invites': form({ through }, 'through'),
-  'revoke': form({ node, stubborn: defaulted('stubborn', yesNo, false), replacedUs: replaced }, 'node'),
+  revoke: form({ node, stubborn: defaulted('stubborn', yesNo, false), replacedUs: replaced }, 'node'),
   'add-token': token,
   'revoke-token': token,
-  'set': form({ key, value: required('value', text(0, VALUE_SIZE_MAX)), ...request }),
-  'delete': form({ key, ...request }, 'key'),
-  'get': form({ key, ...request, consistency: defaulted('consistency', oneOf(CONSISTENCIES), 'linearizable') }, 'key'),
-  'check': checkNow
+  set: form({ key, value: required('value', text(0, VALUE_SIZE_MAX)), ...request }),
+  delete: form({ key, ...request }, 'key'),
+  get: form({ key, ...request, consistency: defaulted('consistency', oneOf(CONSISTENCIES), 'linearizable') }, 'key'),
+  check: checkNow
 }
 
 /** The names of all actions. A step contains one of them as a key. */
@@ -148,7 +197,7 @@ export const ACTION_NAMES: readonly string[] = Object.keys(FORMS)
 const isActionName = (name: string): name is Action['do'] => Object.hasOwn(FORMS, name)
 
 /** Reads an action: `name` is its key in the step, and `located` the value of the key. */
-export function readAction (name: string, located: Located, context: Context): Read<Action> {
+export function readAction(name: string, located: Located, context: Context): Read<Action> {
   if (!isActionName(name)) return undefined
   const read: Read<object> = FORMS[name].read(located, name, context)
   // The form has read all properties of the action, except `do`.
@@ -156,7 +205,7 @@ export function readAction (name: string, located: Located, context: Context): R
 }
 
 /** Writes an action as one line of a scenario file, such as `crash: master of 0`. */
-export function writeAction ({ do: name, ...rest }: Action): string {
+export function writeAction({ do: name, ...rest }: Action): string {
   const kind: Kind<unknown> = FORMS[name]
   const written = kind.write(rest)
   return written === '' || written === '{}' ? `${name}:` : `${name}: ${written}`

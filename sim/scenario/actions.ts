@@ -10,42 +10,72 @@ export type Action =
    * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores its refusals and goes on, as a stolen one
    * would. `replacedUs` after the revocation, it is switched off, and an empty machine starts under its name.
    */
-  | { readonly do: 'revoke', readonly node: NodeSelector, readonly stubborn: boolean, readonly replacedUs: number | undefined }
+  | {
+      readonly do: 'revoke'
+      readonly node: NodeSelector
+      readonly stubborn: boolean
+      readonly replacedUs: number | undefined
+    }
   /** Through a node, an operator asks the cluster to change its number of partitions. */
-  | { readonly do: 'scale', readonly partitions: number, readonly through: NodeSelector }
+  | { readonly do: 'scale'; readonly partitions: number; readonly through: NodeSelector }
   /**
    * An operator edits the configuration file of a running node, and restarts the node. If `like` is given, the edit starts from a copy of that
    * node's file. `groups` takes precedence over `replicas`. The step is skipped if the node has no file, or has not yet logged the outcome of its
    * previous edit.
    */
   | {
-    readonly do: 'edit'
-    readonly node: NodeSelector
-    readonly like: NodeSelector | undefined
-    readonly partitions: number | undefined
-    readonly replicas: number | undefined
-    readonly groups: ReadonlyArray<readonly string[]> | undefined
-  }
+      readonly do: 'edit'
+      readonly node: NodeSelector
+      readonly like: NodeSelector | undefined
+      readonly partitions: number | undefined
+      readonly replicas: number | undefined
+      readonly groups: ReadonlyArray<readonly string[]> | undefined
+    }
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
-  | { readonly do: 'cancel-plan', readonly through: NodeSelector }
+  | { readonly do: 'cancel-plan'; readonly through: NodeSelector }
   /**
    * Through a node, an operator asks the cluster to remove a member. Unless the cluster refuses, the member then hands over its data and
    * stops.
    */
-  | { readonly do: 'leave', readonly node: NodeSelector, readonly through: NodeSelector }
-  | { readonly do: 'set', readonly key: string, readonly value: string, readonly through: NodeSelector, readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }
-  | { readonly do: 'delete', readonly key: string, readonly through: NodeSelector, readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }
-  | { readonly do: 'get', readonly key: string, readonly through: NodeSelector, readonly consistency: 'linearizable' | 'local', readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }
+  | { readonly do: 'leave'; readonly node: NodeSelector; readonly through: NodeSelector }
+  | {
+      readonly do: 'set'
+      readonly key: string
+      readonly value: string
+      readonly through: NodeSelector
+      readonly timeoutUs: number
+      readonly answer: AnswerExpectation | undefined
+    }
+  | {
+      readonly do: 'delete'
+      readonly key: string
+      readonly through: NodeSelector
+      readonly timeoutUs: number
+      readonly answer: AnswerExpectation | undefined
+    }
+  | {
+      readonly do: 'get'
+      readonly key: string
+      readonly through: NodeSelector
+      readonly consistency: 'linearizable' | 'local'
+      readonly timeoutUs: number
+      readonly answer: AnswerExpectation | undefined
+    }
   /** Checks a condition. If it does not hold, the run has failed. */
-  | { readonly do: 'check', readonly check: Check }
+  | { readonly do: 'check'; readonly check: Check }
 
 /** Through a node, an operator changes who may use the cluster. */
 export type AccessAction =
   /** Makes one invite, which closes the cluster. All of `nodes` that are no members are started with it. */
-  | { readonly do: 'invite', readonly nodes: readonly NodeSelector[], readonly ttlUs: number, readonly through: NodeSelector }
-  | { readonly do: 'cancel-invites', readonly through: NodeSelector }
-  | { readonly do: 'add-token', readonly name: string, readonly through: NodeSelector }
-  | { readonly do: 'revoke-token', readonly name: string, readonly through: NodeSelector }
+  | {
+      readonly do: 'invite'
+      readonly nodes: readonly NodeSelector[]
+      readonly ttlUs: number
+      readonly through: NodeSelector
+    }
+  | { readonly do: 'cancel-invites'; readonly through: NodeSelector }
+  | { readonly do: 'add-token'; readonly name: string; readonly through: NodeSelector }
+  | { readonly do: 'revoke-token'; readonly name: string; readonly through: NodeSelector }
 
 /**
  * The expected answer: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any other answer, the run has failed.
@@ -54,12 +84,17 @@ export type AnswerExpectation = string
 
 export type Check =
   /** Within `withinUs`, exactly one running node considers itself the master of the partition. */
-  | { readonly kind: 'one-master', readonly partition: number, readonly withinUs: number }
+  | { readonly kind: 'one-master'; readonly partition: number; readonly withinUs: number }
   /** Within `withinUs`, none of `nodes` is a master of the partition. */
-  | { readonly kind: 'no-master-among', readonly partition: number, readonly nodes: readonly NodeSelector[], readonly withinUs: number }
-  | { readonly kind: 'master', readonly partition: number, readonly node: NodeSelector, readonly withinUs: number }
-  | { readonly kind: 'running', readonly node: NodeSelector, readonly running: boolean }
+  | {
+      readonly kind: 'no-master-among'
+      readonly partition: number
+      readonly nodes: readonly NodeSelector[]
+      readonly withinUs: number
+    }
+  | { readonly kind: 'master'; readonly partition: number; readonly node: NodeSelector; readonly withinUs: number }
+  | { readonly kind: 'running'; readonly node: NodeSelector; readonly running: boolean }
   /** Within `withinUs`, all running replicas of the partition have applied the same entries. */
-  | { readonly kind: 'caught-up', readonly partition: number, readonly withinUs: number }
+  | { readonly kind: 'caught-up'; readonly partition: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows this number of partitions, and no plan is running. */
-  | { readonly kind: 'partitions', readonly count: number, readonly withinUs: number }
+  | { readonly kind: 'partitions'; readonly count: number; readonly withinUs: number }

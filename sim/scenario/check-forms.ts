@@ -18,7 +18,7 @@ interface CheckForm<Value> {
 }
 
 export const partition: Kind<number> = {
-  read (located, name, context) {
+  read(located, name, context) {
     return count(0, context.partitions - 1).read(located, name, context)
   },
   write: String
@@ -28,24 +28,53 @@ const NODES_MAX = 16
 const within = defaulted('within', duration, 0)
 const partitionOrFirst = defaulted('partition', partition, 0)
 
-const oneMaster: CheckForm<CheckOf<'one-master'>> = { constants: { kind: 'one-master' }, fields: { partition: required('one-master', partition), withinUs: within } }
-const noMasterAmong: CheckForm<CheckOf<'no-master-among'>> = {
-  constants: { kind: 'no-master-among' }, fields: { nodes: required('no-master-among', listOf(selector, 0, NODES_MAX)), partition: partitionOrFirst, withinUs: within }
+const oneMaster: CheckForm<CheckOf<'one-master'>> = {
+  constants: { kind: 'one-master' },
+  fields: { partition: required('one-master', partition), withinUs: within }
 }
-const master: CheckForm<CheckOf<'master'>> = { constants: { kind: 'master' }, fields: { node: required('master', selector), partition: partitionOrFirst, withinUs: within } }
-const caughtUp: CheckForm<CheckOf<'caught-up'>> = { constants: { kind: 'caught-up' }, fields: { partition: required('caught-up', partition), withinUs: within } }
-const partitions: CheckForm<CheckOf<'partitions'>> = { constants: { kind: 'partitions' }, fields: { count: required('partitions', partitionCount), withinUs: within } }
-const running: CheckForm<{ readonly node: NodeSelector }> = { constants: { kind: 'running', running: true }, fields: { node: required('running', selector) } }
-const stopped: CheckForm<{ readonly node: NodeSelector }> = { constants: { kind: 'running', running: false }, fields: { node: required('stopped', selector) } }
+const noMasterAmong: CheckForm<CheckOf<'no-master-among'>> = {
+  constants: { kind: 'no-master-among' },
+  fields: {
+    nodes: required('no-master-among', listOf(selector, 0, NODES_MAX)),
+    partition: partitionOrFirst,
+    withinUs: within
+  }
+}
+const master: CheckForm<CheckOf<'master'>> = {
+  constants: { kind: 'master' },
+  fields: { node: required('master', selector), partition: partitionOrFirst, withinUs: within }
+}
+const caughtUp: CheckForm<CheckOf<'caught-up'>> = {
+  constants: { kind: 'caught-up' },
+  fields: { partition: required('caught-up', partition), withinUs: within }
+}
+const partitions: CheckForm<CheckOf<'partitions'>> = {
+  constants: { kind: 'partitions' },
+  fields: { count: required('partitions', partitionCount), withinUs: within }
+}
+const running: CheckForm<{ readonly node: NodeSelector }> = {
+  constants: { kind: 'running', running: true },
+  fields: { node: required('running', selector) }
+}
+const stopped: CheckForm<{ readonly node: NodeSelector }> = {
+  constants: { kind: 'running', running: false },
+  fields: { node: required('stopped', selector) }
+}
 
 /** The forms, indexed by the key that names the check. `satisfies` ensures that every kind of check has a form. */
 const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
-  'one-master': oneMaster, 'no-master-among': noMasterAmong, master, 'caught-up': caughtUp, partitions, running, stopped
+  'one-master': oneMaster,
+  'no-master-among': noMasterAmong,
+  master,
+  'caught-up': caughtUp,
+  partitions,
+  running,
+  stopped
 } satisfies Record<Check['kind'] | 'stopped', unknown>
 
 /** A check is written as a mapping, such as `{one-master: 0, within: 3s}`. */
 export const check: Kind<Check> = {
-  read (located, name, context) {
+  read(located, name, context) {
     const mapping = new Mapping(name, located, context.report)
     const names = mapping.keys().filter((key) => Object.hasOwn(FORMS, key))
     if (names.length !== 1) {
@@ -55,13 +84,15 @@ export const check: Kind<Check> = {
     }
     return readCheck(mapping, FORMS[names[0] ?? ''] ?? oneMaster, context)
   },
-  write (value) {
-    const chosen = Object.values(FORMS).find(({ constants }) => Object.entries(constants).every(([property, constant]) => value[property as keyof Check] === constant))
+  write(value) {
+    const chosen = Object.values(FORMS).find(({ constants }) =>
+      Object.entries(constants).every(([property, constant]) => value[property as keyof Check] === constant)
+    )
     return writeFlow(writeFields(chosen?.fields ?? {}, value))
   }
 }
 
-function readCheck (mapping: Mapping, { constants, fields }: CheckForm<unknown>, context: Context): Read<Check> {
+function readCheck(mapping: Mapping, { constants, fields }: CheckForm<unknown>, context: Context): Read<Check> {
   const read: Read<unknown> = mapping.readAll(fields, context)
   mapping.finish(context)
   // The constants and the fields of a form together have all properties of a `Check`.

@@ -9,36 +9,69 @@ import { tuningProblems } from './setup-forms.js'
 import type { LocatedStep } from './step-form.js'
 
 /** Why a scenario cannot run on the real log, or undefined if it can. */
-export function segmentsProblem ({ steps }: Scenario): string | undefined {
-  const fault = steps.flatMap(({ action }) => action.do === 'disk' ? action.fault : []).find((each) => each === 'lies' || each.startsWith('bit-rot'))
+export function segmentsProblem({ steps }: Scenario): string | undefined {
+  const fault = steps
+    .flatMap(({ action }) => (action.do === 'disk' ? action.fault : []))
+    .find((each) => each === 'lies' || each.startsWith('bit-rot'))
   return fault && `the disk fault "${fault}" is not simulated with segments`
 }
 
 /** Reports values that are valid on their own, but contradict each other. */
-export function findContradictions (scenario: Scenario, steps: readonly LocatedStep[], file: Mapping, report: Report): void {
+export function findContradictions(
+  scenario: Scenario,
+  steps: readonly LocatedStep[],
+  file: Mapping,
+  report: Report
+): void {
   const { groups, nodes, clients, durationUs } = scenario
   const at = (key: string): Parameters<Report>[0] => file.entry(key)?.keyAt ?? file.located.at
-  if (groups === undefined && scenario.replicas === 0 && nodes - scenario.joiners.length > PARTITION_REPLICA_COUNT_MAX) {
-    report(at('nodes'), `at most ${PARTITION_REPLICA_COUNT_MAX} nodes may hold one partition, so ${nodes} nodes need groups or replicas`)
+  if (
+    groups === undefined &&
+    scenario.replicas === 0 &&
+    nodes - scenario.joiners.length > PARTITION_REPLICA_COUNT_MAX
+  ) {
+    report(
+      at('nodes'),
+      `at most ${PARTITION_REPLICA_COUNT_MAX} nodes may hold one partition, so ${nodes} nodes need groups or replicas`
+    )
   }
   for (const group of groups ?? []) {
     const twice = group.find((name, index) => group.indexOf(name) < index)
     if (twice !== undefined) report(at('groups'), `a group names ${twice} twice`)
   }
-  reportLate(scenario, (message) => { report(at('late'), message) })
-  reportJoiners(scenario, (message) => { report(at('joiners'), message) })
+  reportLate(scenario, (message) => {
+    report(at('late'), message)
+  })
+  reportJoiners(scenario, (message) => {
+    report(at('joiners'), message)
+  })
   for (const problem of tuningProblems(scenario.tuning)) report(at('tuning'), `tuning: ${problem}`)
-  if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0) report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
-  if (clients !== undefined && scenario.store?.workloads.includes('clears') === true) report(at('store'), 'the workload "clears" would delete the keys of the other clients')
+  if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0)
+    report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
+  if (clients !== undefined && scenario.store?.workloads.includes('clears') === true)
+    report(at('store'), 'the workload "clears" would delete the keys of the other clients')
   const unsupported = scenario.segments && segmentsProblem(scenario)
   if (unsupported !== undefined) report(at('segments'), unsupported)
-  const images = new Set(steps.map(({ step: { action } }) => action.do === 'image' ? action.as : undefined))
-  for (const { step: { when, action }, at: stepAt } of steps) {
+  const images = new Set(steps.map(({ step: { action } }) => (action.do === 'image' ? action.as : undefined)))
+  for (const {
+    step: { when, action },
+    at: stepAt
+  } of steps) {
     const fromUs = when.kind === 'at' ? when.atUs : when.fromUs
-    if (fromUs > durationUs) report(stepAt, `this step begins at ${writeDuration(fromUs)} at the earliest, after the end of the scenario (duration ${writeDuration(durationUs)})`)
-    if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from)) report(stepAt, `no step takes an image named ${quote(action.from)}`)
+    if (fromUs > durationUs)
+      report(
+        stepAt,
+        `this step begins at ${writeDuration(fromUs)} at the earliest, after the end of the scenario (duration ${writeDuration(durationUs)})`
+      )
+    if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from))
+      report(stepAt, `no step takes an image named ${quote(action.from)}`)
     if (action.do === 'disk' && (action.fault === 'slow') !== (action.factor !== undefined)) {
-      report(stepAt, action.fault === 'slow' ? 'disk.factor is missing: how many times slower' : `disk.factor applies only to the fault "slow", not to "${action.fault}"`)
+      report(
+        stepAt,
+        action.fault === 'slow'
+          ? 'disk.factor is missing: how many times slower'
+          : `disk.factor applies only to the fault "slow", not to "${action.fault}"`
+      )
     }
   }
 }

@@ -16,79 +16,121 @@ export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
 
 /** The faults of machines, disks and the network, and their repairs. `sim/README.md` says how to add a fault. */
 export type Fault =
-  | { readonly do: 'crash', readonly node: NodeSelector, readonly loses: CrashLoss, readonly restartUs: number | undefined, /** The crash happens after this many further effects (writes, sends, answers) of the node. */ readonly effects: number }
-  | { readonly do: 'crash-all', readonly loses: CrashLoss, readonly restartUs: number | undefined }
-  | { readonly do: 'start', readonly node: NodeSelector }
+  | {
+      readonly do: 'crash'
+      readonly node: NodeSelector
+      readonly loses: CrashLoss
+      readonly restartUs: number | undefined
+      /** The crash happens after this many further effects (writes, sends, answers) of the node. */ readonly effects: number
+    }
+  | { readonly do: 'crash-all'; readonly loses: CrashLoss; readonly restartUs: number | undefined }
+  | { readonly do: 'start'; readonly node: NodeSelector }
   | { readonly do: 'start-all' }
   /** Stops a node gracefully: it first hands over the Raft groups that it leads, and tells its peers that it is stopping. */
-  | { readonly do: 'stop', readonly node: NodeSelector }
+  | { readonly do: 'stop'; readonly node: NodeSelector }
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
-  | { readonly do: 'wipe', readonly node: NodeSelector }
+  | { readonly do: 'wipe'; readonly node: NodeSelector }
   /**
    * Removes a machine permanently. The step is skipped if a Raft group would lose its majority of voters. If `replacedUs` is given, an empty machine
    * with the same name starts after that time. If `declaredUs` is given, operators ask the cluster to remove the old machine after that time, and
    * repeat this until the cluster has done so.
    */
-  | { readonly do: 'lose', readonly node: NodeSelector, readonly replacedUs: number | undefined, readonly declaredUs: number | undefined }
-  | { readonly do: 'pause', readonly node: NodeSelector, readonly forUs: number }
-  | { readonly do: 'slow', readonly node: NodeSelector, readonly factor: number, readonly forUs: number }
-  | { readonly do: 'clock-jump', readonly node: NodeSelector, readonly byUs: number }
-  | { readonly do: 'clock-drift', readonly node: NodeSelector, readonly ppm: number }
+  | {
+      readonly do: 'lose'
+      readonly node: NodeSelector
+      readonly replacedUs: number | undefined
+      readonly declaredUs: number | undefined
+    }
+  | { readonly do: 'pause'; readonly node: NodeSelector; readonly forUs: number }
+  | { readonly do: 'slow'; readonly node: NodeSelector; readonly factor: number; readonly forUs: number }
+  | { readonly do: 'clock-jump'; readonly node: NodeSelector; readonly byUs: number }
+  | { readonly do: 'clock-drift'; readonly node: NodeSelector; readonly ppm: number }
   /** Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another step changes it. */
-  | { readonly do: 'wall-clock', readonly node: NodeSelector, readonly aheadUs: number, readonly behindUs: number }
+  | { readonly do: 'wall-clock'; readonly node: NodeSelector; readonly aheadUs: number; readonly behindUs: number }
   /** For the workload `upgrade`: stops a node, and starts it as a version that knows the next level of commands. */
-  | { readonly do: 'upgrade', readonly node: NodeSelector }
+  | { readonly do: 'upgrade'; readonly node: NodeSelector }
   /** Cuts all links between different groups, in both directions. */
-  | { readonly do: 'cut', readonly groups: readonly (readonly NodeSelector[])[] }
-  | { readonly do: 'cut-one-way', readonly from: readonly NodeSelector[], readonly to: readonly NodeSelector[] }
-  | { readonly do: 'isolate', readonly node: NodeSelector, readonly direction: 'both' | 'in' | 'out' }
+  | { readonly do: 'cut'; readonly groups: readonly (readonly NodeSelector[])[] }
+  | { readonly do: 'cut-one-way'; readonly from: readonly NodeSelector[]; readonly to: readonly NodeSelector[] }
+  | { readonly do: 'isolate'; readonly node: NodeSelector; readonly direction: 'both' | 'in' | 'out' }
   /** Cuts the cluster into two halves that are connected only through `node`. */
-  | { readonly do: 'bridge', readonly node: NodeSelector }
+  | { readonly do: 'bridge'; readonly node: NodeSelector }
   /** Every node reaches only its nearest neighbours in a ring. Each node reaches a different majority. */
   | { readonly do: 'ring' }
   | { readonly do: 'chain' }
   /** Cuts all links except those to and from `node`. */
-  | { readonly do: 'star', readonly node: NodeSelector }
+  | { readonly do: 'star'; readonly node: NodeSelector }
   /** Alternates between making the same cut and healing the network. Each heal also ends all other cuts. */
-  | { readonly do: 'flap', readonly groups: readonly (readonly NodeSelector[])[], readonly everyUs: number, readonly forUs: number }
+  | {
+      readonly do: 'flap'
+      readonly groups: readonly (readonly NodeSelector[])[]
+      readonly everyUs: number
+      readonly forUs: number
+    }
   | { readonly do: 'heal' }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
-  | { readonly do: 'readdress', readonly node: NodeSelector }
+  | { readonly do: 'readdress'; readonly node: NodeSelector }
   /** Changes options of links for `forUs`. If `forUs` is undefined, the change lasts until all faults are repaired at the end of the scenario. */
-  | { readonly do: 'link', readonly from: NodeSelector, readonly to: NodeSelector, readonly set: Partial<LinkOptions>, readonly forUs: number | undefined }
+  | {
+      readonly do: 'link'
+      readonly from: NodeSelector
+      readonly to: NodeSelector
+      readonly set: Partial<LinkOptions>
+      readonly forUs: number | undefined
+    }
   /** Breaks the connections between two nodes. Frames in flight are lost. */
-  | { readonly do: 'reset', readonly from: NodeSelector, readonly to: NodeSelector }
+  | { readonly do: 'reset'; readonly from: NodeSelector; readonly to: NodeSelector }
   /** Simulates a firewall that forgets the connections. Nothing gets through them, and both ends notice this only after a quarter of an hour. */
-  | { readonly do: 'forget-flows', readonly from: NodeSelector, readonly to: NodeSelector }
+  | { readonly do: 'forget-flows'; readonly from: NodeSelector; readonly to: NodeSelector }
   /** `to` closes the connection immediately, but `from` notices this only after `forUs`. Frames that `from` sends until then are lost. */
-  | { readonly do: 'half-open', readonly from: NodeSelector, readonly to: NodeSelector, readonly forUs: number }
+  | { readonly do: 'half-open'; readonly from: NodeSelector; readonly to: NodeSelector; readonly forUs: number }
   /** All frames for `to` on this channel are lost for `forUs`, while the other channels work. */
-  | { readonly do: 'lose-frames', readonly to: NodeSelector, readonly channel: ChannelName, readonly forUs: number }
+  | { readonly do: 'lose-frames'; readonly to: NodeSelector; readonly channel: ChannelName; readonly forUs: number }
   /** All frames that are sent on the channel within `forUs` are delivered a second time, `delayUs` after they were sent. */
-  | { readonly do: 'replay', readonly from: NodeSelector, readonly to: NodeSelector, readonly channel: ChannelName, readonly forUs: number, readonly delayUs: number }
+  | {
+      readonly do: 'replay'
+      readonly from: NodeSelector
+      readonly to: NodeSelector
+      readonly channel: ChannelName
+      readonly forUs: number
+      readonly delayUs: number
+    }
   /** Delivers a frame of random bytes that seems to come from `from`. */
-  | { readonly do: 'garble', readonly from: NodeSelector, readonly to: NodeSelector, readonly channel: ChannelName }
+  | { readonly do: 'garble'; readonly from: NodeSelector; readonly to: NodeSelector; readonly channel: ChannelName }
   /**
    * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. This must not violate any invariant,
    * because the cluster's promises must not depend on the failure detector.
    */
-  | { readonly do: 'rumour', readonly from: NodeSelector, readonly to: NodeSelector, readonly about: NodeSelector, readonly says: 'alive' | 'suspect' | 'dead' | 'left' }
+  | {
+      readonly do: 'rumour'
+      readonly from: NodeSelector
+      readonly to: NodeSelector
+      readonly about: NodeSelector
+      readonly says: 'alive' | 'suspect' | 'dead' | 'left'
+    }
   /**
    * For `forUs`, `count` peers from outside the cluster keep connecting to the node. They send random bytes, and intact or corrupted copies of
    * real nodes' frames. Some claim to belong to the cluster. Then they leave, with or without closing their connections.
    */
-  | { readonly do: 'strangers', readonly node: NodeSelector, readonly count: number, readonly forUs: number }
-  | { readonly do: 'disk', readonly node: NodeSelector, readonly fault: DiskFault, readonly forUs: number | undefined, readonly factor: number | undefined, /** Whether the step is skipped if a group could lose its majority of voters. */ readonly ifSpared: boolean }
+  | { readonly do: 'strangers'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
+  | {
+      readonly do: 'disk'
+      readonly node: NodeSelector
+      readonly fault: DiskFault
+      readonly forUs: number | undefined
+      readonly factor: number | undefined
+      /** Whether the step is skipped if a group could lose its majority of voters. */ readonly ifSpared: boolean
+    }
   /** Saves the durable content of the node's disk under a name, for `restore` and `copy`. */
-  | { readonly do: 'image', readonly node: NodeSelector, readonly as: string }
+  | { readonly do: 'image'; readonly node: NodeSelector; readonly as: string }
   /** Crashes the node, replaces the content of its disk with the image, and starts the node again. */
-  | { readonly do: 'restore', readonly node: NodeSelector, readonly from: string }
+  | { readonly do: 'restore'; readonly node: NodeSelector; readonly from: string }
   /**
    * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address. This happens with restored
    * backups and cloned machines. The process is restarted whenever it exits. It must never become ready, because the cluster must detect that its
    * disk is a copy.
    */
-  | { readonly do: 'copy', readonly node: NodeSelector, readonly from: string | undefined }
+  | { readonly do: 'copy'; readonly node: NodeSelector; readonly from: string | undefined }
 
 /**
  * - `stall`: nothing is flushed.
@@ -101,5 +143,14 @@ export type Fault =
  * - `lies`: flushes are acknowledged, but their data are lost in the next crash.
  */
 export type DiskFault =
-  | 'stall' | 'slow' | 'full' | 'out-of-room' | 'fsync-error' | 'fsync-error-lands' | 'read-error'
-  | 'bit-rot-log' | 'bit-rot-data' | 'bit-rot-meta' | 'lies'
+  | 'stall'
+  | 'slow'
+  | 'full'
+  | 'out-of-room'
+  | 'fsync-error'
+  | 'fsync-error-lands'
+  | 'read-error'
+  | 'bit-rot-log'
+  | 'bit-rot-data'
+  | 'bit-rot-meta'
+  | 'lies'

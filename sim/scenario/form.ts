@@ -16,7 +16,11 @@ export interface Field<Value> {
 export type Fields<Value> = { readonly [Property in keyof Value]-?: Field<Value[Property]> }
 
 export const required = <Value>(key: string, kind: Kind<Value>): Field<Value> => ({ key, kind, fallback: undefined })
-export const defaulted = <Value>(key: string, kind: Kind<Value>, value: Value): Field<Value> => ({ key, kind, fallback: { value } })
+export const defaulted = <Value>(key: string, kind: Kind<Value>, value: Value): Field<Value> => ({
+  key,
+  kind,
+  fallback: { value }
+})
 
 /** Reads the keys of one YAML mapping. Any key that has not been read is reported as unknown by `finish`. */
 export class Mapping {
@@ -29,12 +33,13 @@ export class Mapping {
    * @param name the mapping's name in messages; empty for the whole file
    * @param shorthand one of the mapping's keys. With it, a plain value `x` in place of the mapping is read as `{<shorthand>: x}`
    */
-  constructor (name: string, located: Located, report: Context['report'], shorthand?: string) {
+  constructor(name: string, located: Located, report: Context['report'], shorthand?: string) {
     this.name = name
     this.located = located
     if (located.kind === 'mapping') this.#entries = new Map(located.entries.map((entry) => [entry.key, entry]))
     else if (located.kind === 'nothing') this.#entries = new Map()
-    else if (shorthand !== undefined) this.#entries = new Map([[shorthand, { key: shorthand, keyAt: located.at, value: located }]])
+    else if (shorthand !== undefined)
+      this.#entries = new Map([[shorthand, { key: shorthand, keyAt: located.at, value: located }]])
     else {
       report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${describe(located)}`)
       this.#entries = new Map()
@@ -42,21 +47,21 @@ export class Mapping {
   }
 
   /** The entry of a key; undefined if the mapping does not have the key. */
-  entry (key: string): LocatedEntry | undefined {
+  entry(key: string): LocatedEntry | undefined {
     this.#asked.add(key)
     return this.#entries.get(key)
   }
 
-  keys (): readonly string[] {
+  keys(): readonly string[] {
     return [...this.#entries.keys()]
   }
 
-  path (key: string): string {
+  path(key: string): string {
     return this.name === '' ? key : `${this.name}.${key}`
   }
 
   /** Reads one key, or returns its default. */
-  read<Value> (field: Field<Value>, context: Context): Read<Value> {
+  read<Value>(field: Field<Value>, context: Context): Read<Value> {
     const entry = this.entry(field.key)
     if (entry !== undefined) return field.kind.read(entry.value, this.#subject(field.key), context)
     if (field.fallback !== undefined) return field.fallback
@@ -65,16 +70,16 @@ export class Mapping {
   }
 
   /** Reads all fields; undefined if one is invalid. */
-  readAll<Value> (fields: Fields<Value>, context: Context): Read<Value> {
+  readAll<Value>(fields: Fields<Value>, context: Context): Read<Value> {
     return this.#gather(fields, context, () => true)
   }
 
   /** Reads the fields whose keys are present; undefined if one is invalid. */
-  readSome<Value> (fields: Fields<Value>, context: Context): Read<Partial<Value>> {
+  readSome<Value>(fields: Fields<Value>, context: Context): Read<Partial<Value>> {
     return this.#gather(fields, context, (key) => this.entry(key) !== undefined)
   }
 
-  #gather<Value> (fields: Fields<Value>, context: Context, isWanted: (key: string) => boolean): Read<Value> {
+  #gather<Value>(fields: Fields<Value>, context: Context, isWanted: (key: string) => boolean): Read<Value> {
     const values: Record<string, unknown> = {}
     let complete = true
     for (const [property, field] of Object.entries<Field<unknown>>(fields)) {
@@ -88,21 +93,27 @@ export class Mapping {
   }
 
   /** Reports every key that was not read. */
-  finish (context: Context): void {
+  finish(context: Context): void {
     for (const key of this.keys()) {
       if (this.#asked.has(key)) continue
-      context.report(this.#entries.get(key)?.keyAt ?? this.located.at, `there is no key ${quote(key)}${this.name === '' ? '' : ` in ${this.name}`}${didYouMean(key, this.#asked)}`)
+      context.report(
+        this.#entries.get(key)?.keyAt ?? this.located.at,
+        `there is no key ${quote(key)}${this.name === '' ? '' : ` in ${this.name}`}${didYouMean(key, this.#asked)}`
+      )
     }
   }
 
   /** What messages call a key's value: the key's path, or just the mapping's name if the file has a plain value in place of the mapping. */
-  #subject (key: string): string {
+  #subject(key: string): string {
     return this.located.kind === 'mapping' ? this.path(key) : this.name
   }
 }
 
 /** Returns the entries of a mapping as pairs of key and text. Values that are equal to their default are left out. */
-export function writeFields<Value> (fields: Fields<Value>, value: Partial<Value>): ReadonlyArray<readonly [key: string, text: string]> {
+export function writeFields<Value>(
+  fields: Fields<Value>,
+  value: Partial<Value>
+): ReadonlyArray<readonly [key: string, text: string]> {
   const written: Array<readonly [string, string]> = []
   for (const [property, { key, kind, fallback }] of Object.entries<Field<unknown>>(fields)) {
     if (!(property in value)) continue
@@ -115,7 +126,7 @@ export function writeFields<Value> (fields: Fields<Value>, value: Partial<Value>
 /**
  * Writes the entries on one line, as a YAML flow mapping. If the only key is `shorthand`, only its value is written. Without entries, writes nothing.
  */
-export function writeFlow (written: ReadonlyArray<readonly [key: string, text: string]>, shorthand?: string): string {
+export function writeFlow(written: ReadonlyArray<readonly [key: string, text: string]>, shorthand?: string): string {
   const [first] = written
   if (first === undefined) return ''
   if (written.length === 1 && first[0] === shorthand) return first[1]
@@ -125,9 +136,9 @@ export function writeFlow (written: ReadonlyArray<readonly [key: string, text: s
 /**
  * A kind of value that is written as a mapping with these keys. If `shorthand` is given, the value of that key may be written instead of the mapping.
  */
-export function form<Value> (fields: Fields<Value>, shorthand?: string): Kind<Value> {
+export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Value> {
   return {
-    read (located, name, context) {
+    read(located, name, context) {
       const mapping = new Mapping(name, located, context.report, shorthand)
       const read = mapping.readAll(fields, context)
       mapping.finish(context)
@@ -138,9 +149,9 @@ export function form<Value> (fields: Fields<Value>, shorthand?: string): Kind<Va
 }
 
 /** A kind of value that is written as a mapping with some of these keys. */
-export function partialForm<Value> (fields: Fields<Value>): Kind<Partial<Value>> {
+export function partialForm<Value>(fields: Fields<Value>): Kind<Partial<Value>> {
   return {
-    read (located, name, context) {
+    read(located, name, context) {
       const mapping = new Mapping(name, located, context.report)
       const read = mapping.readSome(fields, context)
       mapping.finish(context)
@@ -151,27 +162,39 @@ export function partialForm<Value> (fields: Fields<Value>): Kind<Partial<Value>>
 }
 
 /** Copies fields without their defaults, so that every value that is present is written. */
-export function withoutDefaults<Value> (fields: Fields<Value>): Fields<Value> {
-  return Object.fromEntries(Object.entries<Field<unknown>>(fields).map(([property, { key, kind }]) => [property, { key, kind, fallback: undefined }])) as Fields<Value>
+export function withoutDefaults<Value>(fields: Fields<Value>): Fields<Value> {
+  return Object.fromEntries(
+    Object.entries<Field<unknown>>(fields).map(([property, { key, kind }]) => [
+      property,
+      { key, kind, fallback: undefined }
+    ])
+  ) as Fields<Value>
 }
 
 /** A kind of value that is written as a mapping whose keys are names of nodes. */
-export function perNode<Value> (key: Kind<string>, kind: Kind<Value>): Kind<Readonly<Record<string, Value>>> {
+export function perNode<Value>(key: Kind<string>, kind: Kind<Value>): Kind<Readonly<Record<string, Value>>> {
   return {
-    read (located, name, context) {
+    read(located, name, context) {
       const mapping = new Mapping(name, located, context.report)
       const values: Record<string, Value> = {}
       let complete = located.kind === 'mapping' || located.kind === 'nothing'
       for (const each of mapping.keys()) {
         const entry = mapping.entry(each)
         if (entry === undefined) continue
-        const node = key.read({ kind: 'text', at: entry.keyAt, text: each }, `the key ${quote(each)} of ${name}`, context)
+        const node = key.read(
+          { kind: 'text', at: entry.keyAt, text: each },
+          `the key ${quote(each)} of ${name}`,
+          context
+        )
         const read = kind.read(entry.value, mapping.path(each), context)
         if (node === undefined || read === undefined) complete = false
         else values[node.value] = read.value
       }
       return complete ? { value: values } : undefined
     },
-    write: (values) => `{${Object.entries(values).map(([node, value]) => `${node}: ${kind.write(value)}`).join(', ')}}`
+    write: (values) =>
+      `{${Object.entries(values)
+        .map(([node, value]) => `${node}: ${kind.write(value)}`)
+        .join(', ')}}`
   }
 }

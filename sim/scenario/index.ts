@@ -5,7 +5,18 @@ export { padded, unpadded } from './padding.js'
 export { formatProblem, readScenario } from './read.js'
 export type { Problem } from './read.js'
 export type { Action, AnswerExpectation, Check, CrashLoss, DiskFault, NodeSelector } from './actions.js'
-export type { ClientLoad, Clock, DiskSpeed, Expectation, Scenario, Step, StoreLoad, TriggerEvent, When, Workload } from './scenario.js'
+export type {
+  ClientLoad,
+  Clock,
+  DiskSpeed,
+  Expectation,
+  Scenario,
+  Step,
+  StoreLoad,
+  TriggerEvent,
+  When,
+  Workload
+} from './scenario.js'
 export { WORKLOADS } from './scenario.js'
 export { EVENTS } from './step-form.js'
 export { writeScenario } from './write.js'

@@ -21,19 +21,24 @@ export type Read<Value> = { readonly value: Value } | undefined
 /** How one kind of value is read from and written to a scenario's YAML file. Values round-trip: `read` returns what `write` was given. */
 export interface Kind<Value> {
   /** @param name the value's name in messages, e.g. `crash.node` */
-  read (located: Located, name: string, context: Context): Read<Value>
+  read(located: Located, name: string, context: Context): Read<Value>
   /** Writes a value on one line, so that it is valid within a YAML flow collection. */
-  write (value: Value): string
+  write(value: Value): string
 }
 
 /** The result of parsing a text: its value, or what is wrong with it. `wrong` is the end of a sentence that begins with the value's name. */
-export type Parsed<Value> = { readonly value: Value } | { readonly wrong: string, readonly hint?: string }
+export type Parsed<Value> = { readonly value: Value } | { readonly wrong: string; readonly hint?: string }
 
 /** A kind that is written as a single YAML scalar. */
-export function textual<Value> (form: { readonly expected: string, readonly parse: (text: string, context: Context) => Parsed<Value>, readonly write: (value: Value) => string }): Kind<Value> {
+export function textual<Value>(form: {
+  readonly expected: string
+  readonly parse: (text: string, context: Context) => Parsed<Value>
+  readonly write: (value: Value) => string
+}): Kind<Value> {
   return {
-    read (located, name, context) {
-      const parsed: Parsed<Value> = located.kind === 'text' ? form.parse(located.text, context) : { wrong: `must be ${form.expected}` }
+    read(located, name, context) {
+      const parsed: Parsed<Value> =
+        located.kind === 'text' ? form.parse(located.text, context) : { wrong: `must be ${form.expected}` }
       if ('value' in parsed) return parsed
       context.report(located.at, `${name} ${parsed.wrong}, found ${describe(located)}${parsed.hint ?? ''}`)
       return undefined
@@ -43,7 +48,7 @@ export function textual<Value> (form: { readonly expected: string, readonly pars
 }
 
 /** A whole number from `min` to `max`. */
-export function count (min: number, max: number): Kind<number> {
+export function count(min: number, max: number): Kind<number> {
   const expected = `a whole number from ${min} to ${max}`
   return textual({
     expected,
@@ -72,7 +77,7 @@ const UNITS_US = { us: 1, ms: 1000, s: 1_000_000, min: 60_000_000, h: 3_600_000_
 /** A thousand hours: limits the length of scenarios and the offset of clocks. */
 const DURATION_US_MAX = 1000 * UNITS_US.h
 
-function parseDuration (text: string): Parsed<number> {
+function parseDuration(text: string): Parsed<number> {
   const [, digits = '', unit = ''] = /^(\d{1,12}(?:\.\d{1,6})?) ?([a-zµ]*)$/.exec(text) ?? []
   if (digits === '') return { wrong: 'must be a duration such as 20us, 150ms or 30s' }
   if (unit === '' && Number(digits) === 0) return { value: 0 }
@@ -84,13 +89,17 @@ function parseDuration (text: string): Parsed<number> {
   return value <= DURATION_US_MAX ? { value } : { wrong: 'must be at most 1000h' }
 }
 
-export function writeDuration (us: number): string {
+export function writeDuration(us: number): string {
   if (us % UNITS_US.s === 0) return `${us / UNITS_US.s}s`
   return us % UNITS_US.ms === 0 ? `${us / UNITS_US.ms}ms` : `${us}us`
 }
 
 /** A duration in µs, written with a unit, such as `150ms`. */
-export const duration: Kind<number> = textual({ expected: 'a duration such as 20us, 150ms or 30s', parse: parseDuration, write: writeDuration })
+export const duration: Kind<number> = textual({
+  expected: 'a duration such as 20us, 150ms or 30s',
+  parse: parseDuration,
+  write: writeDuration
+})
 
 /** A duration that is not 0. */
 export const period: Kind<number> = textual({
@@ -103,30 +112,34 @@ export const period: Kind<number> = textual({
 })
 
 /** A duration in whole ms, written with a unit. */
-export function milliseconds (min: number, max: number): Kind<number> {
+export function milliseconds(min: number, max: number): Kind<number> {
   return textual({
     expected: 'a duration such as 150ms or 2s',
     parse: (text) => {
       const parsed = parseDuration(text)
       if ('wrong' in parsed) return parsed
       const value = parsed.value / 1000
-      return Number.isInteger(value) && value >= min && value <= max ? { value } : { wrong: `must be whole milliseconds from ${min}ms to ${max}ms` }
+      return Number.isInteger(value) && value >= min && value <= max
+        ? { value }
+        : { wrong: `must be whole milliseconds from ${min}ms to ${max}ms` }
     },
     write: (value) => writeDuration(value * 1000)
   })
 }
 
 /** A range of durations in µs, written as `100us..400us`, or as one duration if both ends are equal. */
-export const durationRange: Kind<{ readonly min: number, readonly max: number }> = textual({
+export const durationRange: Kind<{ readonly min: number; readonly max: number }> = textual({
   expected: 'a range of durations such as 100us..400us',
   parse: (text) => {
     const at = text.indexOf('..')
     const min = parseDuration(at === -1 ? text : text.slice(0, at))
     const max = at === -1 ? min : parseDuration(text.slice(at + 2))
     if ('wrong' in min || 'wrong' in max) return { wrong: 'must be a range of durations such as 100us..400us' }
-    return min.value <= max.value ? { value: { min: min.value, max: max.value } } : { wrong: 'must begin with the shorter one' }
+    return min.value <= max.value
+      ? { value: { min: min.value, max: max.value } }
+      : { wrong: 'must begin with the shorter one' }
   },
-  write: ({ min, max }) => min === max ? writeDuration(min) : `${writeDuration(min)}..${writeDuration(max)}`
+  write: ({ min, max }) => (min === max ? writeDuration(min) : `${writeDuration(min)}..${writeDuration(max)}`)
 })
 
 /** A probability of one in n, as the number n. It is written as `1/50` for 50, and as `never` for 0. */
@@ -137,12 +150,12 @@ export const oneIn: Kind<number> = textual({
     const [, digits] = /^1 ?\/ ?([1-9]\d{0,8})$/.exec(text) ?? []
     return digits === undefined ? { wrong: 'must be a ratio such as 1/50, or never' } : { value: Number(digits) }
   },
-  write: (value) => value === 0 ? 'never' : `1/${value}`
+  write: (value) => (value === 0 ? 'never' : `1/${value}`)
 })
 
 const SIZES = { B: 1, kB: 1000, MB: 1_000_000, KiB: 1024, MiB: 1024 * 1024 } as const
 
-function parseSize (text: string): number | undefined {
+function parseSize(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,9}) ?(B|kB|MB|KiB|MiB)$/.exec(text) ?? []
   return digits === undefined ? undefined : Number(digits) * SIZES[unit as keyof typeof SIZES]
 }
@@ -167,7 +180,7 @@ export const bandwidth: Kind<number> = textual({
     const value = text === 'unlimited' ? 0 : text.endsWith('/s') ? parseSize(text.slice(0, -2)) : undefined
     return value === undefined ? { wrong: 'must be a bandwidth such as 50kB/s, or unlimited' } : { value }
   },
-  write: (value) => value === 0 ? 'unlimited' : `${bytes.write(value)}/s`
+  write: (value) => (value === 0 ? 'unlimited' : `${bytes.write(value)}/s`)
 })
 
 /** A number of operations per second, written as `200/s`. */
@@ -196,12 +209,13 @@ export const ppm: Kind<number> = textual({
 
 export const yesNo: Kind<boolean> = textual({
   expected: 'true or false',
-  parse: (text) => text === 'true' || text === 'false' ? { value: text === 'true' } : { wrong: 'must be true or false' },
+  parse: (text) =>
+    text === 'true' || text === 'false' ? { value: text === 'true' } : { wrong: 'must be true or false' },
   write: String
 })
 
 /** One of a few words. */
-export function oneOf<Word extends string> (words: readonly Word[]): Kind<Word> {
+export function oneOf<Word extends string>(words: readonly Word[]): Kind<Word> {
   const expected = `one of ${words.join(', ')}`
   return textual({
     expected,
@@ -214,25 +228,28 @@ export function oneOf<Word extends string> (words: readonly Word[]): Kind<Word> 
 }
 
 /** Any text of `min` to `max` characters. */
-export function text (min: number, max: number): Kind<string> {
+export function text(min: number, max: number): Kind<string> {
   const expected = `text of ${min} to ${max} characters`
   return textual({
     expected,
-    parse: (given) => given.length >= min && given.length <= max ? { value: given } : { wrong: `must be ${expected}` },
+    parse: (given) =>
+      given.length >= min && given.length <= max ? { value: given } : { wrong: `must be ${expected}` },
     write: writeText
   })
 }
 
 /** Writes text without quotes if every YAML parser reads it as a string. Otherwise it is written in double quotes, in JSON's notation. */
-export function writeText (value: string): string {
-  const isPlain = /^[A-Za-z0-9_](?:[A-Za-z0-9_./]|[+: -](?=[A-Za-z0-9]))*$/.test(value) && !/^(?:null|true|false|yes|no|on|off|[\d._]+(?:e\d+)?|0[xo][\da-f]+)$/i.test(value)
+export function writeText(value: string): string {
+  const isPlain =
+    /^[A-Za-z0-9_](?:[A-Za-z0-9_./]|[+: -](?=[A-Za-z0-9]))*$/.test(value) &&
+    !/^(?:null|true|false|yes|no|on|off|[\d._]+(?:e\d+)?|0[xo][\da-f]+)$/i.test(value)
   return isPlain ? value : JSON.stringify(value)
 }
 
 /** A list of `min` to `max` items, written on one line. */
-export function listOf<Item> (item: Kind<Item>, min: number, max: number): Kind<readonly Item[]> {
+export function listOf<Item>(item: Kind<Item>, min: number, max: number): Kind<readonly Item[]> {
   return {
-    read (located, name, context) {
+    read(located, name, context) {
       if (located.kind !== 'list' || located.items.length < min || located.items.length > max) {
         context.report(located.at, `${name} must be a list of ${min} to ${max}, found ${describe(located)}`)
         return undefined
@@ -246,17 +263,21 @@ export function listOf<Item> (item: Kind<Item>, min: number, max: number): Kind<
 }
 
 /** An optional value. If it is undefined, its key is left out of the file. */
-export function optional<Value> (kind: Kind<Value>): Kind<Value | undefined> {
+export function optional<Value>(kind: Kind<Value>): Kind<Value | undefined> {
   return {
     read: (located, name, context) => kind.read(located, name, context),
-    write: (value) => value === undefined ? '' : kind.write(value)
+    write: (value) => (value === undefined ? '' : kind.write(value))
   }
 }
 
 /** A kind whose written form differs from its value in memory. */
-export function mapped<Held, Written> (kind: Kind<Written>, toHeld: (written: Written) => Held, toWritten: (held: Held) => Written): Kind<Held> {
+export function mapped<Held, Written>(
+  kind: Kind<Written>,
+  toHeld: (written: Written) => Held,
+  toWritten: (held: Held) => Written
+): Kind<Held> {
   return {
-    read (located, name, context) {
+    read(located, name, context) {
       const read = kind.read(located, name, context)
       return read === undefined ? undefined : { value: toHeld(read.value) }
     },

@@ -3,10 +3,15 @@ import { LARGE_VALUE_BYTES } from '../../src/disk-format/index.js'
 
 const SEPARATOR = '~'
 /** Bytes: enough for a Raft log's record to stay in its segment; around the limit for values, with or without their record's head; and above it. */
-const SIZES = [[200, 1000], [LARGE_VALUE_BYTES - 24, LARGE_VALUE_BYTES + 8], [LARGE_VALUE_BYTES, LARGE_VALUE_BYTES + 1], [LARGE_VALUE_BYTES, 2 * LARGE_VALUE_BYTES]] as const
+const SIZES = [
+  [200, 1000],
+  [LARGE_VALUE_BYTES - 24, LARGE_VALUE_BYTES + 8],
+  [LARGE_VALUE_BYTES, LARGE_VALUE_BYTES + 1],
+  [LARGE_VALUE_BYTES, 2 * LARGE_VALUE_BYTES]
+] as const
 
 /** Makes one in `oneIn` values long by repeating it; none with 0. The result depends only on the arguments. */
-export function padded (value: string, oneIn: number): string {
+export function padded(value: string, oneIn: number): string {
   if (oneIn === 0 || value.includes(SEPARATOR)) return value
   const random = new Prng(`padding/${value}`)
   const [min, max] = SIZES[random.below(SIZES.length)] ?? SIZES[0]
@@ -14,7 +19,7 @@ export function padded (value: string, oneIn: number): string {
 }
 
 /** The value that `padded` has made this text from. Any other text comes back as it is. */
-export function unpadded (text: string, oneIn: number): string {
+export function unpadded(text: string, oneIn: number): string {
   const [value = ''] = text.split(SEPARATOR, 1)
   return padded(value, oneIn) === text ? value : text
 }

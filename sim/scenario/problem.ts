@@ -15,7 +15,7 @@ export type Place = Omit<Problem, 'message'>
 export type Report = (at: Place, message: string) => void
 
 /** `file:line:column: message` */
-export function formatProblem (file: string, { line, column, message }: Problem): string {
+export function formatProblem(file: string, { line, column, message }: Problem): string {
   return `${file}:${line}:${column}: ${message}`
 }
 
@@ -25,12 +25,17 @@ const PROBLEMS_MAX = 100
 const MESSAGE_SIZE_MAX = 400
 
 /** A `Report` that collects problems, and returns them sorted by position. */
-export function gatherProblems (): { readonly report: Report, readonly problems: () => readonly Problem[] } {
+export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly Problem[] } {
   const kept: Problem[] = []
   let more = 0
   return {
     report: ({ line, column }, message) => {
-      if (kept.length < PROBLEMS_MAX) kept.push({ line, column, message: message.length > MESSAGE_SIZE_MAX ? `${message.slice(0, MESSAGE_SIZE_MAX)}…` : message })
+      if (kept.length < PROBLEMS_MAX)
+        kept.push({
+          line,
+          column,
+          message: message.length > MESSAGE_SIZE_MAX ? `${message.slice(0, MESSAGE_SIZE_MAX)}…` : message
+        })
       else more++
     },
     problems: () => {
@@ -42,6 +47,6 @@ export function gatherProblems (): { readonly report: Report, readonly problems:
 }
 
 /** Quotes a text for a message. It is cut after 60 characters. */
-export function quote (text: string): string {
+export function quote(text: string): string {
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)
 }

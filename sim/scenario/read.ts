@@ -9,7 +9,19 @@ import { gatherProblems } from './problem.js'
 import type { Problem, Report } from './problem.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
-import { clientLoad, clock, defaultDisk, defaultExpectation, diskSpeed, expectation, linkFields, segmentSetup, storeLoad, TURN_US_DEFAULT, tuningFields } from './setup-forms.js'
+import {
+  clientLoad,
+  clock,
+  defaultDisk,
+  defaultExpectation,
+  diskSpeed,
+  expectation,
+  linkFields,
+  segmentSetup,
+  storeLoad,
+  TURN_US_DEFAULT,
+  tuningFields
+} from './setup-forms.js'
 import { endOf, readSteps, scaledTo } from './step-form.js'
 import type { LocatedStep } from './step-form.js'
 import { readTree } from './yaml-tree.js'
@@ -37,7 +49,11 @@ export const sizeFields: Fields<Sizes> = {
 }
 
 export const setupFields: Fields<Setup> = {
-  groups: defaulted('groups', optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, PARTITIONS_MAX)), undefined),
+  groups: defaulted(
+    'groups',
+    optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, PARTITIONS_MAX)),
+    undefined
+  ),
   replicas: defaulted('replicas', count(0, PARTITION_REPLICA_COUNT_MAX), 0),
   tuning: defaulted('tuning', partialForm(tuningFields), {}),
   addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
@@ -57,21 +73,28 @@ export const setupFields: Fields<Setup> = {
  * Reads a scenario file. Reports all problems together, repairs nothing, and never throws.
  * @param file the file's path. If the text contains no name for the scenario, the name is taken from this path
  */
-export function readScenario (source: string, file: string): { readonly scenario: Scenario } | { readonly problems: readonly Problem[] } {
+export function readScenario(
+  source: string,
+  file: string
+): { readonly scenario: Scenario } | { readonly problems: readonly Problem[] } {
   const { report, problems } = gatherProblems()
   const root = readTree(source, report)
   const scenario = root === undefined ? undefined : readRoot(root, file, report)
   return scenario === undefined || problems().length > 0 ? { problems: problems() } : { scenario }
 }
 
-function readRoot (root: Located, file: string, report: Report): Scenario | undefined {
+function readRoot(root: Located, file: string, report: Report): Scenario | undefined {
   const mapping = new Mapping('', root, report)
   // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values look invalid.
   const loose: Context = { report, nodes: NODES_MAX, partitions: PARTITIONS_MAX, hasIt: false }
   const nodes = mapping.read(sizeFields.nodes, loose)
   const partitions = mapping.read(sizeFields.partitions, loose)
   const steps = mapping.entry('steps')?.value ?? { kind: 'nothing', at: root.at }
-  const context: Context = { ...loose, nodes: nodes?.value ?? NODES_MAX, partitions: Math.max(partitions?.value ?? PARTITIONS_MAX, scaledTo(steps)) }
+  const context: Context = {
+    ...loose,
+    nodes: nodes?.value ?? NODES_MAX,
+    partitions: Math.max(partitions?.value ?? PARTITIONS_MAX, scaledTo(steps))
+  }
   const name = mapping.read(defaulted('name', text(1, NAME_SIZE_MAX), nameOf(file)), context)
   const about = mapping.read(defaulted('about', text(0, ABOUT_SIZE_MAX), ''), context)
   const seed = mapping.read(defaulted('seed', optional(text(1, NAME_SIZE_MAX)), undefined), context)?.value
@@ -83,20 +106,30 @@ function readRoot (root: Located, file: string, report: Report): Scenario | unde
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
   const scenario: Scenario = {
-    name: name.value, about: about.value, nodes: nodes.value, partitions: partitions.value, ...setup.value,
-    durationUs: duration.value, steps: read.map(({ step }) => step), expect: expect.value, ...(seed === undefined ? {} : { seed })
+    name: name.value,
+    about: about.value,
+    nodes: nodes.value,
+    partitions: partitions.value,
+    ...setup.value,
+    durationUs: duration.value,
+    steps: read.map(({ step }) => step),
+    expect: expect.value,
+    ...(seed === undefined ? {} : { seed })
   }
   findContradictions(scenario, read, mapping, report)
   return scenario
 }
 
 /** The name of a scenario file without folder and extension: `figure-8` for `sim/scenarios/figure-8.yaml`. */
-function nameOf (file: string): string {
-  const name = file.slice(Math.max(file.lastIndexOf('/'), file.lastIndexOf('\\')) + 1).replace(/\.ya?ml$/, '').slice(0, NAME_SIZE_MAX)
+function nameOf(file: string): string {
+  const name = file
+    .slice(Math.max(file.lastIndexOf('/'), file.lastIndexOf('\\')) + 1)
+    .replace(/\.ya?ml$/, '')
+    .slice(0, NAME_SIZE_MAX)
   return name === '' ? 'scenario' : name
 }
 
 /** The default duration, which is long enough for every step and its effects. */
-function durationFor (steps: readonly LocatedStep[]): number {
+function durationFor(steps: readonly LocatedStep[]): number {
   return Math.max(DURATION_US_MIN, ...steps.map(({ step }) => endOf(step) + AFTER_LAST_STEP_US))
 }

@@ -96,8 +96,18 @@ export interface ClientLoad {
 }
 
 /** What the store's clients can do. `sim/store/workloads` describes each. */
-export const WORKLOADS = ['transactions', 'expiry', 'clears', 'scans', 'watches', 'counters', 'locks', 'upgrade', 'backups'] as const
-export type Workload = typeof WORKLOADS[number]
+export const WORKLOADS = [
+  'transactions',
+  'expiry',
+  'clears',
+  'scans',
+  'watches',
+  'counters',
+  'locks',
+  'upgrade',
+  'backups'
+] as const
+export type Workload = (typeof WORKLOADS)[number]
 
 export interface StoreLoad {
   /** The rate of random transactions. The other workloads have fixed shares of it. */
@@ -135,25 +145,34 @@ export interface Step {
 
 export type When =
   /** `atUs` after the end of the warm-up. */
-  | { readonly kind: 'at', readonly atUs: number }
+  | { readonly kind: 'at'; readonly atUs: number }
   /** `delayUs` after an event has occurred `nth` times. Occurrences before `fromUs` are not counted. */
   | {
-    readonly kind: 'on'
-    readonly event: TriggerEvent
-    /** Counts only events of this partition, and events that concern no partition. If undefined, all events count. */
-    readonly partition: number | undefined
-    /**
-     * Counts only events on this node. If undefined, events on any node count. The step's action can refer to the event's node as `it`.
-     */
-    readonly node: string | undefined
-    readonly nth: number
-    readonly fromUs: number
-    readonly delayUs: number
-  }
+      readonly kind: 'on'
+      readonly event: TriggerEvent
+      /** Counts only events of this partition, and events that concern no partition. If undefined, all events count. */
+      readonly partition: number | undefined
+      /**
+       * Counts only events on this node. If undefined, events on any node count. The step's action can refer to the event's node as `it`.
+       */
+      readonly node: string | undefined
+      readonly nth: number
+      readonly fromUs: number
+      readonly delayUs: number
+    }
 
 /**
  * The events that a step can wait for. `answered` means that a client's write was acknowledged. The others are described in `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
-  | 'started' | 'voted' | 'won' | 'deposed' | 'appended' | 'acknowledged' | 'committed'
-  | 'installing' | 'installed' | 'answered' | `${CommandName}-${CommandStage}`
+  | 'started'
+  | 'voted'
+  | 'won'
+  | 'deposed'
+  | 'appended'
+  | 'acknowledged'
+  | 'committed'
+  | 'installing'
+  | 'installed'
+  | 'answered'
+  | `${CommandName}-${CommandStage}`

@@ -6,7 +6,24 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import { defaulted, form, perNode, required } from './form.js'
 import type { Fields } from './form.js'
-import { bandwidth, bytes, count, duration, durationRange, listOf, mapped, milliseconds, oneIn, oneOf, optional, period, ppm, rate, text, yesNo } from './kinds.js'
+import {
+  bandwidth,
+  bytes,
+  count,
+  duration,
+  durationRange,
+  listOf,
+  mapped,
+  milliseconds,
+  oneIn,
+  oneOf,
+  optional,
+  period,
+  ppm,
+  rate,
+  text,
+  yesNo
+} from './kinds.js'
 import type { Kind } from './kinds.js'
 import { WORKLOADS } from './scenario.js'
 import type { ClientLoad, Clock, DiskSpeed, Expectation, SegmentSetup, StoreLoad } from './scenario.js'
@@ -71,54 +88,71 @@ export const tuningFields: Fields<NodeTuning> = {
 }
 
 /** Returns why a node would refuse this tuning: one message for each problem. */
-export function tuningProblems (given: Partial<NodeTuning>): string[] {
+export function tuningProblems(given: Partial<NodeTuning>): string[] {
   const problems: string[] = []
   const tuning = { ...defaultTuning, ...given }
   if (tuning.heartbeatMs * 2 > tuning.electionTimeoutMsMin) {
-    problems.push(`election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at least two heartbeats (${tuning.heartbeatMs}ms each)`)
+    problems.push(
+      `election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at least two heartbeats (${tuning.heartbeatMs}ms each)`
+    )
   }
   if (tuning.electionTimeoutMsMin > tuning.electionTimeoutMsMax) {
-    problems.push(`election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at most election-timeout-max (${tuning.electionTimeoutMsMax}ms)`)
+    problems.push(
+      `election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at most election-timeout-max (${tuning.electionTimeoutMsMax}ms)`
+    )
   }
   return [...problems, ...membershipOptionProblems(membershipOptionsOf(tuning))]
 }
 
-export const diskSpeed: Kind<DiskSpeed> = mapped(durationRange, ({ min, max }) => ({ flushUsMin: min, flushUsMax: max }), ({ flushUsMin, flushUsMax }) => ({ min: flushUsMin, max: flushUsMax }))
+export const diskSpeed: Kind<DiskSpeed> = mapped(
+  durationRange,
+  ({ min, max }) => ({ flushUsMin: min, flushUsMax: max }),
+  ({ flushUsMin, flushUsMax }) => ({ min: flushUsMin, max: flushUsMax })
+)
 
-export const clock: Kind<Clock> = form<Clock>({ offsetUs: defaulted('offset', duration, 0), driftPpm: defaulted('drift', ppm, 0) })
+export const clock: Kind<Clock> = form<Clock>({
+  offsetUs: defaulted('offset', duration, 0),
+  driftPpm: defaulted('drift', ppm, 0)
+})
 
 const weight = count(0, COUNT_MAX)
 
 interface WrittenLoad extends Omit<ClientLoad, 'timeoutUsMin' | 'timeoutUsMax'> {
-  readonly timeout: { readonly min: number, readonly max: number }
+  readonly timeout: { readonly min: number; readonly max: number }
 }
 
 /** The clients' load is written as a rate, such as `clients: 50/s`, or as a mapping. */
 export const clientLoad: Kind<ClientLoad> = mapped(
-  form<WrittenLoad>({
-    operationsPerSecond: required('rate', rate),
-    keys: defaulted('keys', count(1, 10_000), 8),
-    sets: defaulted('sets', weight, 5),
-    deletes: defaulted('deletes', weight, 1),
-    gets: defaulted('gets', weight, 4),
-    timeout: defaulted('timeout', durationRange, { min: 500_000, max: 4_000_000 }),
-    retries: defaulted('retries', count(0, 100), 0)
-  }, 'rate'),
+  form<WrittenLoad>(
+    {
+      operationsPerSecond: required('rate', rate),
+      keys: defaulted('keys', count(1, 10_000), 8),
+      sets: defaulted('sets', weight, 5),
+      deletes: defaulted('deletes', weight, 1),
+      gets: defaulted('gets', weight, 4),
+      timeout: defaulted('timeout', durationRange, { min: 500_000, max: 4_000_000 }),
+      retries: defaulted('retries', count(0, 100), 0)
+    },
+    'rate'
+  ),
   ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
   ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
 )
 
 interface WrittenStoreLoad extends Omit<StoreLoad, 'timeoutUsMin' | 'timeoutUsMax'> {
-  readonly timeout: { readonly min: number, readonly max: number }
+  readonly timeout: { readonly min: number; readonly max: number }
 }
 
 /** The store's load is written as a list of workloads, such as `store: [counters, locks]`, or as a mapping. */
 export const storeLoad: Kind<StoreLoad> = mapped(
-  form<WrittenStoreLoad>({
-    workloads: required('workloads', listOf(oneOf(WORKLOADS), 1, WORKLOADS.length)),
-    operationsPerSecond: defaulted('rate', rate, 100),
-    timeout: defaulted('timeout', durationRange, { min: 200_000, max: 2_000_000 })
-  }, 'workloads'),
+  form<WrittenStoreLoad>(
+    {
+      workloads: required('workloads', listOf(oneOf(WORKLOADS), 1, WORKLOADS.length)),
+      operationsPerSecond: defaulted('rate', rate, 100),
+      timeout: defaulted('timeout', durationRange, { min: 200_000, max: 2_000_000 })
+    },
+    'workloads'
+  ),
   ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
   ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
 )
@@ -136,7 +170,14 @@ export const segmentSetup: Kind<SegmentSetup> = form<SegmentSetup>({
 })
 
 /** What is expected of a run if its scenario file does not say otherwise. */
-export const defaultExpectation: Expectation = { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }
+export const defaultExpectation: Expectation = {
+  violated: [],
+  ended: {},
+  lost: [],
+  heals: true,
+  acknowledgedMin: 0,
+  masterChangesMax: undefined
+}
 
 export const expectation: Kind<Expectation> = form<Expectation>({
   violated: defaulted('violated', listOf(text(1, TEXT_SIZE_MAX), 0, NAMES_MAX), defaultExpectation.violated),
@@ -153,4 +194,3 @@ export const expectation: Kind<Expectation> = form<Expectation>({
  */
 export const TURN_US_DEFAULT = 20
 export const defaultDisk: DiskSpeed = { flushUsMin: 100, flushUsMax: 400 }
-

@@ -8,26 +8,35 @@ import { writeStep } from './step-form.js'
 const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]'
 
 /** Serializes a scenario as YAML, which `readScenario` parses back to an equal scenario. Default values are left out, except the duration. */
-export function writeScenario (scenario: Scenario): string {
+export function writeScenario(scenario: Scenario): string {
   const expected = expectation.write(scenario.expect)
   const lines = [
     HEADER,
     `name: ${writeText(scenario.name)}`,
     ...writeAbout(scenario.about),
     ...(scenario.seed === undefined ? [] : [`seed: ${writeText(scenario.seed)}`]),
-    ...[...writeFields(sizeFields, scenario), ...writeFields(setupFields, scenario)].map(([key, text]) => `${key}: ${text}`),
+    ...[...writeFields(sizeFields, scenario), ...writeFields(setupFields, scenario)].map(
+      ([key, text]) => `${key}: ${text}`
+    ),
     `duration: ${writeDuration(scenario.durationUs)}`,
     ...(scenario.steps.length === 0 ? [] : ['steps:']),
-    ...scenario.steps.flatMap((step, index) => writeStep(step, index).map((line, i) => `${i === 0 ? '  - ' : '    '}${line}`)),
+    ...scenario.steps.flatMap((step, index) =>
+      writeStep(step, index).map((line, i) => `${i === 0 ? '  - ' : '    '}${line}`)
+    ),
     ...(expected === expectation.write(defaultExpectation) ? [] : [`expect: ${expected}`])
   ]
   return `${lines.join('\n')}\n`
 }
 
 /** Writes the description as a YAML literal block if that preserves the text exactly. Otherwise it is written in double quotes. */
-function writeAbout (about: string): string[] {
+function writeAbout(about: string): string[] {
   if (about === '') return []
   const lines = about.split('\n')
-  const isLiteral = /^\S/.test(about) && !about.endsWith('\n') && lines.every((line) => /^[\t\x20-\x7e\xa0-\ud7ff\ue000-\ufefe]*$/.test(line))
-  return isLiteral ? ['about: |-', ...lines.map((line) => line === '' ? '' : `  ${line}`)] : [`about: ${JSON.stringify(about)}`]
+  const isLiteral =
+    /^\S/.test(about) &&
+    !about.endsWith('\n') &&
+    lines.every((line) => /^[\t\x20-\x7e\xa0-\ud7ff\ue000-\ufefe]*$/.test(line))
+  return isLiteral
+    ? ['about: |-', ...lines.map((line) => (line === '' ? '' : `  ${line}`))]
+    : [`about: ${JSON.stringify(about)}`]
 }

@@ -5,10 +5,10 @@ import type { Place, Report } from './problem.js'
 
 /** A YAML value with its position in the file. Scalars are kept as text, as they are written. Each `Kind` (kinds.ts) parses this text itself. */
 export type Located =
-  | { readonly kind: 'mapping', readonly at: Place, readonly entries: readonly LocatedEntry[] }
-  | { readonly kind: 'list', readonly at: Place, readonly items: readonly Located[] }
-  | { readonly kind: 'text', readonly at: Place, readonly text: string }
-  | { readonly kind: 'nothing', readonly at: Place }
+  | { readonly kind: 'mapping'; readonly at: Place; readonly entries: readonly LocatedEntry[] }
+  | { readonly kind: 'list'; readonly at: Place; readonly items: readonly Located[] }
+  | { readonly kind: 'text'; readonly at: Place; readonly text: string }
+  | { readonly kind: 'nothing'; readonly at: Place }
 
 export interface LocatedEntry {
   readonly key: string
@@ -26,7 +26,7 @@ const VALUES_MAX = 100_000
 const START: Place = { line: 1, column: 1 }
 
 /** Reads YAML 1.2. Returns undefined if the syntax is invalid, in which case there are no values to check. Never throws. */
-export function readTree (text: string, report: Report): Located | undefined {
+export function readTree(text: string, report: Report): Located | undefined {
   if (text.length > SCENARIO_SIZE_MAX) {
     report(START, `the file has ${text.length} characters; at most ${SCENARIO_SIZE_MAX} are allowed`)
     return undefined
@@ -45,7 +45,11 @@ export function readTree (text: string, report: Report): Located | undefined {
   // Duplicate keys are found in `Walker`, because the library's own check takes quadratic time.
   const documents = [...new Composer({ stringKeys: true, uniqueKeys: false }).compose(tokens, true, text.length)]
   let readable = documents.length === 1
-  if (!readable) report(placeAt(documents[1]?.range?.[0] ?? 0), 'the file holds several YAML documents; keep one, without "---" in between')
+  if (!readable)
+    report(
+      placeAt(documents[1]?.range?.[0] ?? 0),
+      'the file holds several YAML documents; keep one, without "---" in between'
+    )
   for (const problem of documents.flatMap(({ errors, warnings }) => [...errors, ...warnings])) {
     report(placeAt(problem.pos[0]), `YAML syntax: ${problem.message.trim().replace(/\s+/g, ' ')}`)
     readable = false
@@ -55,7 +59,7 @@ export function readTree (text: string, report: Report): Located | undefined {
 }
 
 /** Whether a syntax tree nests too deep. Not recursive, because a deep tree would overflow the stack. */
-function isTooDeep (token: CST.Token): boolean {
+function isTooDeep(token: CST.Token): boolean {
   const open: Array<readonly [token: CST.Token, depth: number]> = [[token, 0]]
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     const [each, depth] = next
@@ -80,19 +84,22 @@ class Walker {
   #left = VALUES_MAX
   #isTooLarge = false
 
-  constructor (placeAt: (offset: number) => Place, report: Report) {
+  constructor(placeAt: (offset: number) => Place, report: Report) {
     this.#placeAt = placeAt
     this.#report = report
   }
 
-  walk (document: Document.Parsed<ParsedNode, boolean>): Located | undefined {
+  walk(document: Document.Parsed<ParsedNode, boolean>): Located | undefined {
     const root = this.#locate(document.contents, START, 0)
     if (!this.#isTooLarge) return root
-    this.#report(START, `the file expands to more than ${VALUES_MAX} values, or nests deeper than ${DEPTH_MAX} levels; use fewer aliases`)
+    this.#report(
+      START,
+      `the file expands to more than ${VALUES_MAX} values, or nests deeper than ${DEPTH_MAX} levels; use fewer aliases`
+    )
     return undefined
   }
 
-  #locate (node: Node | undefined | null, parent: Place, depth: number): Located {
+  #locate(node: Node | undefined | null, parent: Place, depth: number): Located {
     const at = node?.range == null ? parent : this.#placeAt(node.range[0])
     if (--this.#left < 0 || depth > DEPTH_MAX) this.#isTooLarge = true
     if (this.#isTooLarge || node == null) return { kind: 'nothing', at }
@@ -105,13 +112,18 @@ class Walker {
     if (!isMap(node) && !isSeq(node) && !isScalar(node)) return { kind: 'nothing', at }
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node)
     if (isMap(node)) return { kind: 'mapping', at, entries: this.#entries(node.items, at, depth) }
-    if (isSeq(node)) return { kind: 'list', at, items: node.items.map((item) => this.#locate(nodeOf(item), at, depth + 1)) }
+    if (isSeq(node))
+      return { kind: 'list', at, items: node.items.map((item) => this.#locate(nodeOf(item), at, depth + 1)) }
     if (node.value === null) return { kind: 'nothing', at }
     // Numbers and "true" are kept as they are written, so that a request for the database key 007 does not become one for the key 7.
-    return { kind: 'text', at, text: typeof node.value === 'string' ? node.value : node.source ?? '' }
+    return { kind: 'text', at, text: typeof node.value === 'string' ? node.value : (node.source ?? '') }
   }
 
-  #entries (pairs: ReadonlyArray<{ readonly key: unknown, readonly value: unknown }>, parent: Place, depth: number): LocatedEntry[] {
+  #entries(
+    pairs: ReadonlyArray<{ readonly key: unknown; readonly value: unknown }>,
+    parent: Place,
+    depth: number
+  ): LocatedEntry[] {
     const seen = new Map<string, Place>()
     const entries: LocatedEntry[] = []
     for (const pair of pairs) {
@@ -131,14 +143,19 @@ class Walker {
   }
 }
 
-const nodeOf = (value: unknown): Node | undefined => isAlias(value) || isMap(value) || isSeq(value) || isScalar(value) ? value : undefined
+const nodeOf = (value: unknown): Node | undefined =>
+  isAlias(value) || isMap(value) || isSeq(value) || isScalar(value) ? value : undefined
 
 /** A short description of a value, for messages. */
-export function describe (located: Located): string {
+export function describe(located: Located): string {
   switch (located.kind) {
-    case 'mapping': return 'a mapping'
-    case 'list': return located.items.length === 0 ? 'an empty list' : `a list of ${located.items.length}`
-    case 'text': return quote(located.text)
-    case 'nothing': return 'nothing'
+    case 'mapping':
+      return 'a mapping'
+    case 'list':
+      return located.items.length === 0 ? 'an empty list' : `a list of ${located.items.length}`
+    case 'text':
+      return quote(located.text)
+    case 'nothing':
+      return 'nothing'
   }
 }

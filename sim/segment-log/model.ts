@@ -5,15 +5,21 @@ import { readRanges } from '../disk/range-reads.js'
 import { ReadFaults } from '../disk/read-faults.js'
 
 export class Violation extends Error {
-  constructor (invariant: 'durability' | 'reads' | 'errors' | 'progress' | 'space', text: string) {
+  constructor(invariant: 'durability' | 'reads' | 'errors' | 'progress' | 'space', text: string) {
     super(`${invariant}: ${text}`)
   }
 }
 
 type Reader = Pick<Disk, 'get'>
 
-const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean => one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
-const printed = (results: readonly RangeResult[]): string => results.map(({ entries, isExhausted }) => `${entries.map(({ key, value }) => idOf(key) + idOf(value)).join()} ${isExhausted}`).join()
+const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
+  one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
+const printed = (results: readonly RangeResult[]): string =>
+  results
+    .map(
+      ({ entries, isExhausted }) => `${entries.map(({ key, value }) => idOf(key) + idOf(value)).join()} ${isExhausted}`
+    )
+    .join()
 
 /** What the disk has acknowledged, and what it is still working on. Its checks throw a `Violation`. */
 export class Model {
@@ -24,24 +30,29 @@ export class Model {
   /** Whether a file was damaged, so that `corrupt` is an honest answer. */
   isDamaged = false
 
-  written (batch: readonly DiskOperation[]): void {
-    if (this.batches.shift() !== batch) throw new Violation('durability', 'a batch was acknowledged before an earlier one')
+  written(batch: readonly DiskOperation[]): void {
+    if (this.batches.shift() !== batch)
+      throw new Violation('durability', 'a batch was acknowledged before an earlier one')
     this.acknowledged.apply(batch)
   }
 
-  cleared (range: KeyRange): void {
+  cleared(range: KeyRange): void {
     this.clears.delete(range)
     this.acknowledged.apply(this.acknowledged.entries(range).map(({ key }) => ({ kind: 'delete', key })))
   }
 
   /** Accepts the errors that were planted, and reports of damage that name a file. */
-  checkError (error: unknown): void {
+  checkError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
-    if (error.message !== 'planted' && !(this.isDamaged && error.code === 'corrupt' && /segment \d+/.test(error.message))) throw new Violation('errors', `${error.code}: ${error.message}`)
+    if (
+      error.message !== 'planted' &&
+      !(this.isDamaged && error.code === 'corrupt' && /segment \d+/.test(error.message))
+    )
+      throw new Violation('errors', `${error.code}: ${error.message}`)
   }
 
   /** Null if the read fails for a good reason. */
-  #read (disk: Reader, key: Uint8Array): Uint8Array | undefined | null {
+  #read(disk: Reader, key: Uint8Array): Uint8Array | undefined | null {
     try {
       return disk.get(key)
     } catch (error) {
@@ -51,36 +62,56 @@ export class Model {
   }
 
   /** What readers have to see now. How far the clears have got is up to the disk. */
-  visible (disk: Reader): ByteMap {
+  visible(disk: Reader): ByteMap {
     const visible = this.acknowledged.fork()
-    for (const range of this.clears) visible.apply(visible.entries(range).filter(({ key }) => this.#read(disk, key) === undefined).map(({ key }) => ({ kind: 'delete', key })))
+    for (const range of this.clears)
+      visible.apply(
+        visible
+          .entries(range)
+          .filter(({ key }) => this.#read(disk, key) === undefined)
+          .map(({ key }) => ({ kind: 'delete', key }))
+      )
     return visible
   }
 
-  checkGet (disk: Reader, expected: ByteMap, key: Buffer): void {
+  checkGet(disk: Reader, expected: ByteMap, key: Buffer): void {
     const found = this.#read(disk, key)
-    if (found !== null && !isSame(found, expected.get(key))) throw new Violation('reads', `key ${key.toString('hex')} does not have its acknowledged value`)
+    if (found !== null && !isSame(found, expected.get(key)))
+      throw new Violation('reads', `key ${key.toString('hex')} does not have its acknowledged value`)
   }
 
-  checkRanges (found: readonly RangeResult[] | DiskError, expected: ByteMap, reads: readonly RangeRead[]): void {
+  checkRanges(found: readonly RangeResult[] | DiskError, expected: ByteMap, reads: readonly RangeRead[]): void {
     if (found instanceof DiskError) this.checkError(found)
-    else if (printed(found) !== printed(readRanges(expected, new ReadFaults(), reads))) throw new Violation('reads', 'a range does not have the entries of its moment')
+    else if (printed(found) !== printed(readRanges(expected, new ReadFaults(), reads)))
+      throw new Violation('reads', 'a range does not have the entries of its moment')
   }
 
   /**
    * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each clear.
    * @returns false if damage hides which it is
    */
-  checkRestart (disk: Reader, keys: readonly Buffer[]): boolean {
+  checkRestart(disk: Reader, keys: readonly Buffer[]): boolean {
     const found = keys.map((key) => ({ key, value: this.#read(disk, key) }))
     const next = this.batches[0] ?? []
     const withNext = this.acknowledged.fork()
     withNext.apply(next)
     const mayBeCleared = (key: Buffer): boolean => [...this.clears].some((range) => touches([{ key }], range))
-    const wrongIn = (state: ByteMap): Buffer | undefined => found.find(({ key, value }) => value !== null && !isSame(value, state.get(key)) && !(value === undefined && mayBeCleared(key)))?.key
+    const wrongIn = (state: ByteMap): Buffer | undefined =>
+      found.find(
+        ({ key, value }) =>
+          value !== null && !isSame(value, state.get(key)) && !(value === undefined && mayBeCleared(key))
+      )?.key
     const wrong = wrongIn(this.acknowledged)
-    if (wrong !== undefined && wrongIn(withNext) !== undefined) throw new Violation('durability', `after a restart, key ${wrong.toString('hex')} does not have its acknowledged value`)
-    this.acknowledged.apply(found.flatMap(({ key, value }): DiskOperation[] => value === null ? [] : [value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }]))
+    if (wrong !== undefined && wrongIn(withNext) !== undefined)
+      throw new Violation(
+        'durability',
+        `after a restart, key ${wrong.toString('hex')} does not have its acknowledged value`
+      )
+    this.acknowledged.apply(
+      found.flatMap(({ key, value }): DiskOperation[] =>
+        value === null ? [] : [value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }]
+      )
+    )
     this.batches.length = 0
     this.clears.clear()
     return !found.some(({ key, value }) => value === null && next.some((operation) => key.equals(operation.key)))

@@ -23,13 +23,16 @@ export interface LogRunResult {
 }
 
 /** Runs one seed. */
-export function runLog (seed: number): LogRunResult {
+export function runLog(seed: number): LogRunResult {
   const run = new LogRun(new Prng(`segment log ${seed}`))
   let violation: string | undefined
   try {
     run.run()
   } catch (error) {
-    violation = error instanceof Violation ? error.message : `no-exception: ${error instanceof Error ? error.stack : String(error)}`
+    violation =
+      error instanceof Violation
+        ? error.message
+        : `no-exception: ${error instanceof Error ? error.stack : String(error)}`
   }
   return { violation, counts: { ...run.counts, ...run.files.counts }, traceHash: run.database.digest() }
 }
@@ -46,29 +49,36 @@ class LogRun {
   #disk!: SegmentLog
   /** `starting` lasts until a process's first write is durable: a node shows nothing before that. `over`: damage has ended the run. */
   #state: 'starting' | 'running' | 'failed' | 'over' = 'starting'
-  #snapshots: Array<{ readonly snapshot: DiskSnapshot, readonly expected: ByteMap }> = []
+  #snapshots: Array<{ readonly snapshot: DiskSnapshot; readonly expected: ByteMap }> = []
   #readCount = 0
 
-  constructor (random: Prng) {
+  constructor(random: Prng) {
     this.#random = random
     this.#workload = new Workload(random)
     this.#options = drawOptions(random)
-    const deferring = (usual: number) => (step: () => void): void => { this.#time.at(this.#time.now + random.between(1, random.chance(1, 20) ? 30 * usual : usual), step) }
+    const deferring =
+      (usual: number) =>
+      (step: () => void): void => {
+        this.#time.at(this.#time.now + random.between(1, random.chance(1, 20) ? 30 * usual : usual), step)
+      }
     this.files = new VirtualFiles(deferring(10), random)
     this.database = new VirtualDisk({ defer: deferring(2 << random.below(7)), clearKeysMax: 4 })
   }
 
-  run (): void {
+  run(): void {
     const random = this.#random
     const old = this.#workload.oldRecords()
-    this.database.write(old, () => { this.#model.acknowledged.apply(old) })
+    this.database.write(old, () => {
+      this.#model.acknowledged.apply(old)
+    })
     this.#drain()
     this.#start()
     const faultGap = 10 << random.below(6)
     const damageAt = random.chance(1, 3) ? random.below(ACTION_COUNT) : Infinity
     for (let action = 0; action < ACTION_COUNT && !this.#isOver; action++) {
       if (action === damageAt) this.#damage()
-      if (random.chance(1, this.#state === 'running' && (action < damageAt || action > damageAt + 20) ? faultGap : 8)) this.#fault()
+      if (random.chance(1, this.#state === 'running' && (action < damageAt || action > damageAt + 20) ? faultGap : 8))
+        this.#fault()
       else if (this.#state === 'running') this.#request()
       if (random.chance(1, 30)) this.#heal()
       for (let steps = random.below(4); steps > 0 && !this.#isOver; steps--) this.#step()
@@ -76,19 +86,20 @@ class LogRun {
     if (!this.#isOver) this.#end()
   }
 
-  get #isOver (): boolean {
+  get #isOver(): boolean {
     return this.#state === 'over'
   }
 
-  #step (): boolean {
+  #step(): boolean {
     return this.#time.step(this.#time.now + 10_000)
   }
 
-  #drain (): void {
-    for (let steps = 0; this.#step(); steps++) if (steps > SETTLING_STEPS_MAX) throw new Violation('progress', 'the disk never comes to rest')
+  #drain(): void {
+    for (let steps = 0; this.#step(); steps++)
+      if (steps > SETTLING_STEPS_MAX) throw new Violation('progress', 'the disk never comes to rest')
   }
 
-  #start (): void {
+  #start(): void {
     this.files.readFailure = undefined
     this.#snapshots = []
     this.#readCount = 0
@@ -98,62 +109,81 @@ class LogRun {
       return
     }
     try {
-      this.#disk = new SegmentLog({ database: this.database, files: this.files, log: silentLogger, freshSalt: this.#random.uint32() }, this.#options)
+      this.#disk = new SegmentLog(
+        { database: this.database, files: this.files, log: silentLogger, freshSalt: this.#random.uint32() },
+        this.#options
+      )
     } catch (error) {
       this.#model.checkError(error)
       this.counts.refusedStarts++
       return
     }
     this.#state = 'starting'
-    this.#disk.write([], this.#unlessFailed(() => {
-      this.files.readFailure = undefined
-      this.#state = this.#model.checkRestart(this.#disk, this.#workload.keys) ? 'running' : 'over'
-    }))
+    this.#disk.write(
+      [],
+      this.#unlessFailed(() => {
+        this.files.readFailure = undefined
+        this.#state = this.#model.checkRestart(this.#disk, this.#workload.keys) ? 'running' : 'over'
+      })
+    )
   }
 
-  #unlessFailed (succeeded: () => void): DiskDone {
+  #unlessFailed(succeeded: () => void): DiskDone {
     return (error) => {
       if (error !== undefined) {
         this.#model.checkError(error)
         this.#state = 'failed'
-      } else if (this.#state === 'failed') throw new Violation('durability', 'a change was acknowledged after another had failed')
+      } else if (this.#state === 'failed')
+        throw new Violation('durability', 'a change was acknowledged after another had failed')
       else succeeded()
     }
   }
 
-  #crash (how: 'killed' | 'without power'): void {
+  #crash(how: 'killed' | 'without power'): void {
     this.counts[this.#state === 'starting' ? 'crashesInStarts' : 'crashes']++
     this.files.crash(how)
     this.database.crash('tail', this.#random)
     this.#start()
   }
 
-  #fault (): void {
+  #fault(): void {
     const planted = new DiskError('write_failed', 'planted')
     switch (this.#random.below(11)) {
-      case 0: this.files.isFull = true; this.database.availableBytes = 0; return
-      case 1: this.database.stall(true); return
-      case 2: this.files.nextWriteFailure = planted; return
-      case 3: this.database.failNextWrite(planted, { reachesDisk: this.#random.chance(1, 2) }); return
-      case 4: this.files.readFailure = new DiskError('read_failed', 'planted'); return
-      default: this.#crash(this.#random.chance(1, 2) ? 'killed' : 'without power')
+      case 0:
+        this.files.isFull = true
+        this.database.availableBytes = 0
+        return
+      case 1:
+        this.database.stall(true)
+        return
+      case 2:
+        this.files.nextWriteFailure = planted
+        return
+      case 3:
+        this.database.failNextWrite(planted, { reachesDisk: this.#random.chance(1, 2) })
+        return
+      case 4:
+        this.files.readFailure = new DiskError('read_failed', 'planted')
+        return
+      default:
+        this.#crash(this.#random.chance(1, 2) ? 'killed' : 'without power')
     }
   }
 
-  #heal (): void {
+  #heal(): void {
     this.files.isFull = false
     this.database.availableBytes = Infinity
     this.files.readFailure = undefined
     this.database.stall(false)
   }
 
-  #damage (): void {
+  #damage(): void {
     this.counts.damages++
     this.#model.isDamaged = true
     this.files.damage(FILE_DAMAGES[this.#random.below(FILE_DAMAGES.length)] ?? 'flipped-bit')
   }
 
-  #request (): void {
+  #request(): void {
     const [disk, model, random] = [this.#disk, this.#model, this.#random]
     const drawn = random.below(100)
     if (drawn < 60) {
@@ -167,56 +197,84 @@ class LogRun {
     else {
       const range = this.#workload.range()
       model.clears.add(range)
-      disk.clear(range, this.#unlessFailed(() => { model.cleared(range) }))
+      disk.clear(
+        range,
+        this.#unlessFailed(() => {
+          model.cleared(range)
+        })
+      )
     }
   }
 
-  #write (batch: readonly DiskOperation[]): void {
+  #write(batch: readonly DiskOperation[]): void {
     this.counts.batches++
     this.#model.batches.push(batch)
-    this.#disk.write(batch, this.#unlessFailed(() => { this.#model.written(batch) }))
+    this.#disk.write(
+      batch,
+      this.#unlessFailed(() => {
+        this.#model.written(batch)
+      })
+    )
   }
 
-  #readSnapshot (): void {
+  #readSnapshot(): void {
     const open = this.#snapshots[this.#random.below(2)]
     if (open === undefined) return
     this.#model.checkGet(open.snapshot, open.expected, this.#workload.key())
     this.#readRanges(open.expected, open.snapshot)
   }
 
-  #readRanges (expected: ByteMap, snapshot?: DiskSnapshot): void {
+  #readRanges(expected: ByteMap, snapshot?: DiskSnapshot): void {
     const reads = this.#workload.reads()
     this.#readCount++
-    this.#disk.readRanges(reads, (found) => {
-      this.#readCount--
-      const isClosed = snapshot !== undefined && !this.#snapshots.some((open) => open.snapshot === snapshot)
-      if (!(isClosed && found instanceof DiskError && found.code === 'closed')) this.#model.checkRanges(found, expected, reads)
-    }, snapshot)
+    this.#disk.readRanges(
+      reads,
+      (found) => {
+        this.#readCount--
+        const isClosed = snapshot !== undefined && !this.#snapshots.some((open) => open.snapshot === snapshot)
+        if (!(isClosed && found instanceof DiskError && found.code === 'closed'))
+          this.#model.checkRanges(found, expected, reads)
+      },
+      snapshot
+    )
   }
 
   /** Without further faults every request ends, nothing is lost in one more power failure, and the space of dead values is freed. */
-  #end (): void {
+  #end(): void {
     const model = this.#model
     this.#heal()
     this.#drain()
     if (this.#isOver) return
-    if (this.#state === 'starting' || (this.#state === 'running' && model.batches.length + model.clears.size + this.#readCount > 0)) throw new Violation('progress', 'a request was never answered')
+    if (
+      this.#state === 'starting' ||
+      (this.#state === 'running' && model.batches.length + model.clears.size + this.#readCount > 0)
+    )
+      throw new Violation('progress', 'a request was never answered')
     this.#crash('without power')
     this.#drain()
     if (model.isDamaged) return
     this.#checkSpace()
     // The segment that is being written is never emptied, so two more are filled.
-    const filler: DiskOperation = { kind: 'put', key: this.#workload.key(), value: Buffer.alloc(this.#options.segmentBytes) }
-    for (const batch of [[filler], [filler], this.#workload.keys.map((key): DiskOperation => ({ kind: 'delete', key }))]) {
+    const filler: DiskOperation = {
+      kind: 'put',
+      key: this.#workload.key(),
+      value: Buffer.alloc(this.#options.segmentBytes)
+    }
+    for (const batch of [
+      [filler],
+      [filler],
+      this.#workload.keys.map((key): DiskOperation => ({ kind: 'delete', key }))
+    ]) {
       this.#write(batch)
       this.#drain()
     }
     this.#checkSpace()
     const [oldest = 0] = this.files.list()
-    if (this.database.contents(REFERRERS_RANGE).some(({ key }) => Buffer.from(key).readUInt32BE(1) < oldest)) throw new Violation('space', 'a list of referrers has outlived its segment')
+    if (this.database.contents(REFERRERS_RANGE).some(({ key }) => Buffer.from(key).readUInt32BE(1) < oldest))
+      throw new Violation('space', 'a list of referrers has outlived its segment')
   }
 
-  #checkSpace (): void {
+  #checkSpace(): void {
     const { acknowledged } = this.#model
     for (let tick = 0; tick < SETTLING_TICKS; tick++) {
       this.#readRanges(acknowledged)
@@ -225,7 +283,11 @@ class LogRun {
     }
     for (const key of this.#workload.keys) this.#model.checkGet(this.#disk, acknowledged, key)
     const liveBytes = this.#workload.keys.reduce((sum, key) => sum + (acknowledged.get(key)?.length ?? 0), 0)
-    const takenBytes = this.files.list().slice(0, -2).reduce((sum, segment) => sum + this.files.sizeOf(segment), 0)
-    if (takenBytes > 3 * liveBytes) throw new Violation('space', `${liveBytes} bytes of values take ${takenBytes} in ended segments`)
+    const takenBytes = this.files
+      .list()
+      .slice(0, -2)
+      .reduce((sum, segment) => sum + this.files.sizeOf(segment), 0)
+    if (takenBytes > 3 * liveBytes)
+      throw new Violation('space', `${liveBytes} bytes of values take ${takenBytes} in ended segments`)
   }
 }

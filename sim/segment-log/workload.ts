@@ -8,11 +8,19 @@ const LARGE_BYTES = 64
 const LOG_KEY_COUNT = 8
 
 /** Sizes so small that a few hundred batches go through dozens of segments. */
-export function drawOptions (random: Prng): SegmentLogOptions {
+export function drawOptions(random: Prng): SegmentLogOptions {
   const checkpointBytes = 256 << random.below(8)
   return {
-    segmentBytes: 512 << random.below(5), largeValueBytes: LARGE_BYTES, extentBytesMin: 24, checkpointBytes, overlayBytesMax: checkpointBytes * random.between(2, 8),
-    replayedSegmentsMax: random.between(2, 8), spareCountMax: random.below(4), youngCount: random.below(4), moveBytes: 64 << random.below(5), bulkCountMin: 4
+    segmentBytes: 512 << random.below(5),
+    largeValueBytes: LARGE_BYTES,
+    extentBytesMin: 24,
+    checkpointBytes,
+    overlayBytesMax: checkpointBytes * random.between(2, 8),
+    replayedSegmentsMax: random.between(2, 8),
+    spareCountMax: random.below(4),
+    youngCount: random.below(4),
+    moveBytes: 64 << random.below(5),
+    bulkCountMin: 4
   }
 }
 
@@ -25,71 +33,86 @@ export class Workload {
   readonly #isUniform: boolean
   readonly #payloads: Buffer[] = []
 
-  constructor (random: Prng) {
+  constructor(random: Prng) {
     this.#random = random
     this.#dataKeyCount = random.between(4, 120)
     this.#isUniform = random.chance(1, 8)
-    const numbered = (prefix: number, length: number): Buffer[] => Array.from({ length }, (_, number) => Buffer.of(prefix, number))
+    const numbered = (prefix: number, length: number): Buffer[] =>
+      Array.from({ length }, (_, number) => Buffer.of(prefix, number))
     this.keys = [...numbered(KEY_PREFIX.log, LOG_KEY_COUNT), ...numbered(KEY_PREFIX.data, this.#dataKeyCount)]
   }
 
-  key (): Buffer {
+  key(): Buffer {
     return this.keys[this.#random.below(this.keys.length)] as Buffer
   }
 
   /** Low keys are written far more often, so old segments keep a few live values. */
-  #dataKey (): Buffer {
+  #dataKey(): Buffer {
     return Buffer.of(KEY_PREFIX.data, this.#random.below(1 + this.#random.below(this.#dataKeyCount)))
   }
 
-  #bytes (min: number, max: number): Buffer {
+  #bytes(min: number, max: number): Buffer {
     const bytes = Buffer.allocUnsafe(this.#random.between(min, max))
     for (let at = 0; at < bytes.length; at++) bytes[at] = this.#random.uint32()
     return bytes
   }
 
   /** What a version without segments may have left: values of any size, each with a format byte after its checksum. */
-  oldRecords (): DiskOperation[] {
-    return Array.from({ length: this.#random.below(40) }, () => ({ kind: 'put', key: this.key(), value: this.#bytes(5, 300).fill(0, 4, 5) }))
+  oldRecords(): DiskOperation[] {
+    return Array.from({ length: this.#random.below(40) }, () => ({
+      kind: 'put',
+      key: this.key(),
+      value: this.#bytes(5, 300).fill(0, 4, 5)
+    }))
   }
 
-  batch (): DiskOperation[] {
+  batch(): DiskOperation[] {
     if (this.#isUniform) return [{ kind: 'put', key: this.#dataKey(), value: this.#bytes(40, 40) }]
     return Array.from({ length: this.#random.below(7) }, () => this.#operation())
   }
 
-  #operation (): DiskOperation {
+  #operation(): DiskOperation {
     const random = this.#random
     switch (random.below(6)) {
-      case 0: return { kind: 'delete', key: this.key() }
-      case 1: return { kind: 'put', key: this.#dataKey(), value: this.#bytes(0, LARGE_BYTES) }
-      case 2: return { kind: 'put', key: this.key(), value: this.#bytes(20, 300) }
+      case 0:
+        return { kind: 'delete', key: this.key() }
+      case 1:
+        return { kind: 'put', key: this.#dataKey(), value: this.#bytes(0, LARGE_BYTES) }
+      case 2:
+        return { kind: 'put', key: this.key(), value: this.#bytes(20, 300) }
       case 3: {
         const payload = this.#bytes(LARGE_BYTES, 400)
         this.#payloads.push(payload)
         return new PutOfParts(Buffer.of(KEY_PREFIX.log, random.below(LOG_KEY_COUNT)), [this.#bytes(1, 12), payload])
       }
-      default: return new PutOfParts(this.#dataKey(), Array.from({ length: random.between(1, 2) }, () => [this.#bytes(0, 12), this.#view()]).flat())
+      default:
+        return new PutOfParts(
+          this.#dataKey(),
+          Array.from({ length: random.between(1, 2) }, () => [this.#bytes(0, 12), this.#view()]).flat()
+        )
     }
   }
 
   /** A part of a recent payload, or of one whose segment may be gone. */
-  #view (): Uint8Array {
+  #view(): Uint8Array {
     const random = this.#random
     const payload = this.#payloads.at(-1 - random.below(random.chance(1, 2) ? 3 : 30)) ?? this.#bytes(LARGE_BYTES, 400)
     const start = random.below(payload.length - LARGE_BYTES + 1)
     return payload.subarray(start, random.between(start + LARGE_BYTES, payload.length))
   }
 
-  range (): KeyRange {
+  range(): KeyRange {
     const [from, to] = [this.key(), this.key()].sort((one, other) => one.compare(other)) as [Buffer, Buffer]
     return { from, to }
   }
 
-  reads (): RangeRead[] {
+  reads(): RangeRead[] {
     const random = this.#random
     return Array.from({ length: random.below(4) }, () => ({
-      ...random.chance(1, 4) ? { from: Buffer.of(0), to: Buffer.of(0xff) } : this.range(), reverse: random.chance(1, 2), countMax: 1 << random.below(8), bytesMax: 8 << random.below(12)
+      ...(random.chance(1, 4) ? { from: Buffer.of(0), to: Buffer.of(0xff) } : this.range()),
+      reverse: random.chance(1, 2),
+      countMax: 1 << random.below(8),
+      bytesMax: 8 << random.below(12)
     }))
   }
 }

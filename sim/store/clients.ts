@@ -1,6 +1,17 @@
 import { outcomeByCode } from '../../src/base/index.js'
 import type { KvErrorCode, PeerId } from '../../src/base/index.js'
-import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, SnapshotAnswer, SnapshotRequest, StoreApi, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
+import type {
+  ClearAnswer,
+  ClearRequest,
+  CountAnswer,
+  ScanAnswer,
+  ScanRequest,
+  SnapshotAnswer,
+  SnapshotRequest,
+  StoreApi,
+  StoreOptions,
+  TransactionAnswer
+} from '../../src/ports/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { show } from './text.js'
@@ -27,7 +38,7 @@ export type ClearCall = Call<ClearRequest, ClearAnswer>
 export type CountCall = Call<number, CountAnswer>
 
 /** `answered`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been applied, but at most once. */
-export function outcomeOf ({ answer }: Call): 'answered' | 'unchanged' | 'unknown' {
+export function outcomeOf({ answer }: Call): 'answered' | 'unchanged' | 'unknown' {
   if (answer === undefined) return 'unknown'
   return answer.kind === 'failed' ? outcomeByCode[answer.detail.code] : 'answered'
 }
@@ -36,7 +47,15 @@ export const describeCall = ({ number, request, isLocal, through, calledUs, retu
   `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${answer === undefined ? 'never answered' : `answered at ${returnedUs / 1000} ms with ${show(answer)}`}`
 
 /** The workloads send only valid requests, so these answers are faults of the store. */
-export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set(['internal', 'bad_request', 'keys_apart', 'batch_too_large', 'key_too_large', 'value_too_large', 'not_implemented'])
+export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
+  'internal',
+  'bad_request',
+  'keys_apart',
+  'batch_too_large',
+  'key_too_large',
+  'value_too_large',
+  'not_implemented'
+])
 
 /** Sends the workloads' requests to nodes, and records them with their answers and times. */
 export class StoreClients {
@@ -47,62 +66,104 @@ export class StoreClients {
   readonly #world: World
   readonly #broken: (text: string) => void
   /** The calls without an answer, each with its node and the function that ends it. */
-  readonly #waiting = new Map<Call, { readonly node: VirtualNode, readonly over: () => void }>()
+  readonly #waiting = new Map<Call, { readonly node: VirtualNode; readonly over: () => void }>()
   #count = 0
   #lastFailed: Call | undefined
 
   /** @param broken called when a client sees something that the API does not allow */
-  constructor (world: World, broken: (text: string) => void) {
+  constructor(world: World, broken: (text: string) => void) {
     this.#world = world
     this.#broken = broken
   }
 
   /** The last call that failed, as text. It tells why a client is stuck. */
-  get lastFailure (): string {
+  get lastFailure(): string {
     return this.#lastFailed === undefined ? 'no request has failed' : describeCall(this.#lastFailed)
   }
 
-  get waitingCount (): number {
+  get waitingCount(): number {
     return this.#waiting.size
   }
 
   /** In this method and the next four, `over` is called in an event of its own, when the answer has come or the process has ended. */
-  transact (node: VirtualNode, request: Transaction, options: StoreOptions, over: (call: TransactionCall) => void): void {
-    this.transactions.push(this.#send(node, request, options, over, (store, answer) => { store.transact(request, options, answer) }))
+  transact(
+    node: VirtualNode,
+    request: Transaction,
+    options: StoreOptions,
+    over: (call: TransactionCall) => void
+  ): void {
+    this.transactions.push(
+      this.#send(node, request, options, over, (store, answer) => {
+        store.transact(request, options, answer)
+      })
+    )
   }
 
-  scan (node: VirtualNode, request: ScanRequest, options: StoreOptions, over: (call: ScanCall) => void): void {
-    this.pages.push(this.#send(node, request, options, over, (store, answer) => { store.scan(request, options, answer) }))
+  scan(node: VirtualNode, request: ScanRequest, options: StoreOptions, over: (call: ScanCall) => void): void {
+    this.pages.push(
+      this.#send(node, request, options, over, (store, answer) => {
+        store.scan(request, options, answer)
+      })
+    )
   }
 
-  clear (node: VirtualNode, request: ClearRequest, options: StoreOptions, over: (call: ClearCall) => void): void {
-    this.clears.push(this.#send(node, request, options, over, (store, answer) => { store.clear(request, options, answer) }))
+  clear(node: VirtualNode, request: ClearRequest, options: StoreOptions, over: (call: ClearCall) => void): void {
+    this.clears.push(
+      this.#send(node, request, options, over, (store, answer) => {
+        store.clear(request, options, answer)
+      })
+    )
   }
 
-  countKeys (node: VirtualNode, database: number, options: StoreOptions, over: (call: CountCall) => void): void {
-    this.counts.push(this.#send(node, database, options, over, (store, answer) => { store.count(database, options, answer) }))
+  countKeys(node: VirtualNode, database: number, options: StoreOptions, over: (call: CountCall) => void): void {
+    this.counts.push(
+      this.#send(node, database, options, over, (store, answer) => {
+        store.count(database, options, answer)
+      })
+    )
   }
 
-  snapshot (node: VirtualNode, request: SnapshotRequest, options: StoreOptions, over: (call: Call<SnapshotRequest, SnapshotAnswer>) => void): void {
-    this.#send(node, request, options, over, (store, answer) => { store.snapshot(request, options, answer) })
+  snapshot(
+    node: VirtualNode,
+    request: SnapshotRequest,
+    options: StoreOptions,
+    over: (call: Call<SnapshotRequest, SnapshotAnswer>) => void
+  ): void {
+    this.#send(node, request, options, over, (store, answer) => {
+      store.snapshot(request, options, answer)
+    })
   }
 
-  #send<Request, Answered extends Answer> (
-    node: VirtualNode, request: Request, options: StoreOptions, over: (call: Call<Request, Answered>) => void, ask: (store: StoreApi, answer: (answer: Answered) => void) => void
+  #send<Request, Answered extends Answer>(
+    node: VirtualNode,
+    request: Request,
+    options: StoreOptions,
+    over: (call: Call<Request, Answered>) => void,
+    ask: (store: StoreApi, answer: (answer: Answered) => void) => void
   ): Call<Request, Answered> {
     const { events } = this.#world
     const call: Call<Request, Answered> = {
-      number: this.#count++, request, isLocal: options.consistency === 'local', through: node.name, peer: node.peer, calledUs: events.nowUs, returnedUs: Infinity, answer: undefined
+      number: this.#count++,
+      request,
+      isLocal: options.consistency === 'local',
+      through: node.name,
+      peer: node.peer,
+      calledUs: events.nowUs,
+      returnedUs: Infinity,
+      answer: undefined
     }
     const end = (): void => {
       this.#waiting.delete(call)
-      events.after(1, () => { over(call) })
+      events.after(1, () => {
+        over(call)
+      })
     }
     const store = node.clientStore
     if (store === undefined) throw new Error(`${node.name} takes no requests`)
     this.#waiting.set(call, { node, over: end })
     ask(store, (answer) => {
-      if (!this.#waiting.has(call)) return this.#broken(`${describeCall(call)} was answered again, with ${show(answer)}`)
+      if (!this.#waiting.has(call))
+        return this.#broken(`${describeCall(call)} was answered again, with ${show(answer)}`)
       call.answer = answer
       call.returnedUs = events.nowUs
       if (answer.kind === 'failed') this.#lastFailed = call
@@ -113,7 +174,7 @@ export class StoreClients {
   }
 
   /** A process has ended: its open requests are never answered. */
-  nodeEnded (node: VirtualNode): void {
+  nodeEnded(node: VirtualNode): void {
     for (const waiting of this.#waiting.values()) if (waiting.node === node) waiting.over()
   }
 }

@@ -1,5 +1,5 @@
 /** `Map.groupBy`, which Node.js 20 lacks. */
-export function groupBy<Item, Name> (items: Iterable<Item>, nameOf: (item: Item) => Name): Map<Name, Item[]> {
+export function groupBy<Item, Name>(items: Iterable<Item>, nameOf: (item: Item) => Name): Map<Name, Item[]> {
   const groups = new Map<Name, Item[]>()
   for (const item of items) {
     const name = nameOf(item)

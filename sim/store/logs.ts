@@ -17,15 +17,16 @@ export class Logs {
   readonly #committedTerm: (partition: number, index: number) => number | undefined
 
   /** @param committedTerm the term of the committed entry at an index, or undefined if none is known to be committed there */
-  constructor (committedTerm: (partition: number, index: number) => number | undefined) {
+  constructor(committedTerm: (partition: number, index: number) => number | undefined) {
     this.#committedTerm = committedTerm
   }
 
   /** Takes the entries of a batch that is passed to a disk. @returns those that are new */
-  submitted (atUs: number, operations: readonly DiskOperation[]): LoggedEntry[] {
+  submitted(atUs: number, operations: readonly DiskOperation[]): LoggedEntry[] {
     const added: LoggedEntry[] = []
     for (const operation of operations) {
-      const place = operation.kind === 'put' && operation.key[0] === LOG_PREFIX ? parseMetaKey(operation.key) : undefined
+      const place =
+        operation.kind === 'put' && operation.key[0] === LOG_PREFIX ? parseMetaKey(operation.key) : undefined
       if (operation.kind !== 'put' || place?.kind !== 'log' || place.partition === SYSTEM_PARTITION) continue
       const payload = verifiedPayload(operation.key, operation.value)
       if (payload.length === 0) continue // marks a truncation
@@ -41,7 +42,7 @@ export class Logs {
   }
 
   /** The committed entry at an index, or undefined if there is none yet. */
-  committed (partition: number, index: number): LoggedEntry | undefined {
+  committed(partition: number, index: number): LoggedEntry | undefined {
     return this.#entries.get(`${partition} ${index} ${this.#committedTerm(partition, index)}`)
   }
 }

@@ -60,19 +60,29 @@ export class StoreRun {
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
 
-  constructor (context: StoreContext) {
+  constructor(context: StoreContext) {
     const { world, seed, scenario, load, observer } = context
     this.#context = context
-    this.#stage = { world, seed, load, paddedOneIn: scenario.segments?.paddedOneIn ?? 0, clients: new StoreClients(world, this.#broken), totals: this.totals, isClosing: false, busyCount: 0 }
+    this.#stage = {
+      world,
+      seed,
+      load,
+      paddedOneIn: scenario.segments?.paddedOneIn ?? 0,
+      clients: new StoreClients(world, this.#broken),
+      totals: this.totals,
+      isClosing: false,
+      busyCount: 0
+    }
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
     this.#model = new Model(this.#logs, scenario.partitions, this.totals)
     if (!this.#has('upgrade')) return
     // A node that comes late is of the next version, because an older one could not join after the upgrade.
     world.commandLevel = NEXT_LEVEL
-    for (const node of world.nodes.values()) if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name)) node.commandLevel = NEXT_LEVEL
+    for (const node of world.nodes.values())
+      if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name)) node.commandLevel = NEXT_LEVEL
   }
 
-  #has (...workloads: Workload[]): boolean {
+  #has(...workloads: Workload[]): boolean {
     return workloads.some((workload) => this.#context.load.workloads.includes(workload))
   }
 
@@ -84,19 +94,24 @@ export class StoreRun {
 
   readonly #report: Report = this.#violate
 
-  readonly #broken = (text: string): void => { this.#violate('client-contract', this.#nowUs, text) }
+  readonly #broken = (text: string): void => {
+    this.#violate('client-contract', this.#nowUs, text)
+  }
 
-  get #nowUs (): number {
+  get #nowUs(): number {
     return this.#context.world.events.nowUs
   }
 
   /** Starts the workloads. To be called after the warm-up. */
-  start (): void {
+  start(): void {
     const stage = this.#stage
     if (this.#has('transactions', 'expiry')) runTransactions(stage)
     if (this.#has('transactions', 'clears')) runClears(stage)
     if (this.#has('scans')) runScans(stage, this.#scans)
-    if (this.#has('backups')) this.#snapshots = runBackups(stage, (text) => { this.#reportAny('backup', text) })
+    if (this.#has('backups'))
+      this.#snapshots = runBackups(stage, (text) => {
+        this.#reportAny('backup', text)
+      })
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('locks')) this.#locks = runLocks(stage)
@@ -108,47 +123,61 @@ export class StoreRun {
     sample()
   }
 
-  #checkLevel (): void {
+  #checkLevel(): void {
     const { world } = this.#context
     const drivers = world.running().flatMap(({ driver }) => driver ?? [])
     if (!drivers.some((driver) => driver.status().level.cluster === NEXT_LEVEL)) return
     this.totals.add('upgrade: samples at the next level')
-    const isMember = ({ peer }: VirtualNode): boolean => drivers.every((driver) => driver.map()?.members.some((each) => each.peer === peer) !== false)
+    const isMember = ({ peer }: VirtualNode): boolean =>
+      drivers.every((driver) => driver.map()?.members.some((each) => each.peer === peer) !== false)
     const old = [...world.nodes.values()].find((node) => node.commandLevel !== NEXT_LEVEL && isMember(node))
-    if (old !== undefined) this.#report('upgrade', this.#nowUs, `the cluster has a level that its member ${old.name} does not know`)
+    if (old !== undefined)
+      this.#report('upgrade', this.#nowUs, `the cluster has a level that its member ${old.name} does not know`)
   }
 
   /** A process starts. */
-  started (name: string): void {
+  started(name: string): void {
     const node = this.#context.world.node(name)
     this.#disks.take(node, this.#nowUs)
   }
 
   /** A batch is passed to a disk. */
-  submitted (atUs: number, operations: readonly DiskOperation[]): void {
+  submitted(atUs: number, operations: readonly DiskOperation[]): void {
     this.#logs.submitted(atUs, operations)
   }
 
-  nodeEnded (node: VirtualNode): void {
+  nodeEnded(node: VirtualNode): void {
     this.#stage.clients.nodeEnded(node)
     for (const watcher of this.#watchers) watcher.nodeEnded(node)
   }
 
   /** Lets the clients finish what they have begun. To be called when the faults have ended. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     const stage = this.#stage
     stage.isClosing = true
     if (!this.#context.scenario.expect.heals) return
     const isIdle = (): boolean => stage.busyCount === 0 && stage.clients.waitingCount === 0
-    if (!await stage.world.until(isIdle, SETTLE_MS)) this.#violate('liveness', this.#nowUs, `${SETTLE_MS / 1000} s after healing, clients of the store still wait: ${stage.clients.lastFailure}`)
+    if (!(await stage.world.until(isIdle, SETTLE_MS)))
+      this.#violate(
+        'liveness',
+        this.#nowUs,
+        `${SETTLE_MS / 1000} s after healing, clients of the store still wait: ${stage.clients.lastFailure}`
+      )
   }
 
   /** Checks all answers and events, and ends the watches. To be called when the cluster is calm. @param lost nodes that need not be up to date */
-  async verify (lost: ReadonlySet<string>): Promise<void> {
+  async verify(lost: ReadonlySet<string>): Promise<void> {
     const { world, scenario } = this.#context
     const stage = this.#stage
     const time = new TimeRules(scenario, this.#nowUs)
-    const finale = new Finale(stage, this.#scans, (watcher) => { this.#watchers.push(watcher) }, this.#broken)
+    const finale = new Finale(
+      stage,
+      this.#scans,
+      (watcher) => {
+        this.#watchers.push(watcher)
+      },
+      this.#broken
+    )
     const isHealed = scenario.expect.heals && stage.busyCount === 0
     const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
     if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
@@ -163,28 +192,36 @@ export class StoreRun {
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
-    checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans, this.#snapshots)
+    checkAnswers(
+      { model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue },
+      stage.clients,
+      this.#scans,
+      this.#snapshots
+    )
   }
 
   /** When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`. */
-  clearedUs (key: string): number[] {
+  clearedUs(key: string): number[] {
     const bucket = bucketFor(0, key)
-    return this.#model.clears.filter(({ emptied, first, last }) => emptied.includes(0) && bucket >= first && bucket <= last).map(({ loggedUs }) => loggedUs)
+    return this.#model.clears
+      .filter(({ emptied, first, last }) => emptied.includes(0) && bucket >= first && bucket <= last)
+      .map(({ loggedUs }) => loggedUs)
   }
 
   /** Compares the disks, as they were during the run and as they are now, with the model. To be called last. */
-  checkDisks (): void {
+  checkDisks(): void {
     for (const node of this.#context.world.running()) this.#disks.take(node, this.#nowUs)
     this.#model.advance()
     this.#disks.check(this.#model, this.#report, this.totals)
   }
 
-  #reportAny (promise: Parameters<Report>[0], problem: string | undefined): void {
+  #reportAny(promise: Parameters<Report>[0], problem: string | undefined): void {
     if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
   }
 
-  #checkPromises (values: FinalValues): void {
-    const isCleared = (database: number): boolean => this.#model.clears.some((clear) => clear.database === 'all' || clear.database === database)
+  #checkPromises(values: FinalValues): void {
+    const isCleared = (database: number): boolean =>
+      this.#model.clears.some((clear) => clear.database === 'all' || clear.database === database)
     for (const counter of this.#counters.filter(({ database }) => !isCleared(database))) {
       this.#reportAny('counter', counterProblem(counter, values))
       this.totals.add('counters: increments', counter.raisedCount)
@@ -192,16 +229,26 @@ export class StoreRun {
   }
 
   /** A key that is due by the true time, but still stored. */
-  #unremoved (time: TimeRules): string | undefined {
+  #unremoved(time: TimeRules): string | undefined {
     const timeline = this.#model.timelines.all.find(({ now }) => time.isDueSoon(now?.expiresAtMs))
-    return timeline === undefined ? undefined : `${show(timeline.key)} of database ${timeline.database} has not been removed: ${show(timeline.now)}`
+    return timeline === undefined
+      ? undefined
+      : `${show(timeline.key)} of database ${timeline.database} has not been removed: ${show(timeline.now)}`
   }
 
-  async #checkWatches (isHealed: boolean): Promise<void> {
-    const check = (): Array<ReturnType<typeof checkWatch>> => this.#watchers.map((watcher) => checkWatch(this.#model, watcher))
+  async #checkWatches(isHealed: boolean): Promise<void> {
+    const check = (): Array<ReturnType<typeof checkWatch>> =>
+      this.#watchers.map((watcher) => checkWatch(this.#model, watcher))
     let verdicts = check()
     // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong for a while.
-    for (let waitMs = 250; waitMs < SETTLE_MS && verdicts.some(({ problem, awaited }) => (problem !== undefined && waitMs === 250) || (isHealed && awaited !== undefined)); waitMs *= 2) {
+    for (
+      let waitMs = 250;
+      waitMs < SETTLE_MS &&
+      verdicts.some(
+        ({ problem, awaited }) => (problem !== undefined && waitMs === 250) || (isHealed && awaited !== undefined)
+      );
+      waitMs *= 2
+    ) {
       await this.#context.world.run(waitMs)
       this.#model.advance()
       verdicts = check()
@@ -214,7 +261,7 @@ export class StoreRun {
   }
 
   /** Waits until `problem` finds nothing, and reports what it still finds after `SETTLE_MS`. */
-  async #settles (promise: Parameters<Report>[0], problem: () => string | undefined): Promise<void> {
+  async #settles(promise: Parameters<Report>[0], problem: () => string | undefined): Promise<void> {
     for (let waitedMs = 0; waitedMs < SETTLE_MS && problem() !== undefined; waitedMs += 500) {
       await this.#context.world.run(500)
       this.#model.advance()

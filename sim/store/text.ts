@@ -1,6 +1,7 @@
 /** Keys and values as strings with one character for each byte. Such strings can be keys of a `Map`, and sort in byte order. */
 
-export const textOf = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+export const textOf = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 
 export const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
@@ -11,17 +12,19 @@ export const nameOf = (database: number, key: string): string => `${database}/${
 const SHOWN_SIZE_MAX = 700
 
 /** A request, an answer or an event as JSON with sorted fields, so that equal values have equal texts. Undefined fields are left out. */
-export function canonical (value: unknown): string {
+export function canonical(value: unknown): string {
   if (value instanceof Uint8Array) return JSON.stringify(textOf(value))
   if (typeof value === 'bigint') return String(value)
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'nothing'
-  const fields = Object.entries(value).filter(([, each]) => each !== undefined).sort(([a], [b]) => a < b ? -1 : 1)
+  const fields = Object.entries(value)
+    .filter(([, each]) => each !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
   return `{${fields.map(([name, each]) => `${name}:${canonical(each)}`).join(',')}}`
 }
 
 /** Like `canonical`, but shortened for the text of a violation. */
-export function show (value: unknown): string {
+export function show(value: unknown): string {
   const text = canonical(value)
   return text.length > SHOWN_SIZE_MAX ? `${text.slice(0, SHOWN_SIZE_MAX)}…` : text
 }

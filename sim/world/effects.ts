@@ -1,5 +1,17 @@
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, Transport, ValueHead } from '../../src/ports/index.js'
+import type {
+  ChannelName,
+  Disk,
+  DiskError,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  KeyRange,
+  RangeRead,
+  RangeResult,
+  Transport,
+  ValueHead
+} from '../../src/ports/index.js'
 
 /**
  * Counts the effects of a process (disk batches, frames, streams, answers to clients), and ends the process after a given number of them. This allows
@@ -11,24 +23,24 @@ export class EffectBudget {
   readonly #crash: () => void
 
   /** @param crash ends the process; called once, during a turn */
-  constructor (crash: () => void) {
+  constructor(crash: () => void) {
     this.#crash = crash
   }
 
   /** Allows `count` more effects. Then the process ends. */
-  limit (count: number): void {
+  limit(count: number): void {
     this.#left = count
     if (count === 0) this.#exhaust()
   }
 
   /** Counts an effect. Returns whether it may take place. */
-  take (): boolean {
+  take(): boolean {
     if (this.#spent) return false
     if (--this.#left === 0) this.#exhaust()
     return true
   }
 
-  #exhaust (): void {
+  #exhaust(): void {
     if (this.#spent) return
     this.#spent = true
     this.#crash()
@@ -41,47 +53,51 @@ export class ProcessDisk implements Disk {
   readonly #budget: EffectBudget
   readonly #submitted: (operations: readonly DiskOperation[]) => void
 
-  constructor (disk: Disk, budget: EffectBudget, submitted: (operations: readonly DiskOperation[]) => void) {
+  constructor(disk: Disk, budget: EffectBudget, submitted: (operations: readonly DiskOperation[]) => void) {
     this.#disk = disk
     this.#budget = budget
     this.#submitted = submitted
   }
 
-  get batchBytesMax (): number {
+  get batchBytesMax(): number {
     return this.#disk.batchBytesMax
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     return this.#disk.get(key)
   }
 
-  peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
+  peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     return this.#disk.peek === undefined ? this.#disk.get(key) : this.#disk.peek(key)
   }
 
-  write (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
+  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
     if (!this.#budget.take()) return
     this.#submitted(operations)
     this.#disk.write(operations, done)
   }
 
-  clear (range: KeyRange, done: (error: DiskError | undefined) => void): void {
+  clear(range: KeyRange, done: (error: DiskError | undefined) => void): void {
     if (this.#budget.take()) this.#disk.clear(range, done)
   }
 
-  snapshot (): DiskSnapshot {
+  snapshot(): DiskSnapshot {
     return this.#disk.snapshot()
   }
 
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void {
     this.#disk.readRanges(reads, done, snapshot)
   }
 
-  freeBytes (pendingBytes?: number): number {
+  freeBytes(pendingBytes?: number): number {
     return this.#disk.freeBytes(pendingBytes)
   }
 
-  room (pendingBytes?: number): DiskRoom {
+  room(pendingBytes?: number): DiskRoom {
     return this.#disk.room(pendingBytes)
   }
 }
@@ -92,61 +108,61 @@ export class ProcessTransport implements Transport {
   readonly #transport: Transport
   readonly #budget: EffectBudget
 
-  constructor (transport: Transport, budget: EffectBudget) {
+  constructor(transport: Transport, budget: EffectBudget) {
     this.self = transport.self
     this.#transport = transport
     this.#budget = budget
   }
 
-  multiaddrs (): readonly Multiaddr[] {
+  multiaddrs(): readonly Multiaddr[] {
     return this.#transport.multiaddrs()
   }
 
-  isConnected (peer: PeerId): boolean {
+  isConnected(peer: PeerId): boolean {
     return this.#transport.isConnected(peer)
   }
 
-  arrivedValueBytes (peer: PeerId): number {
+  arrivedValueBytes(peer: PeerId): number {
     return this.#transport.arrivedValueBytes(peer)
   }
 
-  send (peer: PeerId, channel: ChannelName, frame: Bytes): void {
+  send(peer: PeerId, channel: ChannelName, frame: Bytes): void {
     if (this.#budget.take()) this.#transport.send(peer, channel, frame)
   }
 
-  setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
+  setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     this.#transport.setAddresses(peer, multiaddrs)
   }
 
-  dial (multiaddr: Multiaddr): void {
+  dial(multiaddr: Multiaddr): void {
     if (this.#budget.take()) this.#transport.dial(multiaddr)
   }
 
-  hangUp (peer: PeerId): void {
+  hangUp(peer: PeerId): void {
     if (this.#budget.take()) this.#transport.hangUp(peer)
   }
 
-  trust (peer: PeerId, isMember?: boolean): void {
+  trust(peer: PeerId, isMember?: boolean): void {
     this.#transport.trust(peer, isMember)
   }
 
-  findAddresses (peer: PeerId): void {
+  findAddresses(peer: PeerId): void {
     this.#transport.findAddresses(peer)
   }
 
-  discover (rendezvous: string): void {
+  discover(rendezvous: string): void {
     this.#transport.discover(rendezvous)
   }
 
-  sendSnapshot (peer: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
+  sendSnapshot(peer: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void {
     if (this.#budget.take()) this.#transport.sendSnapshot(peer, frames, done)
   }
 
-  snapshotNext (stream: number): void {
+  snapshotNext(stream: number): void {
     this.#transport.snapshotNext(stream)
   }
 
-  snapshotClose (stream: number, error: string | undefined): void {
+  snapshotClose(stream: number, error: string | undefined): void {
     this.#transport.snapshotClose(stream, error)
   }
 }

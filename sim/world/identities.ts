@@ -6,7 +6,7 @@ import type { NodeOrigin } from '../../src/ports/index.js'
  * A valid peer id that contains the node's name. The characters 0, O, I and l are replaced, because base58 does not have them.
  * @param life distinguishes the node's identities: a node gets a new identity when its data directory is lost. The first identity is 0.
  */
-export function peerOf (name: string, life = 0): PeerId {
+export function peerOf(name: string, life = 0): PeerId {
   const text = `${name}Life${life}`.replace(/[^1-9A-HJ-NP-Za-km-z]/g, 'x')
   return toPeerId(`12D3KooW${text}`.padEnd(52, 'z'))
 }
@@ -15,7 +15,8 @@ export function peerOf (name: string, life = 0): PeerId {
 export const addressAt = (index: number): Multiaddr => `/ip4/10.0.0.${index + 1}/tcp/9080` as Multiaddr
 
 /** The address of a node after its address has changed. @param change counts the address changes of all nodes, from 1 */
-export const newAddressAt = (index: number, change: number): Multiaddr => `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
+export const newAddressAt = (index: number, change: number): Multiaddr =>
+  `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
 
 const STRANGERS_HOST = '/ip4/10.9.9.9/'
 
@@ -42,14 +43,25 @@ export interface NamedFile {
 }
 
 /** The start options of a node whose configuration file lists the nodes `names`. */
-export function namedOrigin (names: readonly string[], { partitions, groups, replicas = groups === undefined ? 3 : 0, configuration = 'one', world = names }: NamedFile): NodeOrigin {
-  const replicaGroups = groups?.map(([master = '', ...slaves]) => ({ master: toNodeName(master), slaves: slaves.map(toNodeName) }))
+export function namedOrigin(
+  names: readonly string[],
+  { partitions, groups, replicas = groups === undefined ? 3 : 0, configuration = 'one', world = names }: NamedFile
+): NodeOrigin {
+  const replicaGroups = groups?.map(([master = '', ...slaves]) => ({
+    master: toNodeName(master),
+    slaves: slaves.map(toNodeName)
+  }))
   return {
     kind: 'named',
     peers: names.map((name) => ({ name: toNodeName(name), multiaddr: addressAt(world.indexOf(name)) })),
     partitions,
     groups: replicaGroups,
     replicas,
-    configuration: JSON.stringify({ nodes: partitions, replicas, master_slaves: replicaGroups ?? null, rest: configuration })
+    configuration: JSON.stringify({
+      nodes: partitions,
+      replicas,
+      master_slaves: replicaGroups ?? null,
+      rest: configuration
+    })
   }
 }

@@ -12,27 +12,45 @@ export type SimulatedInvite = Pick<Invite, 'clusterId' | 'certificate'> & { read
  * Asks a running node for an invite, as `POST /v1/invites` does.
  * @param label gives the invite's key, so it must be unique
  */
-export function askForInvite (world: World, at: string, label: string, ttlMs: number, answer: (invite: SimulatedInvite | KvErrorDetail) => void): void {
+export function askForInvite(
+  world: World,
+  at: string,
+  label: string,
+  ttlMs: number,
+  answer: (invite: SimulatedInvite | KvErrorDetail) => void
+): void {
   const { driver, peer: issuer } = world.node(at)
   assert(driver !== undefined, `${at} is not running`)
   const key = peerOf(`invite${label.replaceAll('0', 'o')}`)
   const createdAtMs = Math.round(driver.timeMs(driver.nowMs))
   const expiresAtMs = createdAtMs + ttlMs
   driver.changeAdmission({ kind: 'add-invite', key, expiresAtMs, createdAtMs }, { timeoutMs: 3000 }, (failure) => {
-    const { clusterId, epoch } = driver.status() as unknown as Pick<Invite, 'clusterId'> & Pick<Invite['certificate'], 'epoch'>
-    if (driver.accessList()?.admission?.invites.some((each) => each.key === key) !== true) return answer(failure ?? { code: 'change_unknown', reason: 'not seen in time' })
+    const { clusterId, epoch } = driver.status() as unknown as Pick<Invite, 'clusterId'> &
+      Pick<Invite['certificate'], 'epoch'>
+    if (driver.accessList()?.admission?.invites.some((each) => each.key === key) !== true)
+      return answer(failure ?? { code: 'change_unknown', reason: 'not seen in time' })
     const signature = world.signaturesOfPeer(issuer).sign(certificateStatement(clusterId, { key, expiresAtMs, epoch }))
-    const members = driver.members().flatMap(({ name, memberId, leaving }) => memberId === undefined || leaving || !world.nodes.has(name) ? [] : name)
+    const members = driver
+      .members()
+      .flatMap(({ name, memberId, leaving }) =>
+        memberId === undefined || leaving || !world.nodes.has(name) ? [] : name
+      )
     answer({ clusterId, members, certificate: { key, expiresAtMs, epoch, issuer, signature } })
   })
 }
 
-export const proofFor = (world: World, { clusterId, certificate }: SimulatedInvite, peer: PeerId): InviteProof =>
-  ({ certificate, signature: world.signaturesOfPeer(certificate.key).sign(proofStatement(clusterId, peer)) })
+export const proofFor = (world: World, { clusterId, certificate }: SimulatedInvite, peer: PeerId): InviteProof => ({
+  certificate,
+  signature: world.signaturesOfPeer(certificate.key).sign(proofStatement(clusterId, peer))
+})
 
 /** The node's next process starts as by `gokeydb join`. */
-export function giveInvite (world: World, node: VirtualNode, invite: SimulatedInvite): void {
+export function giveInvite(world: World, node: VirtualNode, invite: SimulatedInvite): void {
   const members = invite.members.map((name) => world.node(name))
   node.join = members.map(({ address }) => address)
-  node.invite = { clusterId: invite.clusterId, members: members.map(({ peer }) => peer), proof: proofFor(world, invite, node.peer) }
+  node.invite = {
+    clusterId: invite.clusterId,
+    members: members.map(({ peer }) => peer),
+    proof: proofFor(world, invite, node.peer)
+  }
 }

@@ -14,42 +14,44 @@ export class NodeClock {
   #driftPpm: number
   #sinceUs = 0
 
-  constructor ({ offsetUs, driftPpm }: Clock) {
+  constructor({ offsetUs, driftPpm }: Clock) {
     this.#offsetUs = offsetUs
     this.#driftPpm = driftPpm
   }
 
   /** The clock's reading, in ms, at virtual time `trueUs`. */
-  nowMs (trueUs: number): number {
+  nowMs(trueUs: number): number {
     return this.#localUs(trueUs) / 1000
   }
 
   /** The wall clock's reading, in ms since 1970, at virtual time `trueUs`. */
-  wallMs (trueUs: number): number {
+  wallMs(trueUs: number): number {
     return TRUE_TIME_START_MS + trueUs / 1000 + this.wallErrorMs
   }
 
   /** How long after `trueUs` the clock will show `atMs`, in µs of virtual time. Never negative. */
-  delayUs (atMs: number, trueUs: number): number {
+  delayUs(atMs: number, trueUs: number): number {
     const leftUs = atMs * 1000 - this.#localUs(trueUs)
     if (leftUs <= 0) return 0
-    return this.#driftPpm === 0 ? leftUs : Math.ceil(leftUs * 1_000_000 / (1_000_000 + this.#driftPpm)) + 1
+    return this.#driftPpm === 0 ? leftUs : Math.ceil((leftUs * 1_000_000) / (1_000_000 + this.#driftPpm)) + 1
   }
 
   /** The clock jumps forward. */
-  jump (byUs: number): void {
+  jump(byUs: number): void {
     this.#offsetUs += Math.max(0, byUs)
   }
 
   /** Changes the clock's drift from now on. */
-  drift (ppm: number, trueUs: number): void {
+  drift(ppm: number, trueUs: number): void {
     this.#offsetUs = this.#localUs(trueUs)
     this.#sinceUs = trueUs
     this.#driftPpm = ppm
   }
 
-  #localUs (trueUs: number): number {
+  #localUs(trueUs: number): number {
     const elapsedUs = trueUs - this.#sinceUs
-    return this.#offsetUs + elapsedUs + (this.#driftPpm === 0 ? 0 : Math.floor(elapsedUs * this.#driftPpm / 1_000_000))
+    return (
+      this.#offsetUs + elapsedUs + (this.#driftPpm === 0 ? 0 : Math.floor((elapsedUs * this.#driftPpm) / 1_000_000))
+    )
   }
 }

@@ -36,46 +36,52 @@ export class ProcessTiming implements Scheduler {
   #overdueTurns = 0
 
   /** @param run runs one turn at the time that the node's clock shows; does nothing once the process has ended */
-  constructor (events: EventQueue, machine: Machine, turnUs: number, run: (nowMs: number) => void) {
+  constructor(events: EventQueue, machine: Machine, turnUs: number, run: (nowMs: number) => void) {
     this.#events = events
     this.#machine = machine
     this.#turnUs = turnUs
     this.#run = run
   }
 
-  requestTurn (): void {
+  requestTurn(): void {
     if (this.#turnAsked) return
     this.#turnAsked = true
     const { nowUs } = this.#events
-    this.#events.after(Math.max(nowUs + this.#turnUs, this.#busyUntilUs, this.#machine.pausedUntilUs) - nowUs, this.#turn)
+    this.#events.after(
+      Math.max(nowUs + this.#turnUs, this.#busyUntilUs, this.#machine.pausedUntilUs) - nowUs,
+      this.#turn
+    )
   }
 
   /** Calls back immediately, because the simulated transport sends frames without delay. */
-  whenSent (call: () => void): void {
+  whenSent(call: () => void): void {
     call()
   }
 
-  wakeAt (atMs: number): void {
+  wakeAt(atMs: number): void {
     this.#wakeMs = atMs
     const { nowUs } = this.#events
     const isAhead = atMs > this.#machine.clock.nowMs(nowUs)
     this.#overdueTurns = isAhead ? 0 : this.#overdueTurns + 1
-    if (this.#overdueTurns > OVERDUE_TURNS_MAX) throw new Error(`a node is in a busy loop: each of ${OVERDUE_TURNS_MAX} turns left a deadline in the past`)
+    if (this.#overdueTurns > OVERDUE_TURNS_MAX)
+      throw new Error(`a node is in a busy loop: each of ${OVERDUE_TURNS_MAX} turns left a deadline in the past`)
     if (atMs === Infinity) return
     // Wait at least 1 µs for a future deadline. If it is only a rounding error away, a delay of 0 would repeat the wake-up for ever at one instant.
     const atUs = nowUs + Math.max(isAhead ? 1 : 0, Math.ceil(this.#machine.clock.delayUs(atMs, nowUs)))
     if (atUs >= this.#wakeEventUs) return
     this.#wakeEventUs = atUs
-    this.#events.after(atUs - nowUs, () => { this.#wake(atUs) })
+    this.#events.after(atUs - nowUs, () => {
+      this.#wake(atUs)
+    })
   }
 
   /** To be called when the machine's clock has changed, because deadlines may then be due. */
-  clockChanged (): void {
+  clockChanged(): void {
     this.#wakeEventUs = Infinity
     this.wakeAt(this.#wakeMs)
   }
 
-  #wake (atUs: number): void {
+  #wake(atUs: number): void {
     if (atUs !== this.#wakeEventUs) return
     this.#wakeEventUs = Infinity
     const { nowUs } = this.#events
@@ -86,7 +92,8 @@ export class ProcessTiming implements Scheduler {
   readonly #turn = (): void => {
     const { nowUs } = this.#events
     const { pausedUntilUs, slowness, clock } = this.#machine
-    if (nowUs < pausedUntilUs) { // paused after the turn was requested
+    if (nowUs < pausedUntilUs) {
+      // paused after the turn was requested
       this.#events.after(pausedUntilUs - nowUs, this.#turn)
       return
     }

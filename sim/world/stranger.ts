@@ -24,7 +24,11 @@ export class Stranger {
   hello: Hello | undefined
   readonly heard: ClusterMessage[] = []
 
-  constructor (world: World, victim: string, { peer = toPeerId('12D3KooW'.padEnd(52, 's')), address = strangerAddressAt(1) }: StrangerIdentity = {}) {
+  constructor(
+    world: World,
+    victim: string,
+    { peer = toPeerId('12D3KooW'.padEnd(52, 's')), address = strangerAddressAt(1) }: StrangerIdentity = {}
+  ) {
     this.#transport = new VirtualTransport(world.network, peer, address, (input) => {
       if (input.kind === 'peer-connected') this.#to = input.peer
       if (input.kind === 'frame' && input.channel === 'cluster') this.#read(input.payload)
@@ -32,7 +36,7 @@ export class Stranger {
     this.dial(world.node(victim).address)
   }
 
-  #read (payload: Uint8Array): void {
+  #read(payload: Uint8Array): void {
     try {
       for (const message of decodeClusterFrame(payload)) {
         this.heard.push(message)
@@ -44,47 +48,61 @@ export class Stranger {
   }
 
   /** Whether the stranger is still connected to the node that it reached last. */
-  get isConnected (): boolean {
+  get isConnected(): boolean {
     return this.#to !== undefined && this.#transport.isConnected(this.#to)
   }
 
-  dial (address: Multiaddr): void {
+  dial(address: Multiaddr): void {
     this.#transport.dial(address)
   }
 
-  send (channel: ChannelName, frame: Uint8Array): void {
+  send(channel: ChannelName, frame: Uint8Array): void {
     if (this.#to !== undefined) this.#transport.send(this.#to, channel, frame)
   }
 
-  say (...messages: ClusterMessage[]): void {
+  say(...messages: ClusterMessage[]): void {
     for (const frame of encodeClusterFrames(messages)) this.send('cluster', frame)
   }
 
   /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
-  sendSnapshot (): { frameCount: number, outcome: string | undefined } {
+  sendSnapshot(): { frameCount: number; outcome: string | undefined } {
     const sent: ReturnType<Stranger['sendSnapshot']> = { frameCount: 0, outcome: undefined }
-    const frames = async function * (): AsyncGenerator<Uint8Array> {
+    const frames = async function* (): AsyncGenerator<Uint8Array> {
       for (;;) {
         sent.frameCount++
         yield Buffer.alloc(1_500_000)
       }
     }
-    if (this.#to !== undefined) this.#transport.sendSnapshot(this.#to, frames(), (error) => { sent.outcome = error ?? 'accepted' })
+    if (this.#to !== undefined)
+      this.#transport.sendSnapshot(this.#to, frames(), (error) => {
+        sent.outcome = error ?? 'accepted'
+      })
     return sent
   }
 
   /**
    * Sends a handshake that pretends to come from a node of the cluster. A stranger can know the cluster id, because every handshake contains it.
    */
-  greet (more: Partial<Hello> = {}): void {
+  greet(more: Partial<Hello> = {}): void {
     this.say({
-      kind: 'hello', version: 1, level: COMMAND_LEVEL_KNOWN, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),
-      multiaddrs: [], http: '', epoch: toEpoch(0), durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0), ...more
+      kind: 'hello',
+      version: 1,
+      level: COMMAND_LEVEL_KNOWN,
+      clusterName: 'simulated',
+      clusterId: this.hello?.clusterId,
+      name: toNodeName('nobody'),
+      generation: toGeneration(1),
+      multiaddrs: [],
+      http: '',
+      epoch: toEpoch(0),
+      durableBatch: toBatchNumber(1),
+      heardBatch: toBatchNumber(0),
+      ...more
     })
   }
 
   /** Ends the stranger's process. Its connections are closed. */
-  leave (): void {
+  leave(): void {
     this.#transport.kill()
   }
 }

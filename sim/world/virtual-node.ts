@@ -31,9 +31,9 @@ export interface NodeSurroundings {
   readonly log: ((node: string) => Logger) | undefined
   watcher: Watcher | undefined
   /** Called when a process must be terminated immediately, because it has reported a fatal error or has used up its `EffectBudget`. */
-  ended (node: VirtualNode): void
+  ended(node: VirtualNode): void
   /** Called when a node has left its cluster and holds no data any more. */
-  departed (node: VirtualNode): void
+  departed(node: VirtualNode): void
 }
 
 /** One process of a node. `NodeDriver` is the production code under test: the main loop of a node. */
@@ -46,7 +46,7 @@ interface Process {
 
 /** Shows what no report does: whether the node's replica of the system partition has its state. Also true if it has no such replica. */
 export class SimulatedDriver extends NodeDriver {
-  get hasWholeMapReplica (): boolean {
+  get hasWholeMapReplica(): boolean {
     return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
   }
 }
@@ -96,7 +96,7 @@ export class VirtualNode implements Machine {
   /** Whether the port for clients is closed, because the process is stopping. */
   #isClosed = false
 
-  constructor (
+  constructor(
     surroundings: NodeSurroundings,
     node: Pick<VirtualNode, 'name' | 'address' | 'unreachable' | 'disk' | 'clock' | 'chance' | 'origin' | 'join'>
   ) {
@@ -113,21 +113,21 @@ export class VirtualNode implements Machine {
   }
 
   /** The driver of the running process; undefined while no process runs. */
-  get driver (): NodeDriver | undefined {
+  get driver(): NodeDriver | undefined {
     return this.#process?.driver
   }
 
   /** Whether a process is running or starting. */
-  get isUp (): boolean {
+  get isUp(): boolean {
     return this.#process !== undefined || this.#isStarting
   }
 
-  get transport (): VirtualTransport | undefined {
+  get transport(): VirtualTransport | undefined {
     return this.#process?.transport
   }
 
   /** Starts a process with the disk's current content. It may exit immediately with a fatal error (`fatal`). */
-  start (): void {
+  start(): void {
     const { events, seed, tuning, log } = this.#surroundings
     const processNumber = ++this.processNumber
     this.#isStarting = true
@@ -140,17 +140,34 @@ export class VirtualNode implements Machine {
       const disk = this.disk.open()
       const loaded = loadBoot(disk.entries(metaRange()), this.commandLevel)
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
-      const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
+      const { boot, operations } = claimDisk(
+        loaded,
+        { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' },
+        new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(),
+        figures
+      )
       const options: NodeOptions = {
-        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, invite: this.invite, http: '', version: '0.0.0', commandLevel: this.commandLevel,
-        tuning: figures, seed: `${seed}/${this.name}/${processNumber}`,
+        peer: this.peer,
+        name,
+        clusterName: this.clusterName,
+        origin: this.origin,
+        join: this.join,
+        invite: this.invite,
+        http: '',
+        version: '0.0.0',
+        commandLevel: this.commandLevel,
+        tuning: figures,
+        seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }
       this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations)
       disk.write(operations, (error) => {
         if (this.processNumber !== processNumber) return
         if (error !== undefined) this.#end(error.message)
-        else this.#attempt(() => { this.#run(options, boot, disk, logger) })
+        else
+          this.#attempt(() => {
+            this.#run(options, boot, disk, logger)
+          })
       })
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
@@ -158,62 +175,91 @@ export class VirtualNode implements Machine {
     }
   }
 
-  #end (reason: string): void {
+  #end(reason: string): void {
     this.fatal ??= reason
     const { processNumber } = this
-    this.#surroundings.events.after(0, () => { if (this.processNumber === processNumber) this.#surroundings.ended(this) })
+    this.#surroundings.events.after(0, () => {
+      if (this.processNumber === processNumber) this.#surroundings.ended(this)
+    })
   }
 
-  #run (options: NodeOptions, boot: ConstructorParameters<typeof NodeDriver>[1], disk: Disk, log: Logger): void {
+  #run(options: NodeOptions, boot: ConstructorParameters<typeof NodeDriver>[1], disk: Disk, log: Logger): void {
     const { events, network } = this.#surroundings
     const processNumber = this.processNumber
     let running: Process | undefined
     const isOver = (): boolean => this.processNumber !== processNumber || running === undefined
-    const budget = new EffectBudget(() => { events.after(0, () => { if (this.processNumber === processNumber) this.#surroundings.ended(this) }) })
-    const transport = new VirtualTransport(network, this.peer, this.address, (input) => { if (!isOver()) running?.driver.input(input) }, this.unreachable)
-    const timing = new ProcessTiming(events, this, this.#surroundings.turnUs, (nowMs) => { if (!isOver()) this.#turn(nowMs) })
+    const budget = new EffectBudget(() => {
+      events.after(0, () => {
+        if (this.processNumber === processNumber) this.#surroundings.ended(this)
+      })
+    })
+    const transport = new VirtualTransport(
+      network,
+      this.peer,
+      this.address,
+      (input) => {
+        if (!isOver()) running?.driver.input(input)
+      },
+      this.unreachable
+    )
+    const timing = new ProcessTiming(events, this, this.#surroundings.turnUs, (nowMs) => {
+      if (!isOver()) this.#turn(nowMs)
+    })
     const adapters = {
-      disk: new ProcessDisk(disk, budget, (operations) => { this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations) }),
+      disk: new ProcessDisk(disk, budget, (operations) => {
+        this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations)
+      }),
       transport: new ProcessTransport(transport, budget)
     }
-    const driver: NodeDriver = new this.Driver(options, boot, {
-      ...adapters,
-      effects: new EffectRunner(adapters, (result) => { driver.input(result) }),
-      log,
-      memory: this.memory,
-      scheduler: timing,
-      wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
-      signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
-      fatal: (reason) => { this.#end(reason) },
-      departed: () => {
-        this.hasDeparted = true
-        this.#surroundings.departed(this)
-      }
-    }, this.clock.nowMs(events.nowUs))
+    const driver: NodeDriver = new this.Driver(
+      options,
+      boot,
+      {
+        ...adapters,
+        effects: new EffectRunner(adapters, (result) => {
+          driver.input(result)
+        }),
+        log,
+        memory: this.memory,
+        scheduler: timing,
+        wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
+        signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
+        fatal: (reason) => {
+          this.#end(reason)
+        },
+        departed: () => {
+          this.hasDeparted = true
+          this.#surroundings.departed(this)
+        }
+      },
+      this.clock.nowMs(events.nowUs)
+    )
     running = { driver, transport, timing, budget }
     this.#process = running
     this.#isStarting = false
   }
 
   /** An error that the production code does not catch ends the process, as in production. */
-  #attempt (step: () => void): void {
+  #attempt(step: () => void): void {
     try {
       step()
     } catch (error) {
       if (error instanceof LeakError) throw error
-      this.#end(`it threw: ${error instanceof Error ? error.stack ?? error.message : String(error)}`)
+      this.#end(`it threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`)
     }
   }
 
-  #turn (nowMs: number): void {
+  #turn(nowMs: number): void {
     const { driver } = this
     if (driver === undefined) return
-    this.#attempt(() => { driver.turn(nowMs) })
+    this.#attempt(() => {
+      driver.turn(nowMs)
+    })
     this.#surroundings.watcher?.turned(this.#surroundings.events.nowUs, this.name, () => driver.partitions())
   }
 
   /** Ends the process, but leaves the disk unchanged. The caller then calls `disk.crash`, which decides which unflushed writes are lost. */
-  end (): void {
+  end(): void {
     this.processNumber++
     this.#process?.transport.kill()
     this.#process = undefined
@@ -223,17 +269,17 @@ export class VirtualNode implements Machine {
   }
 
   /** Gives the node a new identity, because the old one was lost with its data directory. */
-  renew (): void {
+  renew(): void {
     this.peer = peerOf(this.name, this.processNumber)
   }
 
   /** Crashes the process after `count` more effects (such as disk writes, frames or answers). `loses` decides which unflushed writes are lost. */
-  limitEffects (count: number, loses: CrashLoss): void {
+  limitEffects(count: number, loses: CrashLoss): void {
     this.endLoses = loses
     this.#process?.budget.limit(count)
   }
 
-  clockChanged (): void {
+  clockChanged(): void {
     this.#process?.timing.clockChanged()
   }
 
@@ -241,15 +287,19 @@ export class VirtualNode implements Machine {
    * Shuts down as a node does on SIGTERM: transfers its Raft leaderships, and tells its peers that it is stopping. Then calls `over`, which must end
    * the process.
    */
-  stop (over: () => void): void {
+  stop(over: () => void): void {
     const { driver } = this
     const { events } = this.#surroundings
     const processNumber = this.processNumber
     if (driver === undefined) return
-    const shutdown = new Shutdown(driver, () => {
-      this.#isClosed = true
-      return () => true
-    }, events.nowMs)
+    const shutdown = new Shutdown(
+      driver,
+      () => {
+        this.#isClosed = true
+        return () => true
+      },
+      events.nowMs
+    )
     const proceed = (): void => {
       if (this.processNumber !== processNumber) return
       if (events.nowUs >= this.pausedUntilUs && shutdown.proceed(events.nowMs)) over()
@@ -259,7 +309,11 @@ export class VirtualNode implements Machine {
   }
 
   /** Reads a value through the running process. Returns false if no process is running, or if it accepts no more requests. */
-  get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): boolean {
+  get(
+    key: Uint8Array,
+    options: { readonly consistency: Consistency; readonly timeoutMs: number },
+    answer: AnswerCallback
+  ): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
     running.driver.get(key, options, this.#answering(running, answer))
@@ -267,7 +321,7 @@ export class VirtualNode implements Machine {
   }
 
   /** A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and the usual way if that leaves it out. */
-  getNearby (keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
+  getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
     const { driver } = running
@@ -275,13 +329,23 @@ export class VirtualNode implements Machine {
     const [deadlineMs, told] = [events.nowMs + timeoutMs, this.#answering(running, answer)]
     driver.getNearby({ database: 0, keys, bytesMax: Infinity, timeoutMs: timeoutMs / 4 }, (values) => {
       const found = values.at(-1)
-      if (found === undefined) driver.get(keys.at(-1) as Uint8Array, { consistency: 'linearizable', timeoutMs: Math.max(1, Math.floor(deadlineMs - events.nowMs)) }, told)
-      else told(found === null ? { kind: 'missing', ageMsMax: 0 } : { kind: 'value', value: found.value, revision: found.revision, ageMsMax: 0 })
+      if (found === undefined)
+        driver.get(
+          keys.at(-1) as Uint8Array,
+          { consistency: 'linearizable', timeoutMs: Math.max(1, Math.floor(deadlineMs - events.nowMs)) },
+          told
+        )
+      else
+        told(
+          found === null
+            ? { kind: 'missing', ageMsMax: 0 }
+            : { kind: 'value', value: found.value, revision: found.revision, ageMsMax: 0 }
+        )
     })
     return true
   }
 
-  write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): boolean {
+  write(operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
     running.driver.write(operation, options, this.#answering(running, answer))
@@ -289,30 +353,45 @@ export class VirtualNode implements Machine {
   }
 
   /** Whether a process runs and takes requests of clients. */
-  get isOpen (): boolean {
+  get isOpen(): boolean {
     return this.#process !== undefined && !this.#isClosed
   }
 
   /** The store as a client of the running process has it, or undefined if the node is not open. Each answer and each event is an effect. */
-  get clientStore (): StoreApi | undefined {
+  get clientStore(): StoreApi | undefined {
     const running = this.#process
     if (running === undefined || this.#isClosed) return undefined
     const { store } = running.driver
     return {
-      transact: (transaction, options, answer) => { store.transact(transaction, options, this.#answering(running, answer)) },
-      scan: (request, options, answer) => { store.scan(request, options, this.#answering(running, answer)) },
-      clear: (request, options, answer) => { store.clear(request, options, this.#answering(running, answer)) },
-      count: (database, options, answer) => { store.count(database, options, this.#answering(running, answer)) },
-      snapshot: (request, options, answer) => { store.snapshot(request, options, this.#answering(running, answer)) },
-      watch: (request, reader) => store.watch(request, { event: (event) => this.#process !== running || !running.budget.take() || reader.event(event) })
+      transact: (transaction, options, answer) => {
+        store.transact(transaction, options, this.#answering(running, answer))
+      },
+      scan: (request, options, answer) => {
+        store.scan(request, options, this.#answering(running, answer))
+      },
+      clear: (request, options, answer) => {
+        store.clear(request, options, this.#answering(running, answer))
+      },
+      count: (database, options, answer) => {
+        store.count(database, options, this.#answering(running, answer))
+      },
+      snapshot: (request, options, answer) => {
+        store.snapshot(request, options, this.#answering(running, answer))
+      },
+      watch: (request, reader) =>
+        store.watch(request, {
+          event: (event) => this.#process !== running || !running.budget.take() || reader.event(event)
+        })
     }
   }
 
-  #answering<Answer> (running: Process, answer: (result: Answer) => void): (result: Answer) => void {
-    return (result) => { if (this.#process === running && running.budget.take()) answer(result) }
+  #answering<Answer>(running: Process, answer: (result: Answer) => void): (result: Answer) => void {
+    return (result) => {
+      if (this.#process === running && running.budget.take()) answer(result)
+    }
   }
 }
 
-function hex32 (random: Prng): string {
+function hex32(random: Prng): string {
   return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }

@@ -69,38 +69,57 @@ export class World {
   /** Called when a node has left its cluster, so that its process can be shut down permanently. */
   onDeparted: (node: VirtualNode) => void = () => {}
   /** Called when the real log of a node or a copy has broken the contract of `Disk`. */
-  onBrokenDisk: (name: string, text: string) => void = (name, text) => { throw new Error(`the disk of ${name}: ${text}`) }
+  onBrokenDisk: (name: string, text: string) => void = (name, text) => {
+    throw new Error(`the disk of ${name}: ${text}`)
+  }
   readonly #options: WorldOptions
   readonly #surroundings: NodeSurroundings
   /** Node names by address and by peer id. */
   readonly #names = new Map<string, string>()
   #addressChangeCount = 0
 
-  constructor (options: WorldOptions) {
+  constructor(options: WorldOptions) {
     this.#options = options
     this.network = new VirtualNetwork(this.events, `${options.seed}/network`, options.network ?? calmLink)
     this.#surroundings = {
-      seed: options.seed, signaturesKey: options.seed, events: this.events, network: this.network, tuning: options.tuning ?? {}, turnUs: options.turnUs ?? TURN_US, log: options.log,
+      seed: options.seed,
+      signaturesKey: options.seed,
+      events: this.events,
+      network: this.network,
+      tuning: options.tuning ?? {},
+      turnUs: options.turnUs ?? TURN_US,
+      log: options.log,
       watcher: undefined,
-      ended: (node) => { this.crash(node.name, node.endLoses) },
-      departed: (node) => { this.onDeparted(node) }
+      ended: (node) => {
+        this.crash(node.name, node.endLoses)
+      },
+      departed: (node) => {
+        this.onDeparted(node)
+      }
     }
   }
 
   /** Reports all later events to a watcher, except those of copies and strangers (peers that are not simulated nodes), which may break any rule. */
-  watch (watcher: Watcher): void {
+  watch(watcher: Watcher): void {
     this.#surroundings.watcher = watcher
-    const isOutsider = ({ address }: { readonly address: string }): boolean => isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
-    this.network.onSent = (from, to, channel, payload) => { if (!isOutsider(from)) watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload, to) }
-    this.network.onDelivered = (to, from, channel, payload) => { if (!isOutsider(to)) watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload) }
+    const isOutsider = ({ address }: { readonly address: string }): boolean =>
+      isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
+    this.network.onSent = (from, to, channel, payload) => {
+      if (!isOutsider(from))
+        watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload, to)
+    }
+    this.network.onDelivered = (to, from, channel, payload) => {
+      if (!isOutsider(to))
+        watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload)
+    }
   }
 
-  #nameAt (address: string): string {
+  #nameAt(address: string): string {
     return this.#names.get(address) ?? address
   }
 
   /** The name of the node that has this peer id, or had it before it lost its data directory. */
-  #nameOf (peer: PeerId): string {
+  #nameOf(peer: PeerId): string {
     let name = this.#names.get(peer)
     if (name === undefined) {
       for (const node of this.nodes.values()) this.#names.set(node.peer, node.name)
@@ -109,39 +128,70 @@ export class World {
     return name
   }
 
-  get nowMs (): number {
+  get nowMs(): number {
     return this.events.nowMs
   }
 
   /** Adds a node that is not running yet. */
-  add (name: string, origin: NodeOrigin, join: readonly Multiaddr[] = [], clock: Clock = { offsetUs: 0, driftPpm: 0 }): VirtualNode {
+  add(
+    name: string,
+    origin: NodeOrigin,
+    join: readonly Multiaddr[] = [],
+    clock: Clock = { offsetUs: 0, driftPpm: 0 }
+  ): VirtualNode {
     const disk = this.#newDisk(name, {
-      onDurable: (operations) => { this.#surroundings.watcher?.durable(this.events.nowUs, name, operations) },
-      onCleared: (keys) => { this.#surroundings.watcher?.cleared(this.events.nowUs, name, keys) }
+      onDurable: (operations) => {
+        this.#surroundings.watcher?.durable(this.events.nowUs, name, operations)
+      },
+      onCleared: (keys) => {
+        this.#surroundings.watcher?.cleared(this.events.nowUs, name, keys)
+      }
     })
     const address = addressAt(this.nodes.size)
     const unreachable = unreachableAddressesAt(this.nodes.size, (this.#options.addresses ?? 1) - 1)
     for (const each of unreachable) this.network.makeUnreachable(each)
-    const node = new VirtualNode(this.#surroundings, { name, address, unreachable, disk, clock: new NodeClock(clock), chance: new Prng(`${this.#options.seed}/${name}/crashes`), origin, join })
+    const node = new VirtualNode(this.#surroundings, {
+      name,
+      address,
+      unreachable,
+      disk,
+      clock: new NodeClock(clock),
+      chance: new Prng(`${this.#options.seed}/${name}/crashes`),
+      origin,
+      join
+    })
     node.commandLevel = this.commandLevel
     this.nodes.set(name, node)
     this.#names.set(address, name)
     return node
   }
 
-  #newDisk (name: string, hooks: MediumHooks): VirtualDisk {
+  #newDisk(name: string, hooks: MediumHooks): VirtualDisk {
     const { segments: setup, seed } = this.#options
     const options = { ...hooks, defer: this.#diskSpeed(name) }
     if (setup === undefined) return new VirtualDisk(options)
     return new SegmentDisk({
-      ...options, setup, events: this.events, random: new Prng(`${seed}/${name}/segments`), broken: (text) => { this.onBrokenDisk(name, text) }
+      ...options,
+      setup,
+      events: this.events,
+      random: new Prng(`${seed}/${name}/segments`),
+      broken: (text) => {
+        this.onBrokenDisk(name, text)
+      }
     })
   }
 
-  #diskSpeed (name: string): DeferStep {
+  #diskSpeed(name: string): DeferStep {
     const { flushUsMin = 100, flushUsMax = 400, seed } = this.#options
     const times = new Prng(`${seed}/${name}/disk`)
-    return (step, kind, factor) => { this.events.after(kind !== 'notify' ? Math.min(FLUSH_US_MAX, factor * times.between(flushUsMin, flushUsMax)) : times.between(1, 50), step) }
+    return (step, kind, factor) => {
+      this.events.after(
+        kind !== 'notify'
+          ? Math.min(FLUSH_US_MAX, factor * times.between(flushUsMin, flushUsMax))
+          : times.between(1, 50),
+        step
+      )
+    }
   }
 
   /**
@@ -150,13 +200,17 @@ export class World {
    * "Identity of a disk"). The copy is restarted whenever it exits, provided that one of those nodes is running. Watchers do not see the copy, and
    * network cuts do not affect it.
    */
-  copy (name: string, image: DiskImage): VirtualNode {
+  copy(name: string, image: DiskImage): VirtualNode {
     const { peer, origin, join } = this.node(name)
     const number = this.copies.length + 1
     const seed = `${this.#options.seed}/copy ${number}`
     const disk = this.#newDisk(`copy ${number}`, {})
     disk.restore(image)
-    const acquainted = new Set(this.running().map((node) => node.peer).filter((other) => other !== peer))
+    const acquainted = new Set(
+      this.running()
+        .map((node) => node.peer)
+        .filter((other) => other !== peer)
+    )
     const isKnown = (): boolean => this.running().some((node) => acquainted.has(node.peer) && !node.hasDeparted)
     const startLater = ({ processNumber }: VirtualNode): void => {
       this.events.after(SUPERVISOR_US, () => {
@@ -171,36 +225,47 @@ export class World {
       startLater(copy)
     }
     const surroundings: NodeSurroundings = {
-      ...this.#surroundings, seed, watcher: undefined,
+      ...this.#surroundings,
+      seed,
+      watcher: undefined,
       log: (node) => this.#options.log?.(`copy ${number} of ${node}`) ?? silentLogger,
       ended: end,
       departed: () => {}
     }
     const copy = new VirtualNode(surroundings, {
-      name, address: `/ip4/10.1.0.${number}/tcp/9080` as Multiaddr, unreachable: [], disk, clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }), chance: new Prng(`${seed}/crashes`), origin, join
+      name,
+      address: `/ip4/10.1.0.${number}/tcp/9080` as Multiaddr,
+      unreachable: [],
+      disk,
+      clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }),
+      chance: new Prng(`${seed}/crashes`),
+      origin,
+      join
     })
     copy.peer = peer
     this.copies.push(copy)
-    this.#copyEnds.push(() => { if (copy.isUp && !isKnown()) end() })
+    this.#copyEnds.push(() => {
+      if (copy.isUp && !isKnown()) end()
+    })
     copy.start()
     return copy
   }
 
   /** Starts a node's process with the disk's current content. */
-  start (name: string): void {
+  start(name: string): void {
     const node = this.node(name)
     assert(node.driver === undefined, `${name} runs already`)
     node.start()
   }
 
   /** Starts a node, unless it is running or starting, or its machine was lost. */
-  startIfStopped (name: string): void {
+  startIfStopped(name: string): void {
     const node = this.node(name)
     if (!node.isUp && !node.isGone) node.start()
   }
 
   /** Ends a node's process; `loses` determines which unflushed writes are lost. */
-  crash (name: string, loses: CrashLoss = 'tail'): void {
+  crash(name: string, loses: CrashLoss = 'tail'): void {
     const node = this.node(name)
     node.end()
     node.disk.crash(loses, node.chance)
@@ -210,12 +275,14 @@ export class World {
   }
 
   /** Stops a node gracefully; pending writes still reach the disk. */
-  stop (name: string): void {
-    this.node(name).stop(() => { this.crash(name, 'nothing') })
+  stop(name: string): void {
+    this.node(name).stop(() => {
+      this.crash(name, 'nothing')
+    })
   }
 
   /** Installs a version that knows the next level of commands. A running node is stopped and started again. */
-  upgrade (name: string): void {
+  upgrade(name: string): void {
     const node = this.node(name)
     if (node.commandLevel === NEXT_LEVEL) return
     node.commandLevel = NEXT_LEVEL
@@ -228,14 +295,14 @@ export class World {
   }
 
   /** Removes a machine and its disk permanently. */
-  lose (name: string): void {
+  lose(name: string): void {
     const node = this.node(name)
     if (node.isUp) this.crash(name, 'everything')
     node.isGone = true
   }
 
   /** Deletes a node's data directory, and with it the node's identity. If the machine was lost, a new machine takes its place. */
-  wipe (name: string): void {
+  wipe(name: string): void {
     const node = this.node(name)
     if (node.isUp) this.crash(name)
     node.isGone = false
@@ -246,7 +313,7 @@ export class World {
   }
 
   /** Pauses a node's process for `forUs`. */
-  pause (name: string, forUs: number): void {
+  pause(name: string, forUs: number): void {
     const node = this.node(name)
     node.pausedUntilUs = Math.max(node.pausedUntilUs, this.events.nowUs + forUs)
   }
@@ -255,7 +322,7 @@ export class World {
    * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its connections die silently, and nothing
    * answers at the old address.
    */
-  readdress (name: string): void {
+  readdress(name: string): void {
     const node = this.node(name)
     const from = node.address
     node.address = newAddressAt([...this.nodes.keys()].indexOf(name), ++this.#addressChangeCount)
@@ -264,27 +331,27 @@ export class World {
   }
 
   /** Returns a signer with the given node's key, for forging its messages. */
-  signaturesOf (name: string): Signatures {
+  signaturesOf(name: string): Signatures {
     return this.signaturesOfPeer(this.node(name).peer)
   }
 
-  signaturesOfPeer (peer: PeerId): Signatures {
+  signaturesOfPeer(peer: PeerId): Signatures {
     return simulatedSignatures(this.#surroundings.seed, peer)
   }
 
-  node (name: string): VirtualNode {
+  node(name: string): VirtualNode {
     const node = this.nodes.get(name)
     assert(node !== undefined, `there is no node ${name}`)
     return node
   }
 
   /** The nodes with a running process, except revoked ones that go on. */
-  running (): VirtualNode[] {
+  running(): VirtualNode[] {
     return [...this.nodes.values()].filter((node) => node.driver !== undefined && !node.isGone)
   }
 
   /** Cuts all links between the groups, in both directions. */
-  partition (...groups: string[][]): void {
+  partition(...groups: string[][]): void {
     groups.forEach((group, i) => {
       for (const others of groups.slice(i + 1)) {
         for (const a of group) {
@@ -298,7 +365,7 @@ export class World {
   }
 
   /** Runs the simulation for some virtual time. */
-  async run (ms: number): Promise<void> {
+  async run(ms: number): Promise<void> {
     await this.until(() => false, ms)
   }
 
@@ -306,17 +373,19 @@ export class World {
    * Runs the simulation until the condition holds, for at most `ms` of virtual time. Returns whether the condition holds. While events run, any use
    * of the real clock, real random numbers or real timers throws an error.
    */
-  async until (condition: () => boolean, ms: number): Promise<boolean> {
+  async until(condition: () => boolean, ms: number): Promise<boolean> {
     const endUs = this.events.nowUs + Math.round(ms * 1000)
     for (;;) {
       const outcome = guarded(() => this.#runSome(condition, endUs))
       if (outcome !== undefined) return outcome
-      await new Promise((resolve) => { setImmediate(resolve) })
+      await new Promise((resolve) => {
+        setImmediate(resolve)
+      })
     }
   }
 
   /** Runs events until `condition` holds (true) or time is up (false). Returns undefined if it is time to yield to the Node.js event loop. */
-  #runSome (condition: () => boolean, endUs: number): boolean | undefined {
+  #runSome(condition: () => boolean, endUs: number): boolean | undefined {
     for (let count = 0; count < EVENTS_PER_YIELD; count++) {
       if (condition()) return true
       if (!this.events.step(endUs)) return condition()
@@ -327,19 +396,33 @@ export class World {
   }
 
   /** Sets a key through a node and waits for the answer. */
-  async set (through: string, key: string, value: string, timeoutMs = 5000): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) => node.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) }, { timeoutMs }, answer))
+  async set(through: string, key: string, value: string, timeoutMs = 5000): Promise<KvAnswer> {
+    return await this.#ask(through, (node, answer) =>
+      node.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) }, { timeoutMs }, answer)
+    )
   }
 
-  async delete (through: string, key: string, timeoutMs = 5000): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) => node.write({ op: 'delete', key: Buffer.from(key) }, { timeoutMs }, answer))
+  async delete(through: string, key: string, timeoutMs = 5000): Promise<KvAnswer> {
+    return await this.#ask(through, (node, answer) =>
+      node.write({ op: 'delete', key: Buffer.from(key) }, { timeoutMs }, answer)
+    )
   }
 
-  async get (through: string, key: string, options: { timeoutMs?: number, consistency?: 'linearizable' | 'local' } = {}): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) => node.get(Buffer.from(key), { timeoutMs: options.timeoutMs ?? 5000, consistency: options.consistency ?? 'linearizable' }, answer))
+  async get(
+    through: string,
+    key: string,
+    options: { timeoutMs?: number; consistency?: 'linearizable' | 'local' } = {}
+  ): Promise<KvAnswer> {
+    return await this.#ask(through, (node, answer) =>
+      node.get(
+        Buffer.from(key),
+        { timeoutMs: options.timeoutMs ?? 5000, consistency: options.consistency ?? 'linearizable' },
+        answer
+      )
+    )
   }
 
-  async #ask (through: string, send: (node: VirtualNode, answer: AnswerCallback) => boolean): Promise<KvAnswer> {
+  async #ask(through: string, send: (node: VirtualNode, answer: AnswerCallback) => boolean): Promise<KvAnswer> {
     let got: KvAnswer | undefined
     const isSent = send(this.node(through), (answer) => {
       assert(got === undefined, 'a request was answered twice')

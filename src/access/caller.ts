@@ -11,7 +11,11 @@ export interface Caller {
 }
 
 /** A client that connects to another address of its own machine has that address as its source. */
-export function callerOf (socket: Socket): Caller {
+export function callerOf(socket: Socket): Caller {
   const address = socket.remoteAddress
-  return { address, isLocal: address !== undefined && (isLoopbackAddress(address) || address === socket.localAddress), socket }
+  return {
+    address,
+    isLocal: address !== undefined && (isLoopbackAddress(address) || address === socket.localAddress),
+    socket
+  }
 }

@@ -20,27 +20,30 @@ class RateLimit {
   #level: number
   #atMs = -Infinity
 
-  constructor (perSecond: number) {
+  constructor(perSecond: number) {
     this.perSecond = perSecond
     this.#level = perSecond * BURST_SECONDS
   }
 
   /** Seconds until at least one unit is left. 0 or less if one is. */
-  waitSeconds (nowMs: number): number {
+  waitSeconds(nowMs: number): number {
     return (1 - this.#refill(nowMs)) / this.perSecond
   }
 
-  isFull (nowMs: number): boolean {
+  isFull(nowMs: number): boolean {
     return this.#refill(nowMs) === this.perSecond * BURST_SECONDS
   }
 
-  spend (amount: number, nowMs: number): void {
+  spend(amount: number, nowMs: number): void {
     this.#level = Math.max(this.#refill(nowMs) - amount, -this.perSecond * DEBT_SECONDS_MAX)
   }
 
-  #refill (nowMs: number): number {
+  #refill(nowMs: number): number {
     if (nowMs > this.#atMs) {
-      this.#level = Math.min(this.#level + (nowMs - this.#atMs) / 1000 * this.perSecond, this.perSecond * BURST_SECONDS)
+      this.#level = Math.min(
+        this.#level + ((nowMs - this.#atMs) / 1000) * this.perSecond,
+        this.perSecond * BURST_SECONDS
+      )
       this.#atMs = nowMs
     }
     return this.#level
@@ -59,7 +62,7 @@ export class Client implements Holder {
   readonly #requests: RateLimit | undefined
   readonly #bytes: RateLimit | undefined
 
-  constructor (name: string, { requestsPerSecond, bytesPerSecond }: ClientQuota = {}) {
+  constructor(name: string, { requestsPerSecond, bytesPerSecond }: ClientQuota = {}) {
     this.name = name
     this.#requests = requestsPerSecond === undefined ? undefined : new RateLimit(requestsPerSecond)
     this.#bytes = bytesPerSecond === undefined ? undefined : new RateLimit(bytesPerSecond)
@@ -67,26 +70,36 @@ export class Client implements Holder {
   }
 
   /** Counts a request, unless the client has exceeded a rate. @param nowMs by `performance.now()` @returns the error if it has */
-  countRequest (nowMs: number): KvErrorDetail | undefined {
+  countRequest(nowMs: number): KvErrorDetail | undefined {
     if (!this.hasRates) return undefined
-    const problem = this.#rateProblem(this.#bytes, 'bytes', nowMs) ?? this.#rateProblem(this.#requests, 'requests', nowMs)
+    const problem =
+      this.#rateProblem(this.#bytes, 'bytes', nowMs) ?? this.#rateProblem(this.#requests, 'requests', nowMs)
     if (problem === undefined) this.#requests?.spend(1, nowMs)
     return problem
   }
 
   /** Counts bytes that the client has sent or is being sent. */
-  countBytes (sizeBytes: number): void {
+  countBytes(sizeBytes: number): void {
     this.#bytes?.spend(sizeBytes, performance.now())
   }
 
   /** Whether nothing is lost if this record is dropped. */
-  isAtRest (nowMs: number): boolean {
-    return this.held.every((amount) => amount === 0) && this.#requests?.isFull(nowMs) !== false && this.#bytes?.isFull(nowMs) !== false
+  isAtRest(nowMs: number): boolean {
+    return (
+      this.held.every((amount) => amount === 0) &&
+      this.#requests?.isFull(nowMs) !== false &&
+      this.#bytes?.isFull(nowMs) !== false
+    )
   }
 
-  #rateProblem (rate: RateLimit | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
+  #rateProblem(rate: RateLimit | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
     const seconds = rate?.waitSeconds(nowMs) ?? 0
     if (rate === undefined || seconds <= 0) return undefined
-    return { code: 'client_limited', who: this.name, limit: `${rate.perSecond} ${unit} a second (network.client_${unit}_per_second)`, retryAfterSeconds: Math.ceil(seconds) }
+    return {
+      code: 'client_limited',
+      who: this.name,
+      limit: `${rate.perSecond} ${unit} a second (network.client_${unit}_per_second)`,
+      retryAfterSeconds: Math.ceil(seconds)
+    }
   }
 }

@@ -21,9 +21,17 @@ const QUESTION_COUNT_MAX = 48
 const SWEEP_COUNT_MIN = 1024
 
 /** The error for a client that has its share of a node's connections, when there are no others left. */
-export const NO_CONNECTIONS_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it has too many connections', retryAfterSeconds: 1 }
+export const NO_CONNECTIONS_LEFT: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'it has too many connections',
+  retryAfterSeconds: 1
+}
 
-const NO_TIME_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it gets more requests than it has time for', retryAfterSeconds: 1 }
+const NO_TIME_LEFT: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'it gets more requests than it has time for',
+  retryAfterSeconds: 1
+}
 
 const SHOWN_AS = {
   [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },
@@ -70,7 +78,7 @@ export class Limits {
   readonly #clients = new Map<string, Client>()
   #sweepCount = SWEEP_COUNT_MIN
 
-  constructor ({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
+  constructor({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
     this.quota = quota
     this.hasRates = new Client('', quota).hasRates
     this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
@@ -80,24 +88,24 @@ export class Limits {
   }
 
   /** A budget that `uses` lists. */
-  newBudget (resource: ShownResource, max: number): Budget {
+  newBudget(resource: ShownResource, max: number): Budget {
     const budget = new Budget(resource, max)
     this.#budgets.set(resource, budget)
     return budget
   }
 
   /** How full the budgets are, for monitoring. The reserve for small clients is beyond the limit. */
-  uses (): QueueUse[] {
+  uses(): QueueUse[] {
     return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
   }
 
   /** How many clients have a record. */
-  get clientCount (): number {
+  get clientCount(): number {
     return this.#clients.size
   }
 
   /** The record of a client. It is kept while the client holds something or has used some of its rates, so a new connection gains nothing. */
-  clientNamed (name: string): Client {
+  clientNamed(name: string): Client {
     const known = this.#clients.get(name)
     if (known !== undefined) return known
     if (this.#clients.size >= this.#sweepCount) {
@@ -111,7 +119,7 @@ export class Limits {
   }
 
   /** Closes the oldest anonymous connection of the address that has most of them. @returns false if there is none */
-  evictAnonymous (): boolean {
+  evictAnonymous(): boolean {
     const slot = this.anonymous.oldestOfLongest()
     slot?.release()
     slot?.evict()
@@ -135,7 +143,7 @@ export class Slot {
   #isReleased = false
 
   /** @param protocolConnections a further limit, for the connections of one protocol */
-  constructor (limits: Limits, { address }: Pick<Caller, 'address'>, evict: () => void, protocolConnections?: Budget) {
+  constructor(limits: Limits, { address }: Pick<Caller, 'address'>, evict: () => void, protocolConnections?: Budget) {
     this.#limits = limits
     this.#block = addressBlockOf(address)
     this.#protocolConnections = protocolConnections
@@ -146,19 +154,21 @@ export class Slot {
   }
 
   /** Whether no client has been admitted on this connection yet. */
-  get isAnonymous (): boolean {
+  get isAnonymous(): boolean {
     return this.#principal === ANONYMOUS
   }
 
   /** Whether the token of the client that has the connection is revoked or has expired. */
-  get hasLapsed (): boolean {
+  get hasLapsed(): boolean {
     return this.#principal.lapse?.() !== undefined
   }
 
   /** Gives the connection to the client that `principal` stands for. @returns the error if that may not have another connection; nothing changes then */
-  assign (principal: Principal): KvErrorDetail | undefined {
+  assign(principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
-    const client = this.#limits.clientNamed(principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`)
+    const client = this.#limits.clientNamed(
+      principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`
+    )
     client.isAdmin = principal.isAdmin
     const problem = client === this.client ? undefined : this.#connectionProblem(client)
     if (problem !== undefined) return problem
@@ -177,47 +187,61 @@ export class Slot {
   }
 
   /** Counts a request of the connection's client. @param nowMs by `performance.now()` @returns the error if it is refused */
-  countRequest (nowMs: number): KvErrorDetail | undefined {
+  countRequest(nowMs: number): KvErrorDetail | undefined {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
   }
 
   /** Counts an amount for the connection's client, whether there is room or not. A negative one is given back. */
-  hold (budget: Budget, amount: number): void {
+  hold(budget: Budget, amount: number): void {
     this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
     budget.add(this.client, amount)
   }
 
   /** Calls `resume` in a later time slice. Clients take turns, and anonymous ones count by their addresses. */
-  awaitSlice (resume: () => void, ifLate: IfLate): void {
+  awaitSlice(resume: () => void, ifLate: IfLate): void {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
   }
 
   /** Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over. */
-  inTurn (step: () => void): void {
+  inTurn(step: () => void): void {
     const { slice } = this.#limits
-    if (slice.isOver) this.awaitSlice(() => { slice.run(step) }, 'wait')
+    if (slice.isOver)
+      this.awaitSlice(() => {
+        slice.run(step)
+      }, 'wait')
     else slice.run(step)
   }
 
   /** The connection is closed, or belongs to another protocol from now on. Further calls do nothing. */
-  release (): void {
+  release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
     if (this.isAnonymous) this.#limits.anonymous.delete(this.#block, this)
     else this.#countConnection(-1)
   }
 
-  #countConnection (count: number): void {
+  #countConnection(count: number): void {
     this.hold(this.#limits.connections, count)
     if (this.#protocolConnections !== undefined) this.hold(this.#protocolConnections, count)
   }
 
-  #connectionProblem (client: Client): KvErrorDetail | undefined {
-    const { connections, quota: { connectionsMax = Infinity } } = this.#limits
+  #connectionProblem(client: Client): KvErrorDetail | undefined {
+    const {
+      connections,
+      quota: { connectionsMax = Infinity }
+    } = this.#limits
     if ((client.held[RESOURCES.connections] as number) >= connectionsMax) {
-      return { code: 'client_limited', who: client.name, limit: `${connectionsMax} connections (network.client_connections_max)`, retryAfterSeconds: 1 }
+      return {
+        code: 'client_limited',
+        who: client.name,
+        limit: `${connectionsMax} connections (network.client_connections_max)`,
+        retryAfterSeconds: 1
+      }
     }
     // A proxy sends the requests of many clients over the same connections.
-    return !this.isAnonymous || (connections.hasRoom(client, 1) && this.#protocolConnections?.hasRoom(client, 1) !== false) ? undefined : NO_CONNECTIONS_LEFT
+    return !this.isAnonymous ||
+      (connections.hasRoom(client, 1) && this.#protocolConnections?.hasRoom(client, 1) !== false)
+      ? undefined
+      : NO_CONNECTIONS_LEFT
   }
 }

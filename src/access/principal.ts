@@ -15,9 +15,12 @@ interface Pattern {
 
 const NO_BYTES = new Uint8Array(0)
 
-const patternOf = (text: string): Pattern => text.endsWith('*') ? { bytes: Buffer.from(text.slice(0, -1)), isPrefix: true } : { bytes: Buffer.from(text), isPrefix: false }
+const patternOf = (text: string): Pattern =>
+  text.endsWith('*')
+    ? { bytes: Buffer.from(text.slice(0, -1)), isPrefix: true }
+    : { bytes: Buffer.from(text), isPrefix: false }
 
-function beginsWith (key: Uint8Array, prefix: Uint8Array): boolean {
+function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   for (let at = 0; at < prefix.length; at++) if (key[at] !== prefix[at]) return false
   return true
 }
@@ -37,7 +40,7 @@ export class Principal {
   /** The same for all principals that may read and write the same keys. */
   readonly #rightsText: string
 
-  constructor (name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
+  constructor(name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
     this.name = name
     this.isAdmin = isAdmin
     this.rights = { isAdmin, read, write, databases }
@@ -49,11 +52,11 @@ export class Principal {
   }
 
   /** Whether the principal has this right for any key at all. */
-  hasRight (right: Right): boolean {
+  hasRight(right: Right): boolean {
     return this.isAdmin || (right === 'read' ? this.#readable : this.#writable).length > 0
   }
 
-  may (right: Right, database: number, key: Uint8Array): boolean {
+  may(right: Right, database: number, key: Uint8Array): boolean {
     if (this.isAdmin) return true
     if (!this.#holdsIn(database)) return false
     for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
@@ -62,38 +65,47 @@ export class Principal {
     return false
   }
 
-  keyProblem (right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
-    return this.may(right, database, key) ? undefined : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
+  keyProblem(right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
+    return this.may(right, database, key)
+      ? undefined
+      : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
   }
 
   /** For all keys that begin with `prefix`, whichever exist. One prefix of the token must cover them. */
-  prefixProblem (right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
+  prefixProblem(right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
     if (this.#coversPrefix(right, database, prefix)) return undefined
-    return this.forbidden(`${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`)
+    return this.forbidden(
+      `${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`
+    )
   }
 
   /**
    * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to another's request, values
    * included, or block that request. It depends on the rights and not on the name, so that a retry may use the token that replaces this one.
    */
-  ownIdempotencyKey (database: number, key: Uint8Array): Uint8Array {
-    return this.#coversPrefix('write', database, NO_BYTES) ? key : createHash('sha256').update(this.#rightsText).update(key).digest()
+  ownIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
+    return this.#coversPrefix('write', database, NO_BYTES)
+      ? key
+      : createHash('sha256').update(this.#rightsText).update(key).digest()
   }
 
-  adminProblem (): KvErrorDetail | undefined {
+  adminProblem(): KvErrorDetail | undefined {
     return this.isAdmin ? undefined : this.forbidden('do what only administrators may')
   }
 
-  forbidden (what: string): KvErrorDetail {
+  forbidden(what: string): KvErrorDetail {
     return { code: 'forbidden', who: this.name, what }
   }
 
-  #coversPrefix (right: Right, database: number | 'all', prefix: Uint8Array): boolean {
+  #coversPrefix(right: Right, database: number | 'all', prefix: Uint8Array): boolean {
     const patterns = right === 'read' ? this.#readable : this.#writable
-    return this.isAdmin || (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes)))
+    return (
+      this.isAdmin ||
+      (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes)))
+    )
   }
 
-  #holdsIn (database: number | 'all'): boolean {
+  #holdsIn(database: number | 'all'): boolean {
     return this.#databases.length === 0 || (database !== 'all' && this.#databases.includes(database))
   }
 }

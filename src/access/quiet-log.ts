@@ -20,29 +20,42 @@ export class QuietLog implements Logger {
   readonly #kinds = new Map<string, Kind>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor (log: Logger) {
+  constructor(log: Logger) {
     this.#log = log
   }
 
-  readonly debug: Logger['debug'] = (message, fields) => { this.write('debug', message, fields) }
-  readonly info: Logger['info'] = (message, fields) => { this.write('info', message, fields) }
-  readonly warn: Logger['warn'] = (message, fields) => { this.write('warn', message, fields) }
-  readonly error: Logger['error'] = (message, fields) => { this.write('error', message, fields) }
+  readonly debug: Logger['debug'] = (message, fields) => {
+    this.write('debug', message, fields)
+  }
+  readonly info: Logger['info'] = (message, fields) => {
+    this.write('info', message, fields)
+  }
+  readonly warn: Logger['warn'] = (message, fields) => {
+    this.write('warn', message, fields)
+  }
+  readonly error: Logger['error'] = (message, fields) => {
+    this.write('error', message, fields)
+  }
 
   /** @param subject divides the lines of one message into kinds, so that one client's flood hides no other's line. Clients must not be able to choose it */
-  write (level: Level, message: string, fields: LogFields | undefined, subject = ''): void {
+  write(level: Level, message: string, fields: LogFields | undefined, subject = ''): void {
     const key = `${message}\n${subject}`
     const count = (this.#kinds.get(key)?.count ?? 0) + 1
     this.#kinds.set(key, { count, last: [level, message, fields] })
-    this.#timer ??= setTimeout(() => { this.endPeriod() }, PERIOD_MS).unref()
+    this.#timer ??= setTimeout(() => {
+      this.endPeriod()
+    }, PERIOD_MS).unref()
     if (count <= LINE_COUNT_MAX) this.#log[level](message, fields)
   }
 
   /** Writes the counts. To be called also when the node stops. */
-  endPeriod (): void {
+  endPeriod(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    for (const { count, last: [level, message, fields] } of this.#kinds.values()) {
+    for (const {
+      count,
+      last: [level, message, fields]
+    } of this.#kinds.values()) {
       if (count > LINE_COUNT_MAX) this.#log[level](message, { ...fields, times: count - LINE_COUNT_MAX })
     }
     this.#kinds.clear()

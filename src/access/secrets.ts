@@ -17,16 +17,17 @@ export const withoutSecrets = (text: string): string => text.replace(/gkdb_[\w.-
 /** A secret has 256 random bits, so a slow or salted hash would add nothing. */
 export const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 
-export function newSecret (): { readonly secret: string, readonly hash: string } {
+export function newSecret(): { readonly secret: string; readonly hash: string } {
   const secret = PREFIX + randomBytes(SECRET_BYTES).toString('base64url')
   return { secret, hash: hashOf(secret) }
 }
 
 /** The first line keeps this apart from everything else that a node's key signs. */
-const statementOf = (peer: PeerId, signedAtMs: number): Buffer => Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
+const statementOf = (peer: PeerId, signedAtMs: number): Buffer =>
+  Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
 
 /** What the holder of a node's key presents in place of a token. @param nowMs since 1970 */
-export function signedProof (peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
+export function signedProof(peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
   const signedAtMs = Math.round(nowMs)
   return `${PREFIX}${peer}.${signedAtMs}.${Buffer.from(signatures.sign(statementOf(peer, signedAtMs))).toString('base64url')}`
 }
@@ -39,7 +40,7 @@ export interface Proof {
 }
 
 /** Undefined if the text does not have the form of a proof. Verifies nothing. */
-export function parseProof (text: string): Proof | undefined {
+export function parseProof(text: string): Proof | undefined {
   const [, id = '', time, signature = ''] = PROOF.exec(text) ?? []
   if (!isPeerId(id)) return undefined
   const [peer, signedAtMs] = [toPeerId(id), Number(time)]

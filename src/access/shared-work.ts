@@ -5,8 +5,8 @@ export type Outcome<Result> = () => Result
 
 /** A connection's turns. `Slot` implements it. */
 interface Turns {
-  awaitSlice (resume: () => void, ifLate: 'wait'): void
-  inTurn (step: () => void): void
+  awaitSlice(resume: () => void, ifLate: 'wait'): void
+  inTurn(step: () => void): void
 }
 
 interface Round {
@@ -24,7 +24,7 @@ export class SharedWork {
   /** The rounds whose work has not begun. */
   readonly #gathering = new Map<string, Round>()
 
-  constructor (slice: TimeSlice) {
+  constructor(slice: TimeSlice) {
     this.#slice = slice
   }
 
@@ -32,7 +32,12 @@ export class SharedWork {
    * @param key the same for all askers that may get the same result
    * @param answer is called in a turn of this connection
    */
-  ask<Result> (turns: Turns, key: string, compute: () => Result | Promise<Result>, answer: (outcome: Outcome<Result>) => void): void {
+  ask<Result>(
+    turns: Turns,
+    key: string,
+    compute: () => Result | Promise<Result>,
+    answer: (outcome: Outcome<Result>) => void
+  ): void {
     const round = this.#gathering.get(key) ?? {}
     this.#gathering.set(key, round)
     const tell = answer as (outcome: Outcome<unknown>) => void
@@ -40,22 +45,34 @@ export class SharedWork {
       this.#slice.run(() => {
         if (round.waiting === undefined) this.#begin(key, round, compute)
         if (round.outcome !== undefined) tell(round.outcome)
-        else round.waiting?.push((outcome) => { turns.inTurn(() => { tell(outcome) }) })
+        else
+          round.waiting?.push((outcome) => {
+            turns.inTurn(() => {
+              tell(outcome)
+            })
+          })
       })
     }, 'wait')
   }
 
-  #begin (key: string, round: Round, compute: () => unknown): void {
+  #begin(key: string, round: Round, compute: () => unknown): void {
     this.#gathering.delete(key)
-    const waiting: Round['waiting'] = round.waiting = []
+    const waiting: Round['waiting'] = (round.waiting = [])
     const end = (outcome: Outcome<unknown>): void => {
       round.outcome = outcome
       for (const tell of waiting) tell(outcome)
     }
-    const fail = (thrown: unknown): void => { end(() => { throw thrown }) }
+    const fail = (thrown: unknown): void => {
+      end(() => {
+        throw thrown
+      })
+    }
     try {
       const result = compute()
-      if (result instanceof Promise) result.then((value: unknown) => { end(() => value) }, fail)
+      if (result instanceof Promise)
+        result.then((value: unknown) => {
+          end(() => value)
+        }, fail)
       else end(() => result)
     } catch (thrown) {
       fail(thrown)

@@ -43,30 +43,30 @@ export class TimeSlice {
   readonly #sheddable = new FairQueue<string, Waiter>()
   readonly #waiting = new Set<() => void>()
 
-  get isOver (): boolean {
+  get isOver(): boolean {
     return this.#spentMs >= (this.#isShedding ? SHED_MS : this.#sliceMs)
   }
 
   /** Whether the requests that are read now have to be refused. */
-  get isShedding (): boolean {
+  get isShedding(): boolean {
     return this.#isShedding
   }
 
   /** Counts the work since `sinceMs`, by `performance.now()`. @returns the time now */
-  spend (sinceMs: number): number {
+  spend(sinceMs: number): number {
     const nowMs = performance.now()
     this.charge(nowMs - sinceMs)
     return nowMs
   }
 
   /** Counts work that is done elsewhere. */
-  charge (ms: number): void {
+  charge(ms: number): void {
     this.#spentMs += ms
     if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
   }
 
   /** Does a step of work now, and counts it. Calls may be nested. */
-  run (step: () => void): void {
+  run(step: () => void): void {
     const isNested = this.#runningSinceMs !== undefined
     this.#runningSinceMs ??= performance.now()
     try {
@@ -77,7 +77,7 @@ export class TimeSlice {
     }
   }
 
-  #renewSoon (): void {
+  #renewSoon(): void {
     if (this.#isRenewing) return
     this.#isRenewing = true
     setImmediate(this.#begin)
@@ -87,7 +87,7 @@ export class TimeSlice {
    * Calls `resume` in a later slice, once however often it is given. It has to do its work at once. Owners take turns.
    * @param ifLate with `shed`, it is called while `isShedding` if its turn does not come in time
    */
-  wait (owner: string, resume: () => void, ifLate: IfLate): void {
+  wait(owner: string, resume: () => void, ifLate: IfLate): void {
     if (this.#waiting.has(resume)) return
     this.#waiting.add(resume)
     const waiter = { owner, resume, sinceMs: performance.now() }
@@ -98,7 +98,8 @@ export class TimeSlice {
 
   readonly #begin = (): void => {
     const nowMs = performance.now()
-    const change = this.#crowdedSinceMs === undefined ? CHANGE.max : clamp(PASS_MS / (nowMs - this.#crowdedSinceMs), CHANGE)
+    const change =
+      this.#crowdedSinceMs === undefined ? CHANGE.max : clamp(PASS_MS / (nowMs - this.#crowdedSinceMs), CHANGE)
     this.#sliceMs = clamp(this.#sliceMs * change, SLICE_MS)
     this.#isRenewing = false
     this.#shed(nowMs - WAIT_MS_MAX)
@@ -109,7 +110,7 @@ export class TimeSlice {
   }
 
   /** Begins with the owner that has most connections waiting. */
-  #shed (beforeMs: number): void {
+  #shed(beforeMs: number): void {
     this.#spentMs = 0
     this.#isShedding = true
     while (this.#sheddable.size > 0 && !this.isOver) {
@@ -121,11 +122,12 @@ export class TimeSlice {
     this.#isShedding = false
   }
 
-  #resume (waiter: Waiter): void {
+  #resume(waiter: Waiter): void {
     this.#sheddable.delete(waiter.owner, waiter)
     this.#waiting.delete(waiter.resume)
     waiter.resume()
   }
 }
 
-const clamp = (value: number, { min, max }: { readonly min: number, readonly max: number }): number => Math.min(max, Math.max(min, value))
+const clamp = (value: number, { min, max }: { readonly min: number; readonly max: number }): number =>
+  Math.min(max, Math.max(min, value))

@@ -52,19 +52,33 @@ interface Written {
 
 const NOTHING: Written = { sections: [], first: 0 }
 
-const halfRestored = (): BackupError => new BackupError(
-  `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`)
+const halfRestored = (): BackupError =>
+  new BackupError(
+    `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`
+  )
 
 /** Takes a backup. If it fails, what was written has no end, so no check accepts it, and an older file at the path is untouched. */
-export async function backUp (cluster: Cluster, files: Files, { to, bases, resume }: BackupRequest, observer: Observer): Promise<BackupResult> {
+export async function backUp(
+  cluster: Cluster,
+  files: Files,
+  { to, bases, resume }: BackupRequest,
+  observer: Observer
+): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
   const { clusterId, timeMs, keyCount, unfinishedRestore } = await survey(cluster)
   if (unfinishedRestore !== undefined) throw halfRestored()
   const base = chain.at(-1)
   if (base !== undefined && base.header.clusterId !== clusterId) {
-    throw new BackupError(`${base.name} is a backup of the cluster ${base.header.clusterId}, and this is ${clusterId}; take a full backup, without --base`)
+    throw new BackupError(
+      `${base.name} is a backup of the cluster ${base.header.clusterId}, and this is ${clusterId}; take a full backup, without --base`
+    )
   }
-  const header: Header = { id: randomUUID(), clusterId, timeMs, ...base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } } }
+  const header: Header = {
+    id: randomUUID(),
+    clusterId,
+    timeMs,
+    ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
+  }
   const job = { cluster, observer, chain, header, keyCount }
   if (typeof to === 'string') return await toFile(job, files, to, resume)
   try {
@@ -74,13 +88,14 @@ export async function backUp (cluster: Cluster, files: Files, { to, bases, resum
   }
 }
 
-async function toFile (job: Job, files: Files, path: string, resume: boolean): Promise<BackupResult> {
+async function toFile(job: Job, files: Files, path: string, resume: boolean): Promise<BackupResult> {
   const target = await targetOf(path)
   for (const { file, name } of job.chain) {
-    if (await isAt(file, target.path) || await isAt(file, target.partialPath)) throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
+    if ((await isAt(file, target.path)) || (await isAt(file, target.partialPath)))
+      throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
   }
   const old = resume ? await files.existing(target.partialPath) : undefined
-  const kept = old && await findKept(job, old, target.partialPath)
+  const kept = old && (await findKept(job, old, target.partialPath))
   await refuseForeign(job, files, target.path)
   const file = await files.partial(target)
   let result: BackupResult
@@ -92,14 +107,17 @@ async function toFile (job: Job, files: Files, path: string, resume: boolean): P
     await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     await publish(file, target)
   } catch (cause) {
-    throw new BackupError(`${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`, { cause })
+    throw new BackupError(
+      `${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`,
+      { cause }
+    )
   }
   await syncName(target)
   return result
 }
 
 /** After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the new, empty cluster. */
-async function refuseForeign ({ header }: Job, files: Files, path: string): Promise<void> {
+async function refuseForeign({ header }: Job, files: Files, path: string): Promise<void> {
   const file = await files.existing(path)
   if (file === undefined) return
   const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
@@ -107,11 +125,17 @@ async function refuseForeign ({ header }: Job, files: Files, path: string): Prom
   })
   await file.close()
   if (old === undefined || old.clusterId === header.clusterId) return
-  throw new BackupError(`${path} is a backup of another cluster (${old.clusterId}, ${timeText(old.timeMs)}), and may be its last one; move or delete it, or choose another name`)
+  throw new BackupError(
+    `${path} is a backup of another cluster (${old.clusterId}, ${timeText(old.timeMs)}), and may be its last one; move or delete it, or choose another name`
+  )
 }
 
 /** The whole sections of an interrupted backup. Undefined if it has none. */
-async function findKept ({ header, observer }: Job, file: FileHandle, name: string): Promise<Written & { readonly mark: Mark } | undefined> {
+async function findKept(
+  { header, observer }: Job,
+  file: FileHandle,
+  name: string
+): Promise<(Written & { readonly mark: Mark }) | undefined> {
   const reader = new BackupReader({ name, file })
   const { size } = await file.stat()
   try {
@@ -123,41 +147,58 @@ async function findKept ({ header, observer }: Job, file: FileHandle, name: stri
   const last = sections.at(-1)
   if (old === undefined || last === undefined) return undefined
   if (old.clusterId !== header.clusterId || old.base?.checksum !== header.base?.checksum) {
-    throw new BackupError(`${name} was begun ${old.clusterId === header.clusterId ? 'with another --base' : 'with another cluster'}; leave --resume out to begin again`)
+    throw new BackupError(
+      `${name} was begun ${old.clusterId === header.clusterId ? 'with another --base' : 'with another cluster'}; leave --resume out to begin again`
+    )
   }
-  observer.note(`${name} has ${last.last + 1} of the ${BUCKET_COUNT} buckets, from ${timeText(old.timeMs)} on; the backup continues there`)
+  observer.note(
+    `${name} has ${last.last + 1} of the ${BUCKET_COUNT} buckets, from ${timeText(old.timeMs)} on; the backup continues there`
+  )
   return { sections, first: last.last + 1, mark: lastSectionEnd }
 }
 
-async function write ({ cluster, observer, chain, header, keyCount }: Job, writer: BackupWriter, before: Written): Promise<BackupResult> {
+async function write(
+  { cluster, observer, chain, header, keyCount }: Job,
+  writer: BackupWriter,
+  before: Written
+): Promise<BackupResult> {
   const sections = [...before.sections]
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   if (sections.length === 0) await writer.header(header)
-  await walk(cluster, {
-    clusterId: header.clusterId,
-    first: before.first,
-    saved: () => keysOf(chain),
-    visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
-      // A restore that began after the survey may have changed this partition. Its section must not be written, or a resume would keep it.
-      if (await unfinishedRestoreOf(cluster) !== undefined) throw halfRestored()
-      const [tally, doneCount] = [new Tally(), sum('keys')]
-      const counted = tapped(live, (batch) => {
-        if (batch.some(isMark)) throw halfRestored()
-        tally.add(batch)
-        observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
-      })
-      await writer.begin({ partition, first, last, index, revision, timeMs })
-      let records = 0
-      for await (const batch of chain.length === 0 ? counted : changesBetween(saved, counted)) {
-        await writer.keys(batch)
-        records += batch.length
-      }
-      const close = { records, keys: tally.count, sha256: tally.sha256() }
-      await writer.close(close)
-      sections.push(close)
+  await walk(
+    cluster,
+    {
+      clusterId: header.clusterId,
+      first: before.first,
+      saved: () => keysOf(chain),
+      visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
+        // A restore that began after the survey may have changed this partition. Its section must not be written, or a resume would keep it.
+        if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
+        const [tally, doneCount] = [new Tally(), sum('keys')]
+        const counted = tapped(live, (batch) => {
+          if (batch.some(isMark)) throw halfRestored()
+          tally.add(batch)
+          observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
+        })
+        await writer.begin({ partition, first, last, index, revision, timeMs })
+        let records = 0
+        for await (const batch of chain.length === 0 ? counted : changesBetween(saved, counted)) {
+          await writer.keys(batch)
+          records += batch.length
+        }
+        const close = { records, keys: tally.count, sha256: tally.sha256() }
+        await writer.close(close)
+        sections.push(close)
+      },
+      leave: (outcome) => (outcome === 'read' ? writer.commit() : writer.rollBack())
     },
-    leave: (outcome) => outcome === 'read' ? writer.commit() : writer.rollBack()
-  }, observer)
+    observer
+  )
   await writer.end()
-  return { keyCount: sum('keys'), recordCount: sum('records'), partitionCount: sections.length, sizeBytes: writer.sizeBytes }
+  return {
+    keyCount: sum('keys'),
+    recordCount: sum('records'),
+    partitionCount: sections.length,
+    sizeBytes: writer.sizeBytes
+  }
 }

@@ -25,23 +25,35 @@ export interface Backup extends OpenFile {
 export type Chain = readonly Backup[]
 
 /** Reads a whole file. @throws {BackupError} */
-export async function checkFile (input: OpenFile, observer: Observer): Promise<Backup> {
+export async function checkFile(input: OpenFile, observer: Observer): Promise<Backup> {
   const reader = new BackupReader(input)
   const { size } = await input.file.stat()
   for await (const _ of reader.keys()) observer.progress(`checking ${input.name}`, reader.mark.sizeBytes, size, 'bytes')
-  const { header, sections, mark: { sizeBytes, checksum } } = reader
+  const {
+    header,
+    sections,
+    mark: { sizeBytes, checksum }
+  } = reader
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
-  return { ...input, header: header as Header, sections, sizeBytes, checksum: checksum.toString('hex'), keyCount: sum('keys'), recordCount: sum('records') }
+  return {
+    ...input,
+    header: header as Header,
+    sections,
+    sizeBytes,
+    checksum: checksum.toString('hex'),
+    keyCount: sum('keys'),
+    recordCount: sum('records')
+  }
 }
 
 /** Checks the files, and that each continues the one before it. The bases of the first are looked for beside it. @throws {BackupError} */
-export async function openChain (files: Files, paths: readonly string[], observer: Observer): Promise<Chain> {
+export async function openChain(files: Files, paths: readonly string[], observer: Observer): Promise<Chain> {
   const given: Backup[] = []
   for (const path of paths) given.push(await checkFile(await files.input(path), observer))
   return await completeChain(files, given, observer)
 }
 
-async function completeChain (files: Files, given: Chain, observer: Observer): Promise<Chain> {
+async function completeChain(files: Files, given: Chain, observer: Observer): Promise<Chain> {
   const chain = [...given]
   for (const [at, backup] of chain.entries()) if (at > 0) checkLink(chain[at - 1] as Backup, backup)
   for (let first = chain[0]; first?.header.base !== undefined; first = chain[0]) {
@@ -57,7 +69,12 @@ async function completeChain (files: Files, given: Chain, observer: Observer): P
  * Checks files as a restore would. Unlike there, they may belong to several chains and come in any order, as a shell's `*` gives them.
  * @param intact called for each file that is whole by itself @throws {BackupError} at the first that cannot be restored
  */
-export async function verify (files: Files, paths: readonly string[], observer: Observer, intact: (backup: Backup) => void): Promise<void> {
+export async function verify(
+  files: Files,
+  paths: readonly string[],
+  observer: Observer,
+  intact: (backup: Backup) => void
+): Promise<void> {
   const byChecksum = new Map<string, Backup>()
   for (const path of paths) {
     const backup = await checkFile(await files.input(path), observer)
@@ -76,28 +93,37 @@ export async function verify (files: Files, paths: readonly string[], observer: 
   }
 }
 
-async function openBase (files: Files, { name, path }: Backup, baseName: string): Promise<OpenFile> {
-  const missing = new BackupError(`${name} is intact, but it is incremental and needs its base, which was called ${baseName}; name the full backup first, then each incremental one`)
+async function openBase(files: Files, { name, path }: Backup, baseName: string): Promise<OpenFile> {
+  const missing = new BackupError(
+    `${name} is intact, but it is incremental and needs its base, which was called ${baseName}; name the full backup first, then each incremental one`
+  )
   if (path === undefined) throw missing
-  return await files.input(join(dirname(path), basename(baseName))).catch((error: unknown) => { throw isMissing((error as Error).cause) ? missing : error })
+  return await files.input(join(dirname(path), basename(baseName))).catch((error: unknown) => {
+    throw isMissing((error as Error).cause) ? missing : error
+  })
 }
 
-function checkLink (before: Backup, { name, header: { base, clusterId } }: Backup): void {
+function checkLink(before: Backup, { name, header: { base, clusterId } }: Backup): void {
   if (base?.checksum === before.checksum) return
-  const problem = base === undefined
-    ? 'it is a full backup, which can only come first'
-    : clusterId !== before.header.clusterId ? 'they are of different clusters' : `it was made on top of another backup, which was called ${base.file} then`
-  throw new BackupError(`${name} does not continue ${before.name}: ${problem}; name the full backup first, then each incremental one in its order`)
+  const problem =
+    base === undefined
+      ? 'it is a full backup, which can only come first'
+      : clusterId !== before.header.clusterId
+        ? 'they are of different clusters'
+        : `it was made on top of another backup, which was called ${base.file} then`
+  throw new BackupError(
+    `${name} does not continue ${before.name}: ${problem}; name the full backup first, then each incremental one in its order`
+  )
 }
 
 /** The keys that the cluster had at the time of the chain's last backup. */
-export function keysOf (chain: Chain): Keys {
+export function keysOf(chain: Chain): Keys {
   const [full = noKeys(), ...changes] = chain.map((backup) => new BackupReader(backup).keys())
   return withChanges(full, changes)
 }
 
 /** The last backup has the hashes of the whole partitions. So this proves that the files add up to what was read from the cluster. */
-async function checkContents (chain: Chain, observer: Observer): Promise<void> {
+async function checkContents(chain: Chain, observer: Observer): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup
   const cursor = new KeyCursor(keysOf(chain))
   let doneCount = 0
@@ -105,8 +131,11 @@ async function checkContents (chain: Chain, observer: Observer): Promise<void> {
     const tally = new Tally()
     for await (const batch of cursor.upTo(section.last)) {
       tally.add(batch)
-      observer.progress(`checking ${name} with its bases`, doneCount += batch.length, keyCount, 'keys')
+      observer.progress(`checking ${name} with its bases`, (doneCount += batch.length), keyCount, 'keys')
     }
-    if (tally.sha256() !== section.sha256) throw new BackupError(`${name} and its bases do not add up to the keys that ${sectionName(section)} had; take a full backup`)
+    if (tally.sha256() !== section.sha256)
+      throw new BackupError(
+        `${name} and its bases do not add up to the keys that ${sectionName(section)} had; take a full backup`
+      )
   }
 }

@@ -4,10 +4,13 @@ export class BackupError extends Error {
   /** Whether a restore had begun to change the cluster. */
   readonly hasChangedCluster: boolean
 
-  constructor (message: string, { cause, hasChangedCluster = false }: { readonly cause?: unknown, readonly hasChangedCluster?: boolean } = {}) {
+  constructor(
+    message: string,
+    { cause, hasChangedCluster = false }: { readonly cause?: unknown; readonly hasChangedCluster?: boolean } = {}
+  ) {
     super(message, { cause })
     this.hasChangedCluster = hasChangedCluster
   }
 }
 
-export const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -25,12 +25,12 @@ export class Files {
   readonly #open: FileHandle[] = []
   readonly #stdin: AsyncIterable<Buffer> | undefined
 
-  constructor (stdin?: AsyncIterable<Buffer>) {
+  constructor(stdin?: AsyncIterable<Buffer>) {
     this.#stdin = stdin
   }
 
   /** A file without a name, so that nothing is left behind however the process ends. */
-  async temporary (): Promise<FileHandle> {
+  async temporary(): Promise<FileHandle> {
     const path = join(tmpdir(), `gokeydb-${randomUUID()}`)
     const file = await this.#opened(path, 'wx+')
     await unlink(path)
@@ -38,11 +38,12 @@ export class Files {
   }
 
   /** Opens a backup for reading; `-` is stdin. A pipe is copied first, since a backup is read more than once. */
-  async input (path: string): Promise<OpenFile> {
+  async input(path: string): Promise<OpenFile> {
     const name = path === '-' ? 'stdin' : path
     try {
       const file = path === '-' ? undefined : await this.#opened(path, 'r')
-      if (file !== undefined && (await file.stat()).isFile()) return { name, file, path: await realpath(path).catch(unlessMissing) }
+      if (file !== undefined && (await file.stat()).isFile())
+        return { name, file, path: await realpath(path).catch(unlessMissing) }
       const copy = await this.temporary()
       const pipe = file?.createReadStream({ autoClose: false }) ?? this.#stdin
       for await (const chunk of pipe ?? []) await copy.appendFile(chunk as Buffer)
@@ -53,25 +54,30 @@ export class Files {
   }
 
   /** Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it. Undefined if there is nothing. */
-  async existing (path: string): Promise<FileHandle | undefined> {
-    return (await stat(path).catch(unlessMissing))?.isFile() === true ? await this.#opened(path, 'r').catch(unlessMissing) : undefined
+  async existing(path: string): Promise<FileHandle | undefined> {
+    return (await stat(path).catch(unlessMissing))?.isFile() === true
+      ? await this.#opened(path, 'r').catch(unlessMissing)
+      : undefined
   }
 
   /** Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write to the same. */
-  async partial ({ partialPath }: Target): Promise<FileHandle> {
+  async partial({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
     return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
-      throw new BackupError(`the backup cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`, { cause })
+      throw new BackupError(
+        `the backup cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`,
+        { cause }
+      )
     })
   }
 
-  async #opened (path: string, flags: string): Promise<FileHandle> {
+  async #opened(path: string, flags: string): Promise<FileHandle> {
     const file = await open(path, flags, PRIVATE_FILE_MODE)
     this.#open.push(file)
     return file
   }
 
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     await Promise.allSettled(this.#open.splice(0).map((file) => file.close()))
   }
 }
@@ -86,8 +92,9 @@ export interface Target {
 }
 
 /** Where a backup named `given` is written. A symbolic link is followed. @throws {BackupError} if something other than a file is there */
-export async function targetOf (given: string): Promise<Target> {
-  if ((await stat(given).catch(unlessMissing))?.isFile() === false) throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
+export async function targetOf(given: string): Promise<Target> {
+  if ((await stat(given).catch(unlessMissing))?.isFile() === false)
+    throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
   const real = await realpath(given).catch(unlessMissing)
   const dangling = real === undefined ? await readlink(given).catch(unlessMissing) : undefined
   if (dangling !== undefined) return await targetOf(resolve(await realpath(dirname(given)), dangling))
@@ -95,16 +102,16 @@ export async function targetOf (given: string): Promise<Target> {
   return { path, partialPath: `${path}.partial` }
 }
 
-export async function isAt (file: FileHandle, path: string): Promise<boolean> {
+export async function isAt(file: FileHandle, path: string): Promise<boolean> {
   const [own, named] = [await file.stat(), await stat(path).catch(unlessMissing)]
   return own.ino === named?.ino && own.dev === named.dev
 }
 
 /** Gives the complete backup its name. Until then, an older file of that name is untouched. */
-export async function publish (file: FileHandle, { path, partialPath }: Target): Promise<void> {
+export async function publish(file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()
   const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
-  if (!await isAt(file, partialPath)) throw replaced
+  if (!(await isAt(file, partialPath))) throw replaced
   // Another run may put its empty file there right now. So the file is checked again under a name that no other run uses.
   const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
   await rename(partialPath, ownPath)
@@ -122,14 +129,17 @@ export async function publish (file: FileHandle, { path, partialPath }: Target):
 const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
 
 /** Makes the name of a published backup durable, where that is possible. @throws {BackupError} */
-export async function syncName ({ path }: Target): Promise<void> {
+export async function syncName({ path }: Target): Promise<void> {
   let directory: FileHandle | undefined
   try {
     directory = await open(dirname(path), 'r')
     await directory.sync()
   } catch (cause) {
     if (CANNOT_SYNC.includes((cause as NodeJS.ErrnoException).code)) return
-    throw new BackupError(`${path} is complete and has replaced any older file, but may not survive a crash: its directory cannot be synced: ${messageOf(cause)}`, { cause })
+    throw new BackupError(
+      `${path} is complete and has replaced any older file, but may not survive a crash: its directory cannot be synced: ${messageOf(cause)}`,
+      { cause }
+    )
   } finally {
     await directory?.close()
   }

@@ -22,7 +22,7 @@ export interface Header {
   /** When the backup began, by the cluster's clock, in ms since 1970. */
   readonly timeMs: number
   /** Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file had. */
-  readonly base?: { readonly checksum: string, readonly file: string }
+  readonly base?: { readonly checksum: string; readonly file: string }
 }
 
 /** Begins a section: the buckets `first` to `last`, as they were after the entry `index` of a partition's log. */
@@ -46,10 +46,11 @@ export interface SectionClose {
 export type Section = SectionBegin & SectionClose
 
 /** Covers the checksum before it, so a block is valid only at its place in its file. */
-export const checksumOf = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer => createHash('sha256').update(before).update(head).update(content).digest()
+export const checksumOf = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer =>
+  createHash('sha256').update(before).update(head).update(content).digest()
 
 /** The head has a CRC of its own, so that a damaged size is reported as such, and not as a file that ends too early. */
-export function headOf (type: number, sizeBytes: number): Buffer {
+export function headOf(type: number, sizeBytes: number): Buffer {
   const head = Buffer.alloc(BLOCK_HEAD_BYTES, type)
   head.writeUInt32BE(sizeBytes, 1)
   head.writeUInt32BE(crc32(head.subarray(0, 5)), 5)
@@ -57,22 +58,37 @@ export function headOf (type: number, sizeBytes: number): Buffer {
 }
 
 /** Undefined unless the value is an object with these whole numbers and texts. Other fields are allowed, for later versions. */
-export function shaped<Shape> (value: unknown, numbers: readonly string[], texts: readonly string[] = []): Shape | undefined {
+export function shaped<Shape>(
+  value: unknown,
+  numbers: readonly string[],
+  texts: readonly string[] = []
+): Shape | undefined {
   if (!isObject(value)) return undefined
-  const isRight = numbers.every((name) => Number.isSafeInteger(value[name]) && (value[name] as number) >= 0) && texts.every((name) => typeof value[name] === 'string')
-  return isRight ? value as Shape : undefined
+  const isRight =
+    numbers.every((name) => Number.isSafeInteger(value[name]) && (value[name] as number) >= 0) &&
+    texts.every((name) => typeof value[name] === 'string')
+  return isRight ? (value as Shape) : undefined
 }
 
-export function parseHeader (content: Buffer): Header | undefined {
+export function parseHeader(content: Buffer): Header | undefined {
   const header = shaped<Header>(parseObject(content.toString()), ['timeMs'], ['id', 'clusterId'])
   return header?.base === undefined || shaped(header.base, [], ['checksum', 'file']) !== undefined ? header : undefined
 }
 
-export function parseSectionBegin (content: Buffer): SectionBegin | undefined {
-  const begin = shaped<SectionBegin>(parseObject(content.toString()), ['partition', 'first', 'last', 'index', 'revision', 'timeMs'])
+export function parseSectionBegin(content: Buffer): SectionBegin | undefined {
+  const begin = shaped<SectionBegin>(parseObject(content.toString()), [
+    'partition',
+    'first',
+    'last',
+    'index',
+    'revision',
+    'timeMs'
+  ])
   return begin !== undefined && begin.first <= begin.last && begin.last < BUCKET_COUNT ? begin : undefined
 }
 
-export const parseSectionClose = (content: Buffer): SectionClose | undefined => shaped(parseObject(content.toString()), ['records', 'keys'], ['sha256'])
+export const parseSectionClose = (content: Buffer): SectionClose | undefined =>
+  shaped(parseObject(content.toString()), ['records', 'keys'], ['sha256'])
 
-export const sectionName = ({ partition, first, last }: Pick<SectionBegin, 'partition' | 'first' | 'last'>): string => `partition ${partition} (buckets ${first} to ${last})`
+export const sectionName = ({ partition, first, last }: Pick<SectionBegin, 'partition' | 'first' | 'last'>): string =>
+  `partition ${partition} (buckets ${first} to ${last})`

@@ -1,9 +1,9 @@
 /** How a long piece of work tells what it does. */
 export interface Observer {
   /** @param done and `total` count the unit. `total` may be an estimate */
-  progress (step: string, done: number, total: number, unit: 'keys' | 'bytes'): void
+  progress(step: string, done: number, total: number, unit: 'keys' | 'bytes'): void
   /** A sentence about something unusual. */
-  note (sentence: string): void
+  note(sentence: string): void
 }
 
 /** A time of the cluster, in ms since 1970, for people. */

@@ -6,7 +6,19 @@ import { compareSavedKeys, decodeSavedKeys } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
 import { BackupError, messageOf } from './errors.js'
 import {
-  BLOCK_CONTENT_BYTES_MAX, BLOCK_HEAD_BYTES, BLOCK_TYPE, CHECKSUM_BYTES, checksumOf, FORMAT_VERSION, headOf, MAGIC, parseHeader, parseSectionBegin, parseSectionClose, PREAMBLE, sectionName
+  BLOCK_CONTENT_BYTES_MAX,
+  BLOCK_HEAD_BYTES,
+  BLOCK_TYPE,
+  CHECKSUM_BYTES,
+  checksumOf,
+  FORMAT_VERSION,
+  headOf,
+  MAGIC,
+  parseHeader,
+  parseSectionBegin,
+  parseSectionClose,
+  PREAMBLE,
+  sectionName
 } from './format.js'
 import type { Header, Section, SectionBegin } from './format.js'
 
@@ -37,28 +49,28 @@ export class BackupReader {
   #blockAt = 0
   #begun: SectionBegin | undefined
 
-  constructor (input: Input) {
+  constructor(input: Input) {
     this.#input = input
   }
 
   /** How far the file was read. */
-  get mark (): Mark {
+  get mark(): Mark {
     return this.#mark
   }
 
   /** Instead of `keys`: reads no further than the header. */
-  async readHeader (): Promise<Header> {
+  async readHeader(): Promise<Header> {
     await this.#readPreamble()
     return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
   }
 
   /** All keys in their order, block by block. Only if this ends without an error, the file is complete. */
-  async * keys (): AsyncGenerator<readonly SavedKey[], void> {
+  async *keys(): AsyncGenerator<readonly SavedKey[], void> {
     this.header = await this.readHeader()
     for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {
       const begin = await this.#expect(BLOCK_TYPE.begin, 'the beginning of a partition', parseSectionBegin)
       if (begin.first !== first) throw this.#damaged(`bucket ${first} is due, but ${sectionName(begin)} follows`)
-      yield * this.#section(begin, this.header.base !== undefined)
+      yield* this.#section(begin, this.header.base !== undefined)
       this.lastSectionEnd = this.#mark
     }
     await this.#expect(BLOCK_TYPE.end, 'the end', (content) => content)
@@ -66,7 +78,7 @@ export class BackupReader {
     if ((await this.#read(this.#blockAt, 1)).length > 0) throw this.#damaged('bytes follow the end of the backup')
   }
 
-  async * #section (begin: SectionBegin, isIncremental: boolean): AsyncGenerator<readonly SavedKey[], void> {
+  async *#section(begin: SectionBegin, isIncremental: boolean): AsyncGenerator<readonly SavedKey[], void> {
     this.#begun = begin
     const hash = createHash('sha256')
     let count = 0
@@ -75,8 +87,12 @@ export class BackupReader {
     for (; block.type === BLOCK_TYPE.keys; block = await this.#block()) {
       const keys = this.#decode(block.content)
       for (const saved of keys) {
-        const isInPlace = saved.bucket >= begin.first && saved.bucket <= begin.last && (last === undefined || compareSavedKeys(last, saved) < 0)
-        if (!isInPlace || (saved.value === undefined && !isIncremental)) throw this.#damaged('a key does not belong here')
+        const isInPlace =
+          saved.bucket >= begin.first &&
+          saved.bucket <= begin.last &&
+          (last === undefined || compareSavedKeys(last, saved) < 0)
+        if (!isInPlace || (saved.value === undefined && !isIncremental))
+          throw this.#damaged('a key does not belong here')
         const bucket = bucketOf(saved.key, saved.database) // where a restore would put it
         if (bucket !== saved.bucket) throw this.#damaged(`a key of bucket ${bucket} is saved in bucket ${saved.bucket}`)
         last = saved
@@ -88,12 +104,13 @@ export class BackupReader {
     const close = block.type === BLOCK_TYPE.close ? parseSectionClose(block.content) : undefined
     if (close === undefined) throw this.#damaged('the block is not the end of a partition')
     if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
-    if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex'))) throw this.#damaged('the checksum of the partition does not match its keys')
+    if (!isIncremental && (close.keys !== count || close.sha256 !== hash.digest('hex')))
+      throw this.#damaged('the checksum of the partition does not match its keys')
     this.sections.push({ ...begin, ...close })
     this.#begun = undefined
   }
 
-  #decode (content: Buffer): SavedKey[] {
+  #decode(content: Buffer): SavedKey[] {
     try {
       return decodeSavedKeys(content)
     } catch (error) {
@@ -101,66 +118,84 @@ export class BackupReader {
     }
   }
 
-  async #readPreamble (): Promise<void> {
+  async #readPreamble(): Promise<void> {
     const { name } = this.#input
     const bytes = await this.#read(0, PREAMBLE.length)
     const wrongAt = bytes.findIndex((byte, at) => byte !== PREAMBLE[at])
     if (wrongAt === MAGIC.length) {
-      throw new BackupError(`${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads format ${FORMAT_VERSION}`)
+      throw new BackupError(
+        `${name} is damaged at byte ${wrongAt}, or needs a newer GoKeyDB: it has format ${bytes[wrongAt]}, and this version reads format ${FORMAT_VERSION}`
+      )
     }
-    if (wrongAt !== -1) throw new BackupError(`${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`)
+    if (wrongAt !== -1)
+      throw new BackupError(
+        `${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`
+      )
     if (bytes.length < PREAMBLE.length) throw this.#cutOff(bytes.length)
   }
 
-  async #expect<Parsed> (type: number, what: string, parse: (content: Buffer) => Parsed | undefined): Promise<Parsed> {
+  async #expect<Parsed>(type: number, what: string, parse: (content: Buffer) => Parsed | undefined): Promise<Parsed> {
     const block = await this.#block()
     const parsed = block.type === type ? parse(block.content) : undefined
     if (parsed === undefined) throw this.#damaged(`the block is not ${what}`)
     return parsed
   }
 
-  async #block (): Promise<{ readonly type: number, readonly content: Buffer }> {
-    const at = this.#blockAt = this.#mark.sizeBytes
+  async #block(): Promise<{ readonly type: number; readonly content: Buffer }> {
+    const at = (this.#blockAt = this.#mark.sizeBytes)
     const head = await this.#read(at, BLOCK_HEAD_BYTES)
     if (head.length < BLOCK_HEAD_BYTES) throw this.#cutOff(at + head.length)
     const [type, sizeBytes] = [head.readUInt8(), head.readUInt32BE(1)]
-    if (!head.equals(headOf(type, sizeBytes)) || sizeBytes > BLOCK_CONTENT_BYTES_MAX) throw this.#damaged('the head of a block is wrong', at + BLOCK_HEAD_BYTES)
+    if (!head.equals(headOf(type, sizeBytes)) || sizeBytes > BLOCK_CONTENT_BYTES_MAX)
+      throw this.#damaged('the head of a block is wrong', at + BLOCK_HEAD_BYTES)
     const rest = await this.#read(at + BLOCK_HEAD_BYTES, sizeBytes + CHECKSUM_BYTES)
     const end = at + BLOCK_HEAD_BYTES + rest.length
     if (rest.length < sizeBytes + CHECKSUM_BYTES) throw this.#cutOff(end)
     const content = rest.subarray(0, sizeBytes)
     const checksum = checksumOf(this.#mark.checksum, head, content)
-    if (!checksum.equals(rest.subarray(sizeBytes))) throw this.#damaged('the checksum does not match, so this block was changed or does not belong here', end)
+    if (!checksum.equals(rest.subarray(sizeBytes)))
+      throw this.#damaged('the checksum does not match, so this block was changed or does not belong here', end)
     this.#mark = { sizeBytes: end, checksum }
     return { type, content }
   }
 
   /** Returns fewer bytes only at the end of the file. */
-  async #read (position: number, sizeBytes: number): Promise<Buffer> {
+  async #read(position: number, sizeBytes: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(sizeBytes)
     let filled = 0
     while (filled < sizeBytes) {
-      const { bytesRead } = await this.#input.file.read(bytes, filled, sizeBytes - filled, position + filled).catch((cause: unknown) => {
-        throw new BackupError(`${this.#input.name} cannot be read at byte ${position + filled}, ${this.#place}: ${messageOf(cause)}`, { cause })
-      })
+      const { bytesRead } = await this.#input.file
+        .read(bytes, filled, sizeBytes - filled, position + filled)
+        .catch((cause: unknown) => {
+          throw new BackupError(
+            `${this.#input.name} cannot be read at byte ${position + filled}, ${this.#place}: ${messageOf(cause)}`,
+            { cause }
+          )
+        })
       if (bytesRead === 0) break
       filled += bytesRead
     }
     return bytes.subarray(0, filled)
   }
 
-  get #place (): string {
+  get #place(): string {
     const before = this.sections.at(-1)
     if (this.#begun !== undefined) return `in ${sectionName(this.#begun)}`
-    return before !== undefined ? `after ${sectionName(before)}` : this.header === undefined ? 'in the header' : 'before the first partition'
+    return before !== undefined
+      ? `after ${sectionName(before)}`
+      : this.header === undefined
+        ? 'in the header'
+        : 'before the first partition'
   }
 
-  #damaged (what: string, end?: number): BackupError {
+  #damaged(what: string, end?: number): BackupError {
     const bytes = end === undefined ? `at byte ${this.#blockAt}` : `in bytes ${this.#blockAt} to ${end - 1}`
     return new BackupError(`${this.#input.name} is damaged ${bytes}, ${this.#place}: ${what}`)
   }
 
-  #cutOff (at: number): BackupError {
-    return new BackupError(`${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was cut off`)
+  #cutOff(at: number): BackupError {
+    return new BackupError(
+      `${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was cut off`
+    )
   }
 }

@@ -26,12 +26,22 @@ export interface RestoreResult {
 }
 
 /** Restores a backup. Nothing is changed before all files are known to be intact. @throws {BackupError} with `hasChangedCluster` after that */
-export async function restore (cluster: Cluster, files: Files, { paths, replace }: RestoreRequest, observer: Observer): Promise<RestoreResult> {
+export async function restore(
+  cluster: Cluster,
+  files: Files,
+  { paths, replace }: RestoreRequest,
+  observer: Observer
+): Promise<RestoreResult> {
   const chain = await openChain(files, paths, observer)
   const found = await survey(cluster)
   if (found.keyCount > 0 && !replace) {
-    const what = found.unfinishedRestore === undefined ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already` : `${found.unfinishedRestore} has not ended`
-    throw new BackupError(`${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`)
+    const what =
+      found.unfinishedRestore === undefined
+        ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already`
+        : `${found.unfinishedRestore} has not ended`
+    throw new BackupError(
+      `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`
+    )
   }
   const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
   let isMarked = false
@@ -44,13 +54,20 @@ export async function restore (cluster: Cluster, files: Files, { paths, replace 
     await changeMark(cluster, { op: 'delete' })
     return { chain, ...counts }
   } catch (cause) {
-    if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged') throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
-    throw new BackupError(`${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`, { cause, hasChangedCluster: true })
+    if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged')
+      throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
+    throw new BackupError(
+      `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`,
+      { cause, hasChangedCluster: true }
+    )
   }
 }
 
-async function changeMark (cluster: Cluster, operation: object): Promise<void> {
-  await post(cluster, JSON.stringify({ db: RESTORE_MARK.database, operations: [{ ...operation, key: RESTORE_MARK.key }] }))
+async function changeMark(cluster: Cluster, operation: object): Promise<void> {
+  await post(
+    cluster,
+    JSON.stringify({ db: RESTORE_MARK.database, operations: [{ ...operation, key: RESTORE_MARK.key }] })
+  )
 }
 
 const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
@@ -59,29 +76,48 @@ const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean
  * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen node carries a request out when
  * it runs again, perhaps long after the restore has ended, and a clear would then delete the restored keys.
  */
-async function deleteOthers (cluster: Cluster, chain: Chain, { clusterId, timeMs, keyCount }: Survey, observer: Observer): Promise<void> {
+async function deleteOthers(
+  cluster: Cluster,
+  chain: Chain,
+  { clusterId, timeMs, keyCount }: Survey,
+  observer: Observer
+): Promise<void> {
   let seenCount = 0
-  await walk(cluster, {
-    clusterId,
-    first: 0,
-    saved: () => keysOf(chain),
-    visit: async (_snapshot, { live, saved }) => {
-      const counted = tapped(live, ({ length }) => { observer.progress('deleting other keys', seenCount += length, keyCount, 'keys') })
-      const others = join(saved, counted, (wanted, found) =>
-        found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs)) ? undefined : { ...found, value: undefined })
-      const writes = new Writes(cluster, { mayExist: true })
-      try {
-        for await (const batch of others) await writes.add(batch)
-      } finally {
-        await writes.end()
-      }
+  await walk(
+    cluster,
+    {
+      clusterId,
+      first: 0,
+      saved: () => keysOf(chain),
+      visit: async (_snapshot, { live, saved }) => {
+        const counted = tapped(live, ({ length }) => {
+          observer.progress('deleting other keys', (seenCount += length), keyCount, 'keys')
+        })
+        const others = join(saved, counted, (wanted, found) =>
+          found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs))
+            ? undefined
+            : { ...found, value: undefined }
+        )
+        const writes = new Writes(cluster, { mayExist: true })
+        try {
+          for await (const batch of others) await writes.add(batch)
+        } finally {
+          await writes.end()
+        }
+      },
+      leave: async () => {}
     },
-    leave: async () => {}
-  }, observer)
+    observer
+  )
 }
 
 /** Writes the keys that have not ended by the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster. */
-async function load (cluster: Cluster, chain: Chain, found: Survey, observer: Observer): Promise<Omit<RestoreResult, 'chain'>> {
+async function load(
+  cluster: Cluster,
+  chain: Chain,
+  found: Survey,
+  observer: Observer
+): Promise<Omit<RestoreResult, 'chain'>> {
   const writes = new Writes(cluster, { mayExist: found.keyCount > 0 })
   let [keyCount, endedCount] = [0, 0]
   try {
@@ -89,7 +125,12 @@ async function load (cluster: Cluster, chain: Chain, found: Survey, observer: Ob
       const living = batch.filter((saved) => !hasEnded(saved, found.timeMs))
       endedCount += batch.length - living.length
       await writes.add(living)
-      observer.progress('restoring', (keyCount += living.length) + endedCount, (chain.at(-1) as Backup).keyCount, 'keys')
+      observer.progress(
+        'restoring',
+        (keyCount += living.length) + endedCount,
+        (chain.at(-1) as Backup).keyCount,
+        'keys'
+      )
     }
   } finally {
     await writes.end()
@@ -98,26 +139,43 @@ async function load (cluster: Cluster, chain: Chain, found: Survey, observer: Ob
 }
 
 /** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
-async function compare (cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
+async function compare(cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
   let [doneCount, count] = [0, 0]
   let foreign: string | undefined
-  await walk(cluster, {
-    clusterId,
-    first: 0,
-    saved: () => keysOf(chain),
-    visit: async ({ timeMs }, { live, saved }) => {
-      count = doneCount
-      const counted = tapped(saved, ({ length }) => { observer.progress('reading back', count += length, (chain.at(-1) as Backup).keyCount, 'keys') })
-      // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
-      const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
-        hasEnded(wanted, timeMs) || (found !== undefined && hasSameValue(wanted, found) && (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
-      const wrongs = join(counted, live, (wanted, found) => {
-        if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
-        return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
-      })
-      for await (const [wrong] of wrongs) throw new BackupError(`the key ${keyName(wrong as SavedKey)} was restored, but is missing or different now; stop the clients that write`)
+  await walk(
+    cluster,
+    {
+      clusterId,
+      first: 0,
+      saved: () => keysOf(chain),
+      visit: async ({ timeMs }, { live, saved }) => {
+        count = doneCount
+        const counted = tapped(saved, ({ length }) => {
+          observer.progress('reading back', (count += length), (chain.at(-1) as Backup).keyCount, 'keys')
+        })
+        // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
+        const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
+          hasEnded(wanted, timeMs) ||
+          (found !== undefined &&
+            hasSameValue(wanted, found) &&
+            (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
+        const wrongs = join(counted, live, (wanted, found) => {
+          if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
+          return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
+        })
+        for await (const [wrong] of wrongs)
+          throw new BackupError(
+            `the key ${keyName(wrong as SavedKey)} was restored, but is missing or different now; stop the clients that write`
+          )
+      },
+      leave: async (outcome) => {
+        if (outcome === 'read') doneCount = count
+      }
     },
-    leave: async (outcome) => { if (outcome === 'read') doneCount = count }
-  }, observer)
-  if (foreign !== undefined) observer.note(`the cluster also has keys that are not in the backup, such as ${foreign}: a client or another restore has written meanwhile`)
+    observer
+  )
+  if (foreign !== undefined)
+    observer.note(
+      `the cluster also has keys that are not in the backup, such as ${foreign}: a client or another restore has written meanwhile`
+    )
 }

@@ -14,9 +14,12 @@ const COPY_BYTES = 256 * 1024
 export type Sink = (bytes: Buffer) => Promise<void>
 
 /** Passes on the first bytes of a file. */
-async function pour (file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
+async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
   for (let at = 0; at < sizeBytes;) {
-    const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)), position: at })
+    const { buffer, bytesRead } = await file.read({
+      buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)),
+      position: at
+    })
     if (bytesRead === 0) throw new Error('a file has become shorter while it was copied')
     await sink(buffer.subarray(0, bytesRead))
     at += bytesRead
@@ -33,72 +36,74 @@ export class BackupWriter {
   #committed: Mark
   #mark: Mark
 
-  constructor (file: FileHandle, sink?: Sink) {
+  constructor(file: FileHandle, sink?: Sink) {
     this.#file = file
     this.#sink = sink
     this.#committed = this.#mark = { ...START, sizeBytes: 0 }
   }
 
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#mark.sizeBytes
   }
 
-  async header (header: Header): Promise<void> {
+  async header(header: Header): Promise<void> {
     await this.#write(PREAMBLE, START.checksum)
     await this.#json(BLOCK_TYPE.header, header)
     await this.commit()
   }
 
   /** Instead of `header`: begins with a copy of another file, up to `end`. */
-  async copy (from: FileHandle, end: Mark): Promise<void> {
+  async copy(from: FileHandle, end: Mark): Promise<void> {
     await pour(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
     await this.commit()
   }
 
-  begin (begin: SectionBegin): Promise<void> {
+  begin(begin: SectionBegin): Promise<void> {
     return this.#json(BLOCK_TYPE.begin, begin)
   }
 
   /** Keeps none of the keys for a later block, because they are views of much larger pages. */
-  async keys (keys: readonly SavedKey[]): Promise<void> {
-    for (const block of inGroups(keys, { sizeBytesTarget: BLOCK_BYTES_TARGET })) await this.#block(BLOCK_TYPE.keys, encodeSavedKeys(block))
+  async keys(keys: readonly SavedKey[]): Promise<void> {
+    for (const block of inGroups(keys, { sizeBytesTarget: BLOCK_BYTES_TARGET }))
+      await this.#block(BLOCK_TYPE.keys, encodeSavedKeys(block))
   }
 
-  close (close: SectionClose): Promise<void> {
+  close(close: SectionClose): Promise<void> {
     return this.#json(BLOCK_TYPE.close, close)
   }
 
-  async end (): Promise<void> {
+  async end(): Promise<void> {
     await this.#json(BLOCK_TYPE.end, {})
     await this.commit()
   }
 
-  async commit (): Promise<void> {
+  async commit(): Promise<void> {
     if (this.#sink !== undefined) await pour(this.#file, this.#mark.sizeBytes - this.#committed.sizeBytes, this.#sink)
     this.#committed = this.#mark
   }
 
-  async rollBack (): Promise<void> {
+  async rollBack(): Promise<void> {
     this.#mark = this.#committed
     await this.#file.truncate(this.#position)
   }
 
-  get #position (): number {
+  get #position(): number {
     return this.#mark.sizeBytes - (this.#sink === undefined ? 0 : this.#committed.sizeBytes)
   }
 
-  #json (type: number, content: object): Promise<void> {
+  #json(type: number, content: object): Promise<void> {
     return this.#block(type, Buffer.from(JSON.stringify(content)))
   }
 
-  async #block (type: number, content: Buffer): Promise<void> {
+  async #block(type: number, content: Buffer): Promise<void> {
     const head = headOf(type, content.length)
     const checksum = checksumOf(this.#mark.checksum, head, content)
     await this.#write(Buffer.concat([head, content, checksum]), checksum)
   }
 
-  async #write (bytes: Buffer, checksum: Buffer): Promise<void> {
-    for (let at = 0; at < bytes.length;) at += (await this.#file.write(bytes, at, bytes.length - at, this.#position + at)).bytesWritten
+  async #write(bytes: Buffer, checksum: Buffer): Promise<void> {
+    for (let at = 0; at < bytes.length;)
+      at += (await this.#file.write(bytes, at, bytes.length - at, this.#position + at)).bytesWritten
     this.#mark = { sizeBytes: this.#mark.sizeBytes + bytes.length, checksum }
   }
 }

@@ -11,7 +11,9 @@ import type { GroupLimits } from './key-streams.js'
 
 /** The keys of one transaction must share a bucket and a database. With its last value, one has at most 1.25 MiB. */
 const TRANSACTION: GroupLimits = {
-  sizeBytesTarget: 256 * 1024, countMax: TRANSACTION_OPERATION_COUNT_MAX, belongTogether: (one, next) => one.bucket === next.bucket && one.database === next.database
+  sizeBytesTarget: 256 * 1024,
+  countMax: TRANSACTION_OPERATION_COUNT_MAX,
+  belongTogether: (one, next) => one.bucket === next.bucket && one.database === next.database
 }
 /** Transactions that arrive together share a log entry and an fsync. More than this would only wait at the master, and be refused as overload. */
 const RUNNING_COUNT_MAX = 32
@@ -30,8 +32,15 @@ interface Conflict {
 }
 
 /** Sends a transaction. @returns undefined if it is committed @throws {ClientError} */
-export async function post (cluster: Cluster, json: string): Promise<Conflict | undefined> {
-  const { status, body } = await cluster.ask({ method: 'POST', path: '/v1/batch', headers: { 'content-type': 'application/json' }, body: json, effect: 'repeatable', answerCodes: ['condition_failed'] })
+export async function post(cluster: Cluster, json: string): Promise<Conflict | undefined> {
+  const { status, body } = await cluster.ask({
+    method: 'POST',
+    path: '/v1/batch',
+    headers: { 'content-type': 'application/json' },
+    body: json,
+    effect: 'repeatable',
+    answerCodes: ['condition_failed']
+  })
   if (status !== 412) return undefined
   const conflict = shaped<Conflict>(parseObject(body.toString()), ['check', 'revision'])
   if (conflict === undefined) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
@@ -43,22 +52,29 @@ const base64 = (bytes: Uint8Array): string => (bytes as Buffer).toString('base64
 
 const keyJson = ({ key }: SavedKey): string => `"keyEncoding":"base64","key":"${base64(key)}"`
 
-const operationJson = (saved: SavedKey): string => saved.value === undefined
-  ? `{"op":"delete",${keyJson(saved)}}`
-  : `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
+const operationJson = (saved: SavedKey): string =>
+  saved.value === undefined
+    ? `{"op":"delete",${keyJson(saved)}}`
+    : `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
 
 /** Commits operations on `keys`, under the check that one of them has its present revision, or else that all are absent. */
-async function commit (cluster: Cluster, keys: readonly SavedKey[], operationsJson: string, mayExist: boolean): Promise<void> {
+async function commit(
+  cluster: Cluster,
+  keys: readonly SavedKey[],
+  operationsJson: string,
+  mayExist: boolean
+): Promise<void> {
   const first = keys[0] as SavedKey
   /** A key that exists, if one is known. */
-  let guard: { readonly saved: SavedKey, readonly revision: number } | undefined
+  let guard: { readonly saved: SavedKey; readonly revision: number } | undefined
   const attempt = async (operations: string): Promise<boolean> => {
     const checked = guard === undefined ? keys : [guard.saved]
     const condition = guard === undefined ? '"absent":true' : `"revision":${guard.revision}`
     const checks = checked.map((saved) => `{${keyJson(saved)},${condition}}`).join(',')
     const conflict = await post(cluster, `{"db":${first.database},"checks":[${checks}],"operations":[${operations}]}`)
     if (conflict === undefined) return true
-    guard = conflict.revision === 0 ? undefined : { saved: checked[conflict.check] ?? first, revision: conflict.revision }
+    guard =
+      conflict.revision === 0 ? undefined : { saved: checked[conflict.check] ?? first, revision: conflict.revision }
     return false
   }
   if (mayExist) await attempt(`{"op":"get",${keyJson(first)}}`) // finds the guard without sending the values, and is not logged
@@ -77,33 +93,43 @@ export class Writes {
   #wake = (): void => {}
 
   /** `mayExist` says whether the cluster is likely to have the keys already. It matters only for speed. */
-  constructor (cluster: Cluster, { mayExist }: { readonly mayExist: boolean }) {
+  constructor(cluster: Cluster, { mayExist }: { readonly mayExist: boolean }) {
     this.#cluster = cluster
     this.#mayExist = mayExist
   }
 
   /** Begins to set the keys, and to delete those without a value, as soon as there is room. @throws {BackupError} if an earlier write has failed */
-  async add (keys: readonly SavedKey[]): Promise<void> {
+  async add(keys: readonly SavedKey[]): Promise<void> {
     for (const group of inGroups(keys, TRANSACTION)) {
       const json = group.map(operationJson).join(',')
-      await this.#until(() => this.#count === 0 || (this.#count < RUNNING_COUNT_MAX && this.#sizeBytes + json.length <= RUNNING_BYTES_MAX))
+      await this.#until(
+        () =>
+          this.#count === 0 || (this.#count < RUNNING_COUNT_MAX && this.#sizeBytes + json.length <= RUNNING_BYTES_MAX)
+      )
       this.#count++
       this.#sizeBytes += json.length
-      void commit(this.#cluster, group, json, this.#mayExist).catch((cause: unknown) => { this.#failure ??= new BackupError(messageOf(cause), { cause }) }).finally(() => {
-        this.#count--
-        this.#sizeBytes -= json.length
-        this.#wake()
-      })
+      void commit(this.#cluster, group, json, this.#mayExist)
+        .catch((cause: unknown) => {
+          this.#failure ??= new BackupError(messageOf(cause), { cause })
+        })
+        .finally(() => {
+          this.#count--
+          this.#sizeBytes -= json.length
+          this.#wake()
+        })
     }
   }
 
   /** Waits for all writes. @throws {BackupError} if one has failed */
-  end (): Promise<void> {
+  end(): Promise<void> {
     return this.#until(() => this.#count === 0)
   }
 
-  async #until (condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => { this.#wake = resolve })
+  async #until(condition: () => boolean): Promise<void> {
+    while (!condition())
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
     if (this.#failure !== undefined) throw this.#failure
   }
 }

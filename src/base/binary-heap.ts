@@ -4,16 +4,16 @@ export class BinaryHeap<Item> {
   readonly #isBefore: (one: Item, other: Item) => boolean
 
   /** @param isBefore whether `one` must be returned before `other`. Equal items are returned in an arbitrary but deterministic order */
-  constructor (isBefore: (one: Item, other: Item) => boolean) {
+  constructor(isBefore: (one: Item, other: Item) => boolean) {
     this.#isBefore = isBefore
   }
 
   /** The first item, or undefined if the heap is empty. The item stays in the heap. */
-  get first (): Item | undefined {
+  get first(): Item | undefined {
     return this.#items[0]
   }
 
-  push (item: Item): void {
+  push(item: Item): void {
     const items = this.#items
     const isBefore = this.#isBefore
     let at = items.length
@@ -29,7 +29,7 @@ export class BinaryHeap<Item> {
   }
 
   /** Removes and returns the first item. Returns undefined if the heap is empty. */
-  pop (): Item | undefined {
+  pop(): Item | undefined {
     const items = this.#items
     const isBefore = this.#isBefore
     const first = items[0]

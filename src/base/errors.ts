@@ -3,48 +3,58 @@
  * whether the request had an effect: `unchanged` means that it had none, and `unknown` means that a change may or may not take effect.
  */
 export type KvErrorDetail =
-  | { readonly code: 'bad_request', readonly field: string, readonly reason: string }
+  | { readonly code: 'bad_request'; readonly field: string; readonly reason: string }
   | { readonly code: 'key_missing' }
-  | { readonly code: 'key_too_large', readonly sizeBytes: number, readonly sizeBytesMax: number }
-  | { readonly code: 'value_too_large', readonly sizeBytes: number, readonly sizeBytesMax: number }
-  | { readonly code: 'body_too_large', readonly sizeBytesMax: number }
-  | { readonly code: 'unsupported_media_type', readonly mediaType: string, readonly expected: string }
-  | { readonly code: 'route_unknown', readonly method: string, readonly path: string }
-  | { readonly code: 'method_not_allowed', readonly method: string, readonly allowed: readonly string[] }
-  | { readonly code: 'not_implemented', readonly feature: string }
-  | { readonly code: 'batch_too_large', readonly what: 'operations' | 'checks' | 'bytes', readonly count: number, readonly countMax: number }
+  | { readonly code: 'key_too_large'; readonly sizeBytes: number; readonly sizeBytesMax: number }
+  | { readonly code: 'value_too_large'; readonly sizeBytes: number; readonly sizeBytesMax: number }
+  | { readonly code: 'body_too_large'; readonly sizeBytesMax: number }
+  | { readonly code: 'unsupported_media_type'; readonly mediaType: string; readonly expected: string }
+  | { readonly code: 'route_unknown'; readonly method: string; readonly path: string }
+  | { readonly code: 'method_not_allowed'; readonly method: string; readonly allowed: readonly string[] }
+  | { readonly code: 'not_implemented'; readonly feature: string }
+  | {
+      readonly code: 'batch_too_large'
+      readonly what: 'operations' | 'checks' | 'bytes'
+      readonly count: number
+      readonly countMax: number
+    }
   /** Two keys of an atomic batch that lie in different buckets, in readable form. */
-  | { readonly code: 'keys_apart', readonly keys: readonly [string, string] }
+  | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
   /** The check with this index failed. `key` is in readable form. `revision` is the key's present one, or 0 if the key is absent. */
-  | { readonly code: 'condition_failed', readonly check: number, readonly key: string, readonly revision: number }
+  | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /** The operation with this index is impossible. */
-  | { readonly code: 'operation_invalid', readonly operation: number, readonly reason: string }
+  | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
   /** Some members run a version that does not know the request. */
   | { readonly code: 'reader_too_slow' }
-  | { readonly code: 'client_limited', readonly who: string, readonly limit: string, readonly retryAfterSeconds: number }
-  | { readonly code: 'overloaded', readonly reason: string, readonly retryAfterSeconds: number }
-  | { readonly code: 'no_quorum', readonly partition: number, readonly reason: string }
-  | { readonly code: 'not_ready', readonly reason: string }
+  | {
+      readonly code: 'client_limited'
+      readonly who: string
+      readonly limit: string
+      readonly retryAfterSeconds: number
+    }
+  | { readonly code: 'overloaded'; readonly reason: string; readonly retryAfterSeconds: number }
+  | { readonly code: 'no_quorum'; readonly partition: number; readonly reason: string }
+  | { readonly code: 'not_ready'; readonly reason: string }
   | { readonly code: 'stopping' }
-  | { readonly code: 'write_unknown', readonly reason: string }
-  | { readonly code: 'read_timeout', readonly reason: string }
-  | { readonly code: 'disk_full', readonly reason: string }
-  | { readonly code: 'member_unknown', readonly name: string }
-  | { readonly code: 'change_refused', readonly reason: string }
-  | { readonly code: 'change_unknown', readonly reason: string }
-  | { readonly code: 'revocation_unconfirmed', readonly reason: string }
-  | { readonly code: 'storage_failed', readonly reason: string }
+  | { readonly code: 'write_unknown'; readonly reason: string }
+  | { readonly code: 'read_timeout'; readonly reason: string }
+  | { readonly code: 'disk_full'; readonly reason: string }
+  | { readonly code: 'member_unknown'; readonly name: string }
+  | { readonly code: 'change_refused'; readonly reason: string }
+  | { readonly code: 'change_unknown'; readonly reason: string }
+  | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
+  | { readonly code: 'storage_failed'; readonly reason: string }
   /** `origin` is undefined if the web page hides its origin. */
-  | { readonly code: 'origin_refused', readonly origin: string | undefined }
-  | { readonly code: 'host_unknown', readonly host: string }
+  | { readonly code: 'origin_refused'; readonly origin: string | undefined }
+  | { readonly code: 'host_unknown'; readonly host: string }
   /** The client has no valid token, and needs one. */
-  | { readonly code: 'unauthorized', readonly reason: string }
+  | { readonly code: 'unauthorized'; readonly reason: string }
   /** `who` is the token's name, and `what` is a verb with its object. */
-  | { readonly code: 'forbidden', readonly who: string, readonly what: string }
+  | { readonly code: 'forbidden'; readonly who: string; readonly what: string }
   | { readonly code: 'token_unknown' }
-  | { readonly code: 'snapshot_gone', readonly reason: string }
-  | { readonly code: 'internal', readonly reason: string }
+  | { readonly code: 'snapshot_gone'; readonly reason: string }
+  | { readonly code: 'internal'; readonly reason: string }
 
 export type KvErrorCode = KvErrorDetail['code']
 export type Outcome = 'unchanged' | 'unknown'
@@ -93,61 +103,94 @@ export class KvError extends Error {
   override readonly name = 'KvError'
   readonly detail: KvErrorDetail
 
-  constructor (detail: KvErrorDetail, options?: ErrorOptions) {
+  constructor(detail: KvErrorDetail, options?: ErrorOptions) {
     super(describeKvError(detail), options)
     this.detail = detail
   }
 
-  get outcome (): Outcome {
+  get outcome(): Outcome {
     return outcomeByCode[this.detail.code]
   }
 }
 
 /** Why a step has failed, for a message about the whole. The usual descriptions say that nothing was changed, which need not hold for the whole. */
-export const causeOf = (detail: KvErrorDetail): string => 'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)
+export const causeOf = (detail: KvErrorDetail): string =>
+  'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)
 
 /** Returns a human-readable sentence that says what went wrong, where, and what to do. */
-export function describeKvError (detail: KvErrorDetail): string {
+export function describeKvError(detail: KvErrorDetail): string {
   switch (detail.code) {
-    case 'bad_request': return `${detail.field}: ${detail.reason}`
-    case 'key_missing': return 'there is no such key'
-    case 'key_too_large': return `the key has ${detail.sizeBytes} bytes; at most ${detail.sizeBytesMax} are allowed`
-    case 'value_too_large': return `the value has ${detail.sizeBytes} bytes; at most ${detail.sizeBytesMax} are allowed`
-    case 'body_too_large': return `the body is larger than the ${detail.sizeBytesMax} bytes this route allows`
-    case 'unsupported_media_type': return `content type "${detail.mediaType}" is not supported here; send ${detail.expected}`
-    case 'route_unknown': return `there is no route ${detail.method} ${detail.path}`
-    case 'method_not_allowed': return `${detail.method} is not allowed here; allowed: ${detail.allowed.join(', ')}`
-    case 'not_implemented': return `${detail.feature} is not implemented yet`
-    case 'batch_too_large': return `the batch has ${detail.count} ${detail.what}; at most ${detail.countMax} are allowed`
+    case 'bad_request':
+      return `${detail.field}: ${detail.reason}`
+    case 'key_missing':
+      return 'there is no such key'
+    case 'key_too_large':
+      return `the key has ${detail.sizeBytes} bytes; at most ${detail.sizeBytesMax} are allowed`
+    case 'value_too_large':
+      return `the value has ${detail.sizeBytes} bytes; at most ${detail.sizeBytesMax} are allowed`
+    case 'body_too_large':
+      return `the body is larger than the ${detail.sizeBytesMax} bytes this route allows`
+    case 'unsupported_media_type':
+      return `content type "${detail.mediaType}" is not supported here; send ${detail.expected}`
+    case 'route_unknown':
+      return `there is no route ${detail.method} ${detail.path}`
+    case 'method_not_allowed':
+      return `${detail.method} is not allowed here; allowed: ${detail.allowed.join(', ')}`
+    case 'not_implemented':
+      return `${detail.feature} is not implemented yet`
+    case 'batch_too_large':
+      return `the batch has ${detail.count} ${detail.what}; at most ${detail.countMax} are allowed`
     case 'keys_apart':
       return `the keys ${detail.keys.join(' and ')} cannot be in one atomic batch; give them the same {tag}, as in {user1}:name and {user1}:mail, or use a database above 0`
-    case 'idempotency_key_reused': return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
-    case 'condition_failed': return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
-    case 'operation_invalid': return `operation ${detail.operation} is impossible: ${detail.reason}`
-    case 'reader_too_slow': return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
-    case 'client_limited': return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`
-    case 'overloaded': return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`
-    case 'no_quorum': return `partition ${detail.partition} cannot answer: ${detail.reason}; nothing was changed, try again`
-    case 'not_ready': return `this node is not ready: ${detail.reason}; nothing was changed, try again`
-    case 'stopping': return 'this node is stopping; nothing was changed, ask another node'
-    case 'write_unknown': return `the write may or may not take effect: ${detail.reason}`
-    case 'read_timeout': return `the read was not answered in time: ${detail.reason}`
-    case 'disk_full': return `a disk that the partition needs is nearly full (${detail.reason}); nothing was changed, delete something or free some space`
-    case 'member_unknown': return `the cluster has no member ${detail.name}; GET /v1/members lists them`
-    case 'change_refused': return `the cluster was not changed: ${detail.reason}`
-    case 'change_unknown': return `the cluster may or may not change: ${detail.reason}; asking again does no harm`
+    case 'idempotency_key_reused':
+      return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
+    case 'condition_failed':
+      return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
+    case 'operation_invalid':
+      return `operation ${detail.operation} is impossible: ${detail.reason}`
+    case 'reader_too_slow':
+      return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
+    case 'client_limited':
+      return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`
+    case 'overloaded':
+      return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`
+    case 'no_quorum':
+      return `partition ${detail.partition} cannot answer: ${detail.reason}; nothing was changed, try again`
+    case 'not_ready':
+      return `this node is not ready: ${detail.reason}; nothing was changed, try again`
+    case 'stopping':
+      return 'this node is stopping; nothing was changed, ask another node'
+    case 'write_unknown':
+      return `the write may or may not take effect: ${detail.reason}`
+    case 'read_timeout':
+      return `the read was not answered in time: ${detail.reason}`
+    case 'disk_full':
+      return `a disk that the partition needs is nearly full (${detail.reason}); nothing was changed, delete something or free some space`
+    case 'member_unknown':
+      return `the cluster has no member ${detail.name}; GET /v1/members lists them`
+    case 'change_refused':
+      return `the cluster was not changed: ${detail.reason}`
+    case 'change_unknown':
+      return `the cluster may or may not change: ${detail.reason}; asking again does no harm`
     case 'revocation_unconfirmed':
       return `nodes that are cut off may not know of the revocation yet: ${detail.reason}; ask again until every partition has confirmed it`
-    case 'storage_failed': return `this node's storage failed: ${detail.reason}; ask another node`
+    case 'storage_failed':
+      return `this node's storage failed: ${detail.reason}; ask another node`
     case 'origin_refused':
       return detail.origin === undefined
         ? 'web pages that hide their origin (local files, sandboxed pages, Referrer-Policy: no-referrer) may not use this node; only "*" in network.origins in the node\'s configuration allows them'
         : `web pages of ${detail.origin} may not use this node; to allow them, add their origin to network.origins in the node's configuration, or start the node with --origin`
-    case 'host_unknown': return `browsers may not use the host name "${detail.host}" for this node; use its IP address, or add http://${detail.host} to network.origins in the node's configuration, or start the node with --origin`
-    case 'unauthorized': return detail.reason
-    case 'forbidden': return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
-    case 'token_unknown': return 'the cluster has no token of that name; "gokeydb token list" shows them'
-    case 'snapshot_gone': return `the snapshot cannot be read any more: ${detail.reason}`
-    case 'internal': return `an internal error: ${detail.reason}`
+    case 'host_unknown':
+      return `browsers may not use the host name "${detail.host}" for this node; use its IP address, or add http://${detail.host} to network.origins in the node's configuration, or start the node with --origin`
+    case 'unauthorized':
+      return detail.reason
+    case 'forbidden':
+      return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
+    case 'token_unknown':
+      return 'the cluster has no token of that name; "gokeydb token list" shows them'
+    case 'snapshot_gone':
+      return `the snapshot cannot be read any more: ${detail.reason}`
+    case 'internal':
+      return `an internal error: ${detail.reason}`
   }
 }

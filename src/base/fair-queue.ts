@@ -4,18 +4,18 @@ export class FairQueue<Owner, Item> {
   readonly #lines = new Map<Owner, Set<Item>>()
   #size = 0
 
-  get size (): number {
+  get size(): number {
     return this.#size
   }
 
   /** An item that is waiting already keeps its place. */
-  add (owner: Owner, item: Item): void {
+  add(owner: Owner, item: Item): void {
     const line = this.#lines.get(owner) ?? new Set()
     if (!line.has(item)) this.#size++
     this.#lines.set(owner, line.add(item))
   }
 
-  delete (owner: Owner, item: Item): void {
+  delete(owner: Owner, item: Item): void {
     const line = this.#lines.get(owner)
     if (line?.delete(item) !== true) return
     this.#size--
@@ -23,7 +23,7 @@ export class FairQueue<Owner, Item> {
   }
 
   /** Removes the oldest item of the owner whose turn it is (round robin). Undefined if the queue is empty. */
-  take (): Item | undefined {
+  take(): Item | undefined {
     for (const [owner, line] of this.#lines) {
       const [item] = line
       this.delete(owner, item as Item)
@@ -34,7 +34,7 @@ export class FairQueue<Owner, Item> {
   }
 
   /** The oldest item of the owner that has most. Undefined if the queue is empty. */
-  oldestOfLongest (): Item | undefined {
+  oldestOfLongest(): Item | undefined {
     let longest: ReadonlySet<Item> = new Set()
     for (const line of this.#lines.values()) if (line.size > longest.size) longest = line
     const [item] = longest

@@ -5,17 +5,17 @@ export class Histogram {
   sum = 0
 
   /** @param bounds ascending */
-  constructor (bounds: readonly number[]) {
+  constructor(bounds: readonly number[]) {
     this.bounds = bounds
     this.counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 
-  get count (): number {
+  get count(): number {
     return this.counts.reduce((total, count) => total + count, 0)
   }
 
   /** The position in `counts` to which a value belongs. */
-  placeOf (value: number): number {
+  placeOf(value: number): number {
     let low = 0
     let high = this.bounds.length
     while (low < high) {
@@ -27,22 +27,22 @@ export class Histogram {
   }
 
   /** @param place may be given to save the search */
-  add (value: number, times = 1, place = this.placeOf(value)): void {
+  add(value: number, times = 1, place = this.placeOf(value)): void {
     this.counts[place] = (this.counts[place] as number) + times
     this.sum += value * times
   }
 
   /** Adds the counts of a histogram with the same bounds. `sum` stays as it is. */
-  addCounts (counts: readonly number[]): void {
+  addCounts(counts: readonly number[]): void {
     for (const [place, count] of counts.entries()) this.counts[place] = (this.counts[place] as number) + count
   }
 
   /** Interpolates within a range, like Prometheus' `histogram_quantile`. Undefined if there are no values. @param share above 0, up to 1 */
-  quantile (share: number): number | undefined {
+  quantile(share: number): number | undefined {
     let rest = share * this.count
     for (const [place, count] of this.counts.entries()) {
       const low = this.bounds[place - 1] ?? 0
-      if (count > 0 && rest <= count) return low + ((this.bounds[place] ?? low) - low) * rest / count
+      if (count > 0 && rest <= count) return low + (((this.bounds[place] ?? low) - low) * rest) / count
       rest -= count
     }
     return undefined

@@ -3,11 +3,11 @@ export type LogFields = Readonly<Record<string, string | number | boolean | unde
 
 /** Receives the log lines of one part of the program; in production, each line is written as one JSON object. */
 export interface Logger {
-  debug (message: string, fields?: LogFields): void
-  info (message: string, fields?: LogFields): void
-  warn (message: string, fields?: LogFields): void
-  error (message: string, fields?: LogFields): void
+  debug(message: string, fields?: LogFields): void
+  info(message: string, fields?: LogFields): void
+  warn(message: string, fields?: LogFields): void
+  error(message: string, fields?: LogFields): void
 }
 
 /** Discards everything: for tests, and for code that must not log. */
-export const silentLogger: Logger = { debug () {}, info () {}, warn () {}, error () {} }
+export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }

@@ -1,5 +1,5 @@
 /** Remembers the result for each object, for as long as that lives. Neither may change afterwards. */
-export function memoized<Given extends object, Result> (compute: (given: Given) => Result): (given: Given) => Result {
+export function memoized<Given extends object, Result>(compute: (given: Given) => Result): (given: Given) => Result {
   const results = new WeakMap<Given, Result>()
   return (given) => {
     if (!results.has(given)) results.set(given, compute(given))

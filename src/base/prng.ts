@@ -9,7 +9,7 @@ export class Prng {
   #counter: number
 
   /** @param seed any text or number; equal seeds give equal sequences. */
-  constructor (seed: string | number) {
+  constructor(seed: string | number) {
     const text = String(seed)
     this.#a = hash32(text, 1)
     this.#b = hash32(text, 2)
@@ -19,7 +19,7 @@ export class Prng {
   }
 
   /** Returns a random integer, uniform in 0 … 2^32 - 1. */
-  uint32 (): number {
+  uint32(): number {
     const result = (this.#a + this.#b + this.#counter) >>> 0
     this.#counter = (this.#counter + 1) >>> 0
     this.#a = (this.#b ^ (this.#b >>> 9)) >>> 0
@@ -29,22 +29,22 @@ export class Prng {
   }
 
   /** Returns a random integer, uniform in 0 … bound - 1. `bound` has to be in 1 … 2^32. */
-  below (bound: number): number {
-    return Math.floor(this.uint32() / 0x100000000 * bound)
+  below(bound: number): number {
+    return Math.floor((this.uint32() / 0x100000000) * bound)
   }
 
   /** Returns a random integer, uniform in `from` … `to`, both included. */
-  between (from: number, to: number): number {
+  between(from: number, to: number): number {
     return from + this.below(to - from + 1)
   }
 
   /** True with a probability of `numerator` / `denominator`. */
-  chance (numerator: number, denominator: number): boolean {
+  chance(numerator: number, denominator: number): boolean {
     return this.below(denominator) < numerator
   }
 
   /** Shuffles `items` in place (Fisher–Yates). */
-  shuffle<Item> (items: Item[]): Item[] {
+  shuffle<Item>(items: Item[]): Item[] {
     for (let i = items.length - 1; i > 0; i--) {
       const j = this.below(i + 1)
       const item = items[i] as Item
@@ -56,7 +56,7 @@ export class Prng {
 }
 
 /** FNV-1a over UTF-16 code units with murmur3's finalizer; only for seeding. */
-function hash32 (text: string, salt: number): number {
+function hash32(text: string, salt: number): number {
   let hash = (0x811c9dc5 ^ Math.imul(salt, 0x9e3779b1)) >>> 0
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193) >>> 0
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b) >>> 0

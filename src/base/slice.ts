@@ -22,5 +22,10 @@ export interface Slice {
 }
 
 /** A slice without any keys. */
-export const emptySlice = (range: BucketRange): Slice =>
-  ({ range, keyCounts: new Array<number>(range.last - range.first + 1).fill(0), sizeBytes: 0, sealed: undefined, mapEpoch: undefined })
+export const emptySlice = (range: BucketRange): Slice => ({
+  range,
+  keyCounts: new Array<number>(range.last - range.first + 1).fill(0),
+  sizeBytes: 0,
+  sealed: undefined,
+  mapEpoch: undefined
+})

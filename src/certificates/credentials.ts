@@ -31,10 +31,14 @@ export interface CredentialsProblem {
 }
 
 export type CredentialsResult =
-  | { readonly ok: true, readonly credentials: Credentials }
-  | { readonly ok: false, readonly problems: readonly CredentialsProblem[] }
+  | { readonly ok: true; readonly credentials: Credentials }
+  | { readonly ok: false; readonly problems: readonly CredentialsProblem[] }
 
-const WHAT: Readonly<Record<TlsFileKind, string>> = { cert: 'the certificate file', key: 'the key file', ca: 'the file of certificate authorities' }
+const WHAT: Readonly<Record<TlsFileKind, string>> = {
+  cert: 'the certificate file',
+  key: 'the key file',
+  ca: 'the file of certificate authorities'
+}
 
 /** Returns the text of a file, or throws. */
 type Read = (path: string) => string
@@ -43,31 +47,43 @@ type Read = (path: string) => string
 type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate' | 'issuers'>
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
-const NO_ROOT = 'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
+const NO_ROOT =
+  'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
 /** PEM, also in base64 as Kubernetes keeps it. Given instead of a path, it may hold the private key, and is not quoted. */
 const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
 /** Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers. */
-export function checkCredentials (paths: TlsFiles, read: Read): CredentialsResult {
+export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult {
   const files = new Files(paths, read)
   const [pair, trust] = [pairIn(files), trustIn(files)]
   const { problems } = files
-  return pair === undefined || problems.length > 0 ? { ok: false, problems } : { ok: true, credentials: joined(paths, pair, trust ?? NO_TRUST) }
+  return pair === undefined || problems.length > 0
+    ? { ok: false, problems }
+    : { ok: true, credentials: joined(paths, pair, trust ?? NO_TRUST) }
 }
 
 /**
  * The credentials after their files have changed. Only a part that cannot be used stays as it was, so that a failed renewal does not keep a removed
  * authority trusted, and a missing `ca` does not stop a renewal.
  */
-export function reloadCredentials (previous: Credentials, read: Read): { readonly credentials: Credentials, readonly problems: readonly CredentialsProblem[] } {
+export function reloadCredentials(
+  previous: Credentials,
+  read: Read
+): { readonly credentials: Credentials; readonly problems: readonly CredentialsProblem[] } {
   const files = new Files(previous.paths, read)
   const kept = { ...previous, ...previous.texts }
-  return { credentials: joined(previous.paths, pairIn(files) ?? kept, trustIn(files) ?? kept), problems: files.problems }
+  return {
+    credentials: joined(previous.paths, pairIn(files) ?? kept, trustIn(files) ?? kept),
+    problems: files.problems
+  }
 }
 
-const joined = (paths: TlsFiles, { cert, key, certificate, issuers }: Pair, { ca, authorities }: Trust): Credentials =>
-  ({ paths, texts: { cert, key, ca }, certificate, issuers, authorities })
+const joined = (
+  paths: TlsFiles,
+  { cert, key, certificate, issuers }: Pair,
+  { ca, authorities }: Trust
+): Credentials => ({ paths, texts: { cert, key, ca }, certificate, issuers, authorities })
 
 /** Reads the files, and collects their problems. */
 class Files {
@@ -75,42 +91,58 @@ class Files {
   readonly problems: CredentialsProblem[] = []
   readonly #read: Read
 
-  constructor (paths: TlsFiles, read: Read) {
+  constructor(paths: TlsFiles, read: Read) {
     this.paths = paths
     this.#read = read
   }
 
-  complain (file: TlsFileKind, text: string): undefined {
+  complain(file: TlsFileKind, text: string): undefined {
     this.problems.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
   /** Undefined if the file is not configured, cannot be read, or `parse` returns a problem. */
-  load<Parsed extends object> (file: TlsFileKind, parse: (text: string) => Parsed | string): { text: string, parsed: Parsed } | undefined {
+  load<Parsed extends object>(
+    file: TlsFileKind,
+    parse: (text: string) => Parsed | string
+  ): { text: string; parsed: Parsed } | undefined {
     const path = this.paths[file]
     if (path === undefined) return undefined
     let text: string
     try {
       text = this.#read(path)
     } catch (error) {
-      if (PEM_TEXT.test(path)) return void this.problems.push({ file, message: `${WHAT[file]} cannot be read; give its path, not its content` })
-      return this.complain(file, `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`)
+      if (PEM_TEXT.test(path))
+        return void this.problems.push({
+          file,
+          message: `${WHAT[file]} cannot be read; give its path, not its content`
+        })
+      return this.complain(
+        file,
+        `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`
+      )
     }
     const parsed = parse(text)
     return typeof parsed === 'string' ? this.complain(file, parsed) : { text, parsed }
   }
 }
 
-function pairIn (files: Files): Pair | undefined {
+function pairIn(files: Files): Pair | undefined {
   const [cert, key] = [files.load('cert', chainIn), files.load('key', keyIn)]
   const certificate = cert?.parsed[0]
   if (cert === undefined || certificate === undefined || key === undefined) return undefined
   if (!certificate.checkPrivateKey(key.parsed)) {
-    return files.complain('key', `does not match the first certificate in "${files.paths.cert}"; give the key that it was made for, and put the node's own certificate before those of its issuers`)
+    return files.complain(
+      'key',
+      `does not match the first certificate in "${files.paths.cert}"; give the key that it was made for, and put the node's own certificate before those of its issuers`
+    )
   }
   try {
     createSecureContext({ cert: cert.text, key: key.text })
   } catch (error) {
-    return files.complain('cert', `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`)
+    return files.complain(
+      'cert',
+      `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`
+    )
   }
   return { cert: cert.text, key: key.text, certificate, issuers: cert.parsed.slice(1) }
 }
@@ -119,18 +151,23 @@ function pairIn (files: Files): Pair | undefined {
  * The authorities are the whole certificates in the file, whatever else is wrong with it: a mistake in removing one must not leave it trusted. TLS
  * gets these and not the file's text, in which OpenSSL could find more.
  */
-function trustIn (files: Files): Trust | undefined {
+function trustIn(files: Files): Trust | undefined {
   const found = files.load('ca', certificatesIn)?.parsed
   if (found === undefined) return undefined
   const { whole, problem } = found
   if (problem !== undefined) files.complain('ca', problem)
   else if (!whole.some(({ subject, issuer }) => subject === issuer)) files.complain('ca', NO_ROOT)
   // Never an empty text: Node.js would take it for its own list of public authorities.
-  return whole.length === 0 ? NO_TRUST : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
+  return whole.length === 0
+    ? NO_TRUST
+    : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
 }
 
 /** The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so `#` comments it out. */
-function certificatesIn (text: string): { readonly whole: readonly X509Certificate[], readonly problem: string | undefined } {
+function certificatesIn(text: string): {
+  readonly whole: readonly X509Certificate[]
+  readonly problem: string | undefined
+} {
   const begin = '-----BEGIN CERTIFICATE-----'
   const blocks = text.split(new RegExp(`^\ufeff?${begin}`, 'm')).slice(1)
   const whole = blocks.flatMap((block) => {
@@ -140,20 +177,31 @@ function certificatesIn (text: string): { readonly whole: readonly X509Certifica
       return [] // reported below
     }
   })
-  if (/^-----BEGIN TRUSTED CERTIFICATE/m.test(text)) return { whole, problem: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
-  if (blocks.length === 0) return { whole, problem: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one` }
-  return { whole, problem: whole.length < blocks.length ? 'holds a certificate that is damaged or cut short; copy the file again' : undefined }
+  if (/^-----BEGIN TRUSTED CERTIFICATE/m.test(text))
+    return { whole, problem: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
+  if (blocks.length === 0)
+    return {
+      whole,
+      problem: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one`
+    }
+  return {
+    whole,
+    problem:
+      whole.length < blocks.length ? 'holds a certificate that is damaged or cut short; copy the file again' : undefined
+  }
 }
 
-function chainIn (text: string): readonly X509Certificate[] | string {
+function chainIn(text: string): readonly X509Certificate[] | string {
   const { whole, problem } = certificatesIn(text)
   return problem ?? whole
 }
 
 /** The private key of a PEM file, or what is wrong with it. */
-function keyIn (text: string): KeyObject | string {
-  if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return 'is not PEM, or holds no private key: it needs a line such as "-----BEGIN PRIVATE KEY-----"'
-  if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text)) return 'needs a passphrase; "openssl pkey -in FILE" prints the key without one'
+function keyIn(text: string): KeyObject | string {
+  if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text))
+    return 'is not PEM, or holds no private key: it needs a line such as "-----BEGIN PRIVATE KEY-----"'
+  if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text))
+    return 'needs a passphrase; "openssl pkey -in FILE" prints the key without one'
   try {
     return createPrivateKey(text)
   } catch {
@@ -161,4 +209,4 @@ function keyIn (text: string): KeyObject | string {
   }
 }
 
-const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -10,10 +10,16 @@ const BACKDATED_MS = 3_600_000
  * Its name is random, because clients look trusted certificates up by name, and must be able to trust an old and a new one together.
  * `lastDay` is written as 2030-12-31.
  */
-export async function selfSigned (hosts: readonly string[], days: number): Promise<KeyPair & { readonly lastDay: string }> {
+export async function selfSigned(
+  hosts: readonly string[],
+  days: number
+): Promise<KeyPair & { readonly lastDay: string }> {
   const { makeCertificate } = await import('./x509.js') // no other command needs the library
   const nowMs = Date.now()
   const toMs = nowMs + days * DAY_MS
   const name = `GoKeyDB ${randomBytes(4).toString('hex')}`
-  return { ...makeCertificate({ name, use: 'server', hosts, fromMs: nowMs - BACKDATED_MS, toMs }), lastDay: new Date(toMs).toISOString().slice(0, 10) }
+  return {
+    ...makeCertificate({ name, use: 'server', hosts, fromMs: nowMs - BACKDATED_MS, toMs }),
+    lastDay: new Date(toMs).toISOString().slice(0, 10)
+  }
 }

@@ -40,11 +40,11 @@ export class CredentialsWatcher {
   #seen = ''
   #checked = ''
   #reloadProblem: string | undefined
-  #warned: { readonly text: string, readonly atMs: number } | undefined
+  #warned: { readonly text: string; readonly atMs: number } | undefined
   #timer: NodeJS.Timeout | undefined
 
   /** @param onChange gets new credentials that have passed the checks */
-  constructor (credentials: Credentials, onChange: (credentials: Credentials) => void, log: Logger) {
+  constructor(credentials: Credentials, onChange: (credentials: Credentials) => void, log: Logger) {
     this.#credentials = credentials
     this.#onChange = onChange
     this.#log = log
@@ -52,16 +52,18 @@ export class CredentialsWatcher {
   }
 
   /** Calls `check` every `intervalMs` until `stop`. */
-  start (intervalMs: number): void {
-    this.#timer = setTimeout(() => { void this.check().finally(() => this.#timer?.refresh()) }, intervalMs).unref()
+  start(intervalMs: number): void {
+    this.#timer = setTimeout(() => {
+      void this.check().finally(() => this.#timer?.refresh())
+    }, intervalMs).unref()
   }
 
-  stop (): void {
+  stop(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
   }
 
-  report (): CertificateReport {
+  report(): CertificateReport {
     const { certificate, paths } = this.#credentials
     return {
       expiresAtMs: Date.parse(firstToExpireOf(this.#credentials).validTo),
@@ -73,10 +75,11 @@ export class CredentialsWatcher {
   }
 
   /** Reads the files once. Each broken state of them is logged once, and a near end once a day. */
-  async check (): Promise<void> {
+  async check(): Promise<void> {
     const { cert, key, ca } = this.#credentials.paths
     const reading = new Map<string, string | Error>()
-    for (const path of ca === undefined ? [cert, key] : [cert, key, ca]) reading.set(path, await readFile(path, 'utf8').catch((error: unknown) => error as Error))
+    for (const path of ca === undefined ? [cert, key] : [cert, key, ca])
+      reading.set(path, await readFile(path, 'utf8').catch((error: unknown) => error as Error))
     const summary = summaryOf(reading)
     if (summary === this.#seen && summary !== this.#checked) {
       this.#checked = summary
@@ -86,14 +89,17 @@ export class CredentialsWatcher {
     this.#warnOfExpiry()
   }
 
-  #load (reading: Reading): void {
+  #load(reading: Reading): void {
     const { credentials, problems } = reloadCredentials(this.#credentials, (path) => {
       const text = reading.get(path) ?? ''
       if (text instanceof Error) throw text
       return text
     })
     this.#reloadProblem = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
-    if (this.#reloadProblem !== undefined) this.#log.warn('the TLS files have changed, but not all of them can be used (docs/tls.md)', { problem: this.#reloadProblem })
+    if (this.#reloadProblem !== undefined)
+      this.#log.warn('the TLS files have changed, but not all of them can be used (docs/tls.md)', {
+        problem: this.#reloadProblem
+      })
     if (JSON.stringify(credentials.texts) === JSON.stringify(this.#credentials.texts)) return
     this.#credentials = credentials
     this.#onChange(credentials)
@@ -101,19 +107,25 @@ export class CredentialsWatcher {
     this.#log.info('the TLS files were reloaded', { expires: validTo, fingerprint: fingerprint256 })
   }
 
-  #expiryWarning (): string | undefined {
+  #expiryWarning(): string | undefined {
     const { certificate, paths } = this.#credentials
     const firstToExpire = firstToExpireOf(this.#credentials)
     const { validFrom, validTo, subject } = firstToExpire
-    const which = firstToExpire === certificate ? 'the TLS certificate' : `the TLS certificate's issuer ${subject.replaceAll('\n', ', ')}`
+    const which =
+      firstToExpire === certificate
+        ? 'the TLS certificate'
+        : `the TLS certificate's issuer ${subject.replaceAll('\n', ', ')}`
     const [fromMs, toMs, nowMs] = [Date.parse(validFrom), Date.parse(validTo), Date.now()]
     const advice = `replace "${paths.cert}" and its key; no restart is needed`
-    if (nowMs < Date.parse(certificate.validFrom)) return `the TLS certificate is not valid before ${certificate.validFrom}, so clients may refuse it; check the clocks`
+    if (nowMs < Date.parse(certificate.validFrom))
+      return `the TLS certificate is not valid before ${certificate.validFrom}, so clients may refuse it; check the clocks`
     if (nowMs > toMs) return `${which} expired on ${validTo}, so clients refuse it; ${advice}`
-    return toMs - nowMs < Math.min(NEAR_MS_MAX, NEAR_SHARE * (toMs - fromMs)) ? `${which} expires on ${validTo}; ${advice}` : undefined
+    return toMs - nowMs < Math.min(NEAR_MS_MAX, NEAR_SHARE * (toMs - fromMs))
+      ? `${which} expires on ${validTo}; ${advice}`
+      : undefined
   }
 
-  #warnOfExpiry (): void {
+  #warnOfExpiry(): void {
     const [text, atMs] = [this.#expiryWarning(), performance.now()]
     if (text === undefined || (text === this.#warned?.text && atMs - this.#warned.atMs < DAY_MS)) return
     this.#warned = { text, atMs }
@@ -123,6 +135,6 @@ export class CredentialsWatcher {
 
 /** Clients refuse a chain once any of its certificates has expired. */
 const firstToExpireOf = ({ certificate, issuers }: Credentials): Credentials['certificate'] =>
-  issuers.reduce((first, each) => Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first, certificate)
+  issuers.reduce((first, each) => (Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first), certificate)
 
 const summaryOf = (reading: Reading): string => [...reading.values()].map(String).join('\0')

@@ -3,9 +3,29 @@ import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } f
 import { isIP } from 'node:net'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import {
-  AlgorithmIdentifier, AttributeTypeAndValue, AttributeValue, BasicConstraints, Certificate, ExtendedKeyUsage, Extension, Extensions, GeneralName,
-  id_ce_basicConstraints, id_ce_extKeyUsage, id_ce_subjectAltName, id_ce_subjectKeyIdentifier, id_kp_clientAuth, id_kp_serverAuth, Name,
-  RelativeDistinguishedName, SubjectAlternativeName, SubjectKeyIdentifier, SubjectPublicKeyInfo, TBSCertificate, Validity, Version
+  AlgorithmIdentifier,
+  AttributeTypeAndValue,
+  AttributeValue,
+  BasicConstraints,
+  Certificate,
+  ExtendedKeyUsage,
+  Extension,
+  Extensions,
+  GeneralName,
+  id_ce_basicConstraints,
+  id_ce_extKeyUsage,
+  id_ce_subjectAltName,
+  id_ce_subjectKeyIdentifier,
+  id_kp_clientAuth,
+  id_kp_serverAuth,
+  Name,
+  RelativeDistinguishedName,
+  SubjectAlternativeName,
+  SubjectKeyIdentifier,
+  SubjectPublicKeyInfo,
+  TBSCertificate,
+  Validity,
+  Version
 } from '@peculiar/asn1-x509'
 
 /** Object identifiers (RFC 5758 section 3.2, RFC 5280 appendix A.1). */
@@ -33,15 +53,23 @@ export interface CertificateOrder {
 }
 
 /** Makes a key on the curve P-256, which every client knows and which keeps handshakes cheap, and a certificate for it. */
-export function makeCertificate ({ name, use, hosts, fromMs, toMs, issuer }: CertificateOrder): KeyPair {
+export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: CertificateOrder): KeyPair {
   const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
-    namedCurve: 'P-256', publicKeyEncoding: { type: 'spki', format: 'der' }, privateKeyEncoding: { type: 'pkcs8', format: 'pem' }
+    namedCurve: 'P-256',
+    publicKeyEncoding: { type: 'spki', format: 'der' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' }
   })
   const extensions = [
     extension(id_ce_basicConstraints, new BasicConstraints({ cA: use === 'authority' }), true),
-    extension(id_ce_subjectKeyIdentifier, new SubjectKeyIdentifier(createHash('sha256').update(publicKey).digest().subarray(0, 20)))
+    extension(
+      id_ce_subjectKeyIdentifier,
+      new SubjectKeyIdentifier(createHash('sha256').update(publicKey).digest().subarray(0, 20))
+    )
   ]
-  if (use !== 'authority') extensions.push(extension(id_ce_extKeyUsage, new ExtendedKeyUsage([use === 'server' ? id_kp_serverAuth : id_kp_clientAuth])))
+  if (use !== 'authority')
+    extensions.push(
+      extension(id_ce_extKeyUsage, new ExtendedKeyUsage([use === 'server' ? id_kp_serverAuth : id_kp_clientAuth]))
+    )
   const names = hosts.map((host) => new GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host }))
   if (names.length > 0) extensions.push(extension(id_ce_subjectAltName, new SubjectAlternativeName(names)))
   const signatureAlgorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
@@ -56,15 +84,26 @@ export function makeCertificate ({ name, use, hosts, fromMs, toMs, issuer }: Cer
     extensions: new Extensions(extensions)
   })
   const signatureValue = Uint8Array.from(sign('sha256', encode(tbsCertificate), issuer?.key ?? key)).buffer
-  return { name, key, cert: new X509Certificate(encode(new Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }))).toString() }
+  return {
+    name,
+    key,
+    cert: new X509Certificate(
+      encode(new Certificate({ tbsCertificate, signatureAlgorithm, signatureValue }))
+    ).toString()
+  }
 }
 
 const encode = (value: object): Buffer => Buffer.from(AsnConvert.serialize(value))
 
-const extension = (extnID: string, value: object, critical = false): Extension => new Extension({ extnID, critical, extnValue: new OctetString(encode(value)) })
+const extension = (extnID: string, value: object, critical = false): Extension =>
+  new Extension({ extnID, critical, extnValue: new OctetString(encode(value)) })
 
 const nameOf = (name: string): Name =>
-  new Name([new RelativeDistinguishedName([new AttributeTypeAndValue({ type: COMMON_NAME, value: new AttributeValue({ utf8String: name }) })])])
+  new Name([
+    new RelativeDistinguishedName([
+      new AttributeTypeAndValue({ type: COMMON_NAME, value: new AttributeValue({ utf8String: name }) })
+    ])
+  ])
 
 /** RFC 5280 section 4.1.2.5 allows no fractions. */
 const wholeSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000)

@@ -25,67 +25,105 @@ export interface AdvisedStatus {
   readonly needsInvites?: boolean
   /** null if not known yet. */
   readonly failureTolerance?: number | null
-  readonly level?: { readonly cluster: number, readonly advice?: string | null }
+  readonly level?: { readonly cluster: number; readonly advice?: string | null }
   readonly time?: { readonly warning?: string | null }
   readonly storage?: { readonly room?: string }
   /** `count` is 0 if the node belongs to no cluster yet. */
-  readonly partitions?: { readonly count: number, readonly masterless?: number }
+  readonly partitions?: { readonly count: number; readonly masterless?: number }
 }
 
 /** The smallest number of members with which a cluster survives the loss of one. */
 export const MEMBERS_TO_LOSE_ONE = 3
 
 /** Follows any advice to start a new node, if the cluster is closed. */
-export const INVITE_ADVICE = 'a node on an empty disk needs an invite: run "gokeydb invite", and start the node with: gokeydb join INVITE [-config=FILE -node=NAME]'
+export const INVITE_ADVICE =
+  'a node on an empty disk needs an invite: run "gokeydb invite", and start the node with: gokeydb join INVITE [-config=FILE -node=NAME]'
 
 /**
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
  * @param address the address of the queried node, as it is written on the command line
  */
-export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
-  const { name = 'this node', reasons = [], failureTolerance, storage, partitions, level, time, needsInvites = false } = status
-  const admitted = members.filter(({ memberId, leaving, revoked }) => typeof memberId === 'number' && leaving !== true && revoked !== true)
+export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
+  const {
+    name = 'this node',
+    reasons = [],
+    failureTolerance,
+    storage,
+    partitions,
+    level,
+    time,
+    needsInvites = false
+  } = status
+  const admitted = members.filter(
+    ({ memberId, leaving, revoked }) => typeof memberId === 'number' && leaving !== true && revoked !== true
+  )
   const missing = admitted.filter(({ health }) => isUnreachable(health))
-  const away = members.filter(({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)) // including leaving members: one of them may have the only copy of a partition
+  const away = members.filter(
+    ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
+  ) // including leaving members: one of them may have the only copy of a partition
   const masterless = partitions?.masterless ?? 0
   // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises. Until then, the careful advice wins.
-  const isAwaitingCopies = (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
+  const isAwaitingCopies =
+    (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
   // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would split the cluster.
   const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
-    ...storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : [],
-    ...masterless > 0
-      ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...isSecretWrong ? [] : masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
-      : missing.map((member) => missingAdvice(member, members, address)),
-    ...needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : [],
-    ...typeof level?.advice === 'string' ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`] : [],
-    ...typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : [],
+    ...(storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : []),
+    ...(masterless > 0
+      ? [
+          `${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`,
+          ...(isSecretWrong
+            ? []
+            : masterlessAdvice(
+                away,
+                address,
+                members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health))
+              ))
+        ]
+      : missing.map((member) => missingAdvice(member, members, address))),
+    ...(needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : []),
+    ...(typeof level?.advice === 'string'
+      ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`]
+      : []),
+    ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
     ...unreachedAdvice(members),
-    ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
+    ...(failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
       ? []
-      : [isAwaitingCopies ? `wait until ${name} is ready before you stop or replace another node` : toleranceText(failureTolerance, missing.length > 0, admitted.length)]
+      : [
+          isAwaitingCopies
+            ? `wait until ${name} is ready before you stop or replace another node`
+            : toleranceText(failureTolerance, missing.length > 0, admitted.length)
+        ])
   ]
 }
 
 /** One sentence for each running member that others cannot connect to. */
-function unreachedAdvice (members: readonly AdvisedMember[]): readonly string[] {
+function unreachedAdvice(members: readonly AdvisedMember[]): readonly string[] {
   return members.flatMap(({ name, memberId, multiaddrs = [] }) => {
     const names = members.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
     if (typeof memberId !== 'number' || names.length === 0) return []
-    return [`${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`]
+    return [
+      `${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`
+    ]
   })
 }
 
 /** What to do about a member that is not running. Only used while all partitions have a master (Raft leader). */
-function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readonly AdvisedMember[], address: string): string {
+function missingAdvice(
+  { name, peer, replicas }: AdvisedMember,
+  members: readonly AdvisedMember[],
+  address: string
+): string {
   const leave = `gokeydb leave ${address} -node=${name}`
   if (peer === '') {
     return replicas === 0
       ? `${name} has not joined, and no copies are assigned to it: start it, or if it is no longer needed: ${leave}`
       : `${name} has not joined yet: start it; ${OTHER_NAME_ADVICE}`
   }
-  const isSuccessorWaiting = members.some((other) => other.name === name && other.memberId === null && !isUnreachable(other.health))
+  const isSuccessorWaiting = members.some(
+    (other) => other.name === name && other.memberId === null && !isUnreachable(other.health)
+  )
   return isSuccessorWaiting
     ? `a new node waits to replace ${name}, which cannot be reached; if the old one is lost for good: ${leave}`
     : `${name} cannot be reached: start it, or if it is lost for good: ${leave}`
@@ -95,18 +133,22 @@ function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readon
  * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign them, whatever that node's own
  * file says.
  */
-export const OTHER_NAME_ADVICE = 'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
+export const OTHER_NAME_ADVICE =
+  'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
  * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.
  * The usual way, declaring them lost one at a time, needs a quorum.
  * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from its copies
  */
-function masterlessAdvice (missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
+function masterlessAdvice(missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
   const names = missing.map(({ name }) => name)
   const startable = missing.filter(({ revoked }) => revoked !== true).map(({ name }) => name)
   const recover = `gokeydb recover ${address} --lost ${names.join(',')}`
-  if (startable.length === 0) return names.length === 0 ? [] : [`${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} revoked, and cannot come back: ${recover}`]
+  if (startable.length === 0)
+    return names.length === 0
+      ? []
+      : [`${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} revoked, and cannot come back: ${recover}`]
   return [
     `${startable.join(', ')} cannot be reached: start ${startable.length === 1 ? 'it' : 'one of them'} again, with the disk it had`,
     isAnyLeft
@@ -116,13 +158,16 @@ function masterlessAdvice (missing: readonly AdvisedMember[], address: string, i
 }
 
 /** What to do about a member whose disk has little or no room. */
-export const fullDiskAdvice = (name: string): string => `the disk of ${name} is nearly full: free some space, or delete keys`
+export const fullDiskAdvice = (name: string): string =>
+  `the disk of ${name} is nearly full: free some space, or delete keys`
 
 export const isUnreachable = (health: string): boolean => health === 'dead' || health === 'left' || health === 'unknown'
 
-function toleranceText (failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
-  if (failureTolerance > 0) return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
+function toleranceText(failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
+  if (failureTolerance > 0)
+    return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
-  if (memberCount < MEMBERS_TO_LOSE_ONE) return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} copies`
+  if (memberCount < MEMBERS_TO_LOSE_ONE)
+    return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} copies`
   return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies that have caught up: if a node has just started, ask again in a moment`
 }

@@ -5,7 +5,7 @@ import { isatty } from 'node:tty'
  * Lets the process continue, and exit normally, when nobody reads its output any more because the terminal was closed or the other end of a pipe has
  * exited. The lines that are written afterwards are lost.
  */
-export function surviveClosedOutput (streams: readonly NodeJS.WriteStream[]): void {
+export function surviveClosedOutput(streams: readonly NodeJS.WriteStream[]): void {
   for (const stream of streams) stream.on('error', () => {}) // there is no place left to report the error
   process.once('exit', releaseClosedTerminal)
 }
@@ -15,7 +15,7 @@ export function surviveClosedOutput (streams: readonly NodeJS.WriteStream[]): vo
  * 134). Node.js skips closed descriptors, so this function closes those of a closed terminal. Such a terminal is still a character device, but
  * `isatty` is false for it.
  */
-function releaseClosedTerminal (): void {
+function releaseClosedTerminal(): void {
   for (const descriptor of [0, 1, 2]) {
     if (fstatSync(descriptor).isCharacterDevice() && !isatty(descriptor)) closeSync(descriptor)
   }

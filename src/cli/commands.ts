@@ -14,7 +14,7 @@ export interface CommandInfo {
 
 /** The shells for which `gokeydb completion` writes a script. */
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
-export type Shell = typeof SHELLS[number]
+export type Shell = (typeof SHELLS)[number]
 
 /**
  * All commands. To add one, add a row here, and list the command under each of its flags in `flags.ts`. The compiler then requires a parser for its
@@ -37,7 +37,8 @@ counted up from it. Lists in variables are separated by commas.`
   get: {
     usage: 'get KEY',
     summary: 'prints the value of a key',
-    details: 'A pipe or a file gets exactly the value\'s bytes. A terminal gets escapes for control characters, and a line break at the end.'
+    details:
+      "A pipe or a file gets exactly the value's bytes. A terminal gets escapes for control characters, and a line break at the end."
   },
   set: {
     usage: 'set KEY [VALUE]',
@@ -51,12 +52,14 @@ counted up from it. Lists in variables are separated by commas.`
   incr: {
     usage: 'incr KEY [AMOUNT]',
     summary: 'adds a whole number (1) to a key, and prints the sum',
-    details: 'AMOUNT may be negative. A missing key counts as 0. The amount is added once, even if the request has to be repeated.'
+    details:
+      'AMOUNT may be negative. A missing key counts as 0. The amount is added once, even if the request has to be repeated.'
   },
   scan: {
     usage: 'scan [PREFIX]',
     summary: 'lists keys with their values, in the order of their bytes',
-    details: 'A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has them whole.'
+    details:
+      'A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has them whole.'
   },
   watch: {
     usage: 'watch [KEY…]',
@@ -118,7 +121,8 @@ HEALTH is 0 if all is well; a higher number suggests that the member itself is s
   config: {
     usage: 'config [HOST:PORT]',
     summary: 'shows the settings that the cluster follows, and where they came from',
-    details: 'It also lists other requests (file edits and commands) with their outcomes, and says where the asked node\'s file differs.'
+    details:
+      "It also lists other requests (file edits and commands) with their outcomes, and says where the asked node's file differs."
   },
   scale: {
     usage: 'scale [COUNT|cancel] [HOST:PORT]',
@@ -224,13 +228,38 @@ It prints the lines for config.yaml, and how clients trust the certificate. See 
 export type CommandName = keyof typeof COMMANDS
 
 /** The commands that read and write data. `data/read-command.ts` parses their arguments. */
-export const DATA_COMMANDS = ['get', 'set', 'del', 'incr', 'scan', 'watch', 'batch', 'lock'] as const satisfies readonly CommandName[]
-export type DataCommandName = typeof DATA_COMMANDS[number]
+export const DATA_COMMANDS = [
+  'get',
+  'set',
+  'del',
+  'incr',
+  'scan',
+  'watch',
+  'batch',
+  'lock'
+] as const satisfies readonly CommandName[]
+export type DataCommandName = (typeof DATA_COMMANDS)[number]
 
 export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
 
 /** The commands that ask a running node, and so may need a token. */
-export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'check', 'doctor', 'top', 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'backup', 'restore', 'token', 'invite', 'revoke']
+export const CLIENT_COMMANDS: readonly CommandName[] = [
+  ...DATA_COMMANDS,
+  'check',
+  'doctor',
+  'top',
+  'members',
+  'partitions',
+  'config',
+  'scale',
+  'leave',
+  'recover',
+  'backup',
+  'restore',
+  'token',
+  'invite',
+  'revoke'
+]
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

@@ -11,17 +11,21 @@ interface Offers {
   readonly files: string
   readonly directories: string
   readonly nothing: string
-  words (words: readonly string[]): string
+  words(words: readonly string[]): string
 }
 
-function offerFor ({ value, choices }: Flag, offers: Offers): string {
+function offerFor({ value, choices }: Flag, offers: Offers): string {
   if (choices !== undefined) return offers.words(choices)
   return value === 'FILE' ? offers.files : value === 'DIR' ? offers.directories : offers.nothing
 }
 
-const wordsOf = (command: CommandName): readonly string[] => [...commandInfo(command).words ?? [], ...flagsOf(command).map(([name]) => `--${name}`)]
+const wordsOf = (command: CommandName): readonly string[] => [
+  ...(commandInfo(command).words ?? []),
+  ...flagsOf(command).map(([name]) => `--${name}`)
+]
 
-const completing = (what: CommandInfo['completes']): readonly CommandName[] => COMMAND_NAMES.filter((name) => commandInfo(name).completes === what)
+const completing = (what: CommandInfo['completes']): readonly CommandName[] =>
+  COMMAND_NAMES.filter((name) => commandInfo(name).completes === what)
 
 /**
  * The part of the completion function that bash and zsh share. It expects the word at the cursor in `current`, and those before it in `typed`.
@@ -29,7 +33,7 @@ const completing = (what: CommandInfo['completes']): readonly CommandName[] => C
  * `--flag`, `=` and `value`.
  * @param otherCommand completes the command line that begins after the first `count` words of `typed`
  */
-function decision (offers: Offers, otherCommand: string): string {
+function decision(offers: Offers, otherCommand: string): string {
   const valued = [...flagTable].filter(([, { value }]) => value !== undefined)
   return `  local word command= flag= count=0
   for word in "\${typed[@]}"; do
@@ -53,8 +57,9 @@ ${COMMAND_NAMES.map((name) => `    ${name}) ${offers.words(wordsOf(name))} ;;`).
   esac`
 }
 
-function bash (): string {
-  const reply = (options: string): string => `while IFS= read -r word; do COMPREPLY+=("$word"); done < <(compgen ${options} -- "$current")`
+function bash(): string {
+  const reply = (options: string): string =>
+    `while IFS= read -r word; do COMPREPLY+=("$word"); done < <(compgen ${options} -- "$current")`
   const paths = (option: string): string => `compopt -o filenames 2>/dev/null; ${reply(option)}`
   const otherCommand = `if ((count == \${#typed[@]})); then ${paths('-c')}; else ${paths('-f')}; fi`
   return `_gokeydb () {
@@ -66,7 +71,7 @@ complete -F _gokeydb gokeydb
 `
 }
 
-function zsh (): string {
+function zsh(): string {
   const otherCommand = 'shift $((count + 1)) words; CURRENT=$((CURRENT - count - 1)); _normal'
   return `_gokeydb () {
   local current=$words[CURRENT]
@@ -99,9 +104,14 @@ function __gokeydb_other_command
 end
 `
 
-function fish (): string {
+function fish(): string {
   const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
-  const offers: Offers = { files: '-r -F', directories: '-x -a \'(__fish_complete_directories)\'', nothing: '-x', words: (words) => `-x -a ${quoted(words.join(' '))}` }
+  const offers: Offers = {
+    files: '-r -F',
+    directories: "-x -a '(__fish_complete_directories)'",
+    nothing: '-x',
+    words: (words) => `-x -a ${quoted(words.join(' '))}`
+  }
   const rules = COMMAND_NAMES.flatMap((command) => {
     const { summary, words, completes } = commandInfo(command)
     const when = `-n ${quoted(`__gokeydb_is ${command}${command === COMMAND_DEFAULT ? ' none' : ''}`)}`
@@ -110,7 +120,10 @@ function fish (): string {
       ...(completes === 'file' ? [`${when} -F`] : []),
       ...(completes === 'command' ? [`${when} -a '(__gokeydb_other_command)'`] : []),
       ...(words === undefined ? [] : [`${when} -a ${quoted(words.join(' '))}`]),
-      ...flagsOf(command).map(([name, flag]) => `${when} -l ${name}${flag.value === undefined ? '' : ` ${offerFor(flag, offers)}`} -d ${quoted(helpOf(flag, command))}`)
+      ...flagsOf(command).map(
+        ([name, flag]) =>
+          `${when} -l ${name}${flag.value === undefined ? '' : ` ${offerFor(flag, offers)}`} -d ${quoted(helpOf(flag, command))}`
+      )
     ]
   })
   return FISH_FUNCTIONS + ['-f', ...rules].map((rule) => `complete -c gokeydb ${rule}\n`).join('')

@@ -6,23 +6,23 @@ export class LineSplitter {
   readonly #onLine: (line: string) => void
   #rest = ''
 
-  constructor (onLine: (line: string) => void) {
+  constructor(onLine: (line: string) => void) {
     this.#onLine = onLine
   }
 
-  push (chunk: string): void {
+  push(chunk: string): void {
     const lines = `${this.#rest}${chunk}`.split('\n')
     this.#rest = (lines.pop() ?? '').slice(0, LINE_SIZE_MAX)
     for (const line of lines) this.#emit(line)
   }
 
   /** Emits text after the last line break as a line of its own. */
-  end (): void {
+  end(): void {
     if (this.#rest !== '') this.#emit(this.#rest)
     this.#rest = ''
   }
 
-  #emit (line: string): void {
+  #emit(line: string): void {
     this.#onLine(line.slice(0, LINE_SIZE_MAX).replace(/\r$/, ''))
   }
 }

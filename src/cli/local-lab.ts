@@ -16,12 +16,22 @@ interface LocalCluster {
 }
 
 /** The fault lab of a supervisor's nodes. Its check presents each node's own key, so that it also works with `network.require_token`. */
-export function localLab ({ nodes, layout, supervisor }: LocalCluster, io: Clock & { readonly say: (line: string) => void }, keyProofs: KeyProofs): Lab {
-  const proofs = new Map<string, { readonly atMs: number, readonly token: Promise<string | undefined> }>()
+export function localLab(
+  { nodes, layout, supervisor }: LocalCluster,
+  io: Clock & { readonly say: (line: string) => void },
+  keyProofs: KeyProofs
+): Lab {
+  const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string | undefined> }>()
   const tokenOf = ({ name, dataDirectory }: LocalNode): Promise<string | undefined> => {
     let proof = proofs.get(name)
     if (proof === undefined || io.nowMs() - proof.atMs > PROOF_REUSED_MS) {
-      proof = { atMs: io.nowMs(), token: keyProofs(dataDirectory).then((prove) => prove(), () => undefined) }
+      proof = {
+        atMs: io.nowMs(),
+        token: keyProofs(dataDirectory).then(
+          (prove) => prove(),
+          () => undefined
+        )
+      }
       proofs.set(name, proof)
     }
     return proof.token
@@ -36,5 +46,11 @@ export function localLab ({ nodes, layout, supervisor }: LocalCluster, io: Clock
     url.hostname = node.ip.includes(':') ? `[${node.ip}]` : node.ip
     return { url: url.origin, token }
   }
-  return new Lab({ ...io, layout, processes: supervisor, canFreeze: process.platform !== 'win32', newClient: () => new HttpClusterClient(doorOf) })
+  return new Lab({
+    ...io,
+    layout,
+    processes: supervisor,
+    canFreeze: process.platform !== 'win32',
+    newClient: () => new HttpClusterClient(doorOf)
+  })
 }

@@ -16,14 +16,19 @@ export interface LocalNode {
 }
 
 export type LocalResult =
-  | { readonly ok: true, readonly nodes: readonly LocalNode[], readonly layout: Layout, readonly warning: string | undefined }
-  | { readonly ok: false, readonly problems: readonly ConfigProblem[] }
+  | {
+      readonly ok: true
+      readonly nodes: readonly LocalNode[]
+      readonly layout: Layout
+      readonly warning: string | undefined
+    }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
 
 /**
  * Validates the config file for every node that it lists, before any node is started.
  * @param containerBytes the container's memory limit. The nodes share it equally, unless `storage.memory` is set
  */
-export function resolveLocal (options: Options, readFile: ReadFile, containerBytes = Infinity): LocalResult {
+export function resolveLocal(options: Options, readFile: ReadFile, containerBytes = Infinity): LocalResult {
   const { report, problems } = gatherProblems()
   const file = options.config ?? ''
   const text = readConfigFile(file, readFile, report)
@@ -40,33 +45,58 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
   }
   if (found.size > 0) return { ok: false, problems: [...found.values()] }
   if (options.leave !== undefined && all.some(({ leave }) => leave)) {
-    report(originOf(options.leave.source), 'applies to a single node, but "local" stops all of them together: no node would be left to take over their data')
+    report(
+      originOf(options.leave.source),
+      'applies to a single node, but "local" stops all of them together: no node would be left to take over their data'
+    )
     return { ok: false, problems: problems() }
   }
-  const clash = sharedPort('HTTP', all.map(({ httpPort }) => httpPort)) ?? sharedPort('Redis', all.map(({ redisPort }) => redisPort))
+  const clash =
+    sharedPort(
+      'HTTP',
+      all.map(({ httpPort }) => httpPort)
+    ) ??
+    sharedPort(
+      'Redis',
+      all.map(({ redisPort }) => redisPort)
+    )
   if (clash !== undefined) {
-    report(originOf(file), `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`)
+    report(
+      originOf(file),
+      `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`
+    )
     return { ok: false, problems: problems() }
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
   if (options.insecure !== undefined && all.some(({ isInsecure }) => isInsecure)) forwardedOptions.push('--insecure')
   const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
-  const share = containerBytes < Infinity && parsed.config.memoryBytes === undefined ? shareMemory(containerBytes, all.length) : undefined
+  const share =
+    containerBytes < Infinity && parsed.config.memoryBytes === undefined
+      ? shareMemory(containerBytes, all.length)
+      : undefined
   if (share !== undefined) forwardedOptions.push(`--memory=${share.text}`)
   const { nodes, partitions, groups, replicas } = parsed.config
   return {
     ok: true,
-    layout: { names: nodes.map(({ name }) => name), partitions, groups: groups?.map(({ master, slaves }) => [master, ...slaves]), replicas },
+    layout: {
+      names: nodes.map(({ name }) => name),
+      partitions,
+      groups: groups?.map(({ master, slaves }) => [master, ...slaves]),
+      replicas
+    },
     warning: share?.warning,
     // no draining: all nodes stop together, so a load balancer has no other node to switch to
     nodes: all.map(({ name = '', dataDirectory, httpHost }) => ({
-      name, dataDirectory, ip: dialableIp(httpHost), args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level]
+      name,
+      dataDirectory,
+      ip: dialableIp(httpHost),
+      args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level]
     }))
   }
 }
 
 /** Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places them on different machines. */
-function sharedPort (kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
+function sharedPort(kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
   const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)
   return shared === undefined ? undefined : `${kind} port ${shared}`
 }

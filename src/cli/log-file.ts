@@ -7,8 +7,8 @@ export const LOG_SIZE_BYTES_MAX = 10 * 1024 * 1024
 
 /** The log of one node. */
 export interface LogFile {
-  append (line: string): void
-  close (): void
+  append(line: string): void
+  close(): void
 }
 
 /**
@@ -23,13 +23,13 @@ export class RotatingLogFile implements LogFile {
   #sizeBytes = 0
   #closed = false
 
-  constructor (directory: string, onError: (reason: string) => void, sizeBytesMax = LOG_SIZE_BYTES_MAX) {
+  constructor(directory: string, onError: (reason: string) => void, sizeBytesMax = LOG_SIZE_BYTES_MAX) {
     this.#directory = directory
     this.#onError = onError
     this.#sizeBytesMax = sizeBytesMax
   }
 
-  append (line: string): void {
+  append(line: string): void {
     if (this.#closed) return
     try {
       const bytes = Buffer.from(`${line}\n`)
@@ -47,13 +47,13 @@ export class RotatingLogFile implements LogFile {
     }
   }
 
-  close (): void {
+  close(): void {
     this.#closed = true
     if (this.#descriptor !== undefined) closeSync(this.#descriptor)
     this.#descriptor = undefined
   }
 
-  #open (): number {
+  #open(): number {
     makeDirectory(resolve(this.#directory))
     const descriptor = openSync(join(this.#directory, 'log.jsonl'), 'a', PRIVATE_FILE_MODE)
     this.#descriptor = descriptor
@@ -63,7 +63,7 @@ export class RotatingLogFile implements LogFile {
 }
 
 /** Creates a private directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a path under /proc. */
-function makeDirectory (path: string): void {
+function makeDirectory(path: string): void {
   if (existsSync(path)) return
   if (dirname(path) !== path) makeDirectory(dirname(path))
   try {

@@ -10,7 +10,7 @@ const MESSAGE_SIZE_MAX = 300
  * Reads one line of a node's stderr. Returns the line if it is a warning or an error, and otherwise undefined. A line that is not JSON (a crash's
  * stack, Node's own warnings) counts as an error if it looks like one.
  */
-export function readLogLine (line: string): LogLine | undefined {
+export function readLogLine(line: string): LogLine | undefined {
   const parsed = parseObject(line)
   if (parsed === undefined) {
     return /^\S*(Error|AssertionError)\b/.test(line) ? { level: 'error', message: cut(line) } : undefined
@@ -25,7 +25,7 @@ export function readLogLine (line: string): LogLine | undefined {
   return { level, message: cut([text, ...rest].filter((part) => part !== '').join(' ')) }
 }
 
-function parseObject (line: string): Readonly<Record<string, unknown>> | undefined {
+function parseObject(line: string): Readonly<Record<string, unknown>> | undefined {
   if (!line.startsWith('{')) return undefined
   try {
     const value: unknown = JSON.parse(line)
@@ -35,7 +35,7 @@ function parseObject (line: string): Readonly<Record<string, unknown>> | undefin
   }
 }
 
-const cut = (text: string): string => text.length > MESSAGE_SIZE_MAX ? `${text.slice(0, MESSAGE_SIZE_MAX)}…` : text
+const cut = (text: string): string => (text.length > MESSAGE_SIZE_MAX ? `${text.slice(0, MESSAGE_SIZE_MAX)}…` : text)
 
 /** Lets the same text through only once a minute. */
 export class RepetitionFilter {
@@ -43,7 +43,7 @@ export class RepetitionFilter {
   static readonly TEXTS_MAX = 500
   static readonly QUIET_MS = 60_000
 
-  isNew (text: string, nowMs: number): boolean {
+  isNew(text: string, nowMs: number): boolean {
     const lastMs = this.#lastMs.get(text)
     if (lastMs !== undefined && nowMs - lastMs < RepetitionFilter.QUIET_MS) return false
     if (this.#lastMs.size >= RepetitionFilter.TEXTS_MAX) this.#lastMs.clear()

@@ -26,7 +26,11 @@ export interface LocalHost {
 
 const after: Clock['after'] = (delayMs, body) => {
   const timer = setTimeout(body, delayMs)
-  return { cancel: () => { clearTimeout(timer) } }
+  return {
+    cancel: () => {
+      clearTimeout(timer)
+    }
+  }
 }
 
 /**
@@ -35,9 +39,17 @@ const after: Clock['after'] = (delayMs, body) => {
  * @param main the program that runs one node
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
  */
-export async function runLocal (options: Options, main: string, { containerBytes, nowMs, keyProofs }: LocalHost): Promise<number> {
-  const say = (line: string): void => { process.stdout.write(`${line}\n`) }
-  const warn = (line: string): void => { process.stderr.write(`${line}\n`) }
+export async function runLocal(
+  options: Options,
+  main: string,
+  { containerBytes, nowMs, keyProofs }: LocalHost
+): Promise<number> {
+  const say = (line: string): void => {
+    process.stdout.write(`${line}\n`)
+  }
+  const warn = (line: string): void => {
+    process.stderr.write(`${line}\n`)
+  }
   const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'), containerBytes)
   if (!resolved.ok) {
     for (const problem of resolved.problems) warn(formatProblem(problem))
@@ -48,7 +60,10 @@ export async function runLocal (options: Options, main: string, { containerBytes
     nowMs,
     after,
     spawn: (node, events) => spawnNode(main, node, events, lab),
-    openLog: ({ name, dataDirectory }) => new RotatingLogFile(dataDirectory, (reason) => { warn(`${name}'s log is no longer written: ${reason}`) }),
+    openLog: ({ name, dataDirectory }) =>
+      new RotatingLogFile(dataDirectory, (reason) => {
+        warn(`${name}'s log is no longer written: ${reason}`)
+      }),
     say,
     warn
   })
@@ -73,15 +88,26 @@ export async function runLocal (options: Options, main: string, { containerBytes
  * `ipc` channel closes when the supervisor exits for any reason, and the child then stops (`onSupervisorGone`). It also carries the
  * messages of the fault lab.
  */
-function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
+function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
   const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/measured.md`, "Memory settings"
-  const child = spawn(process.execPath, [main, ...node.args], { env, detached: true, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
-  const streams = [{ stream: child.stdout, onLine: onOutput }, { stream: child.stderr, onLine: onLog }]
+  const child = spawn(process.execPath, [main, ...node.args], {
+    env,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
+  })
+  const streams = [
+    { stream: child.stdout, onLine: onOutput },
+    { stream: child.stderr, onLine: onLog }
+  ]
   for (const { stream, onLine } of streams) {
     const lines = new LineSplitter(onLine)
     stream?.setEncoding('utf8')
-    stream?.on('data', (chunk: string) => { lines.push(chunk) })
-    stream?.on('end', () => { lines.end() })
+    stream?.on('data', (chunk: string) => {
+      lines.push(chunk)
+    })
+    stream?.on('end', () => {
+      lines.end()
+    })
   }
   let ended = false
   const end = (reason: string): void => {
@@ -90,18 +116,34 @@ function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: 
     onExit(reason)
     lab.exited(node.name)
   }
-  child.on('error', (problem) => { if (child.pid === undefined) end(problem.message) })
-  child.on('close', (code, signal) => { end(signal ?? `exit code ${code ?? '?'}`) })
-  child.on('message', (message) => { lab.receive(node.name, message) })
+  child.on('error', (problem) => {
+    if (child.pid === undefined) end(problem.message)
+  })
+  child.on('close', (code, signal) => {
+    end(signal ?? `exit code ${code ?? '?'}`)
+  })
+  child.on('message', (message) => {
+    lab.receive(node.name, message)
+  })
   const freezer = new Freezer(child)
   // A message to a process that has just ended is dropped.
-  const send: Child['send'] = (message) => { if (child.connected) child.send(message, () => {}) }
+  const send: Child['send'] = (message) => {
+    if (child.connected) child.send(message, () => {})
+  }
   send({ lab: 'hello' })
-  return { kill: (signal) => { child.kill(signal) }, freeze: (isFrozen) => { freezer.set(isFrozen) }, send }
+  return {
+    kill: (signal) => {
+      child.kill(signal)
+    },
+    freeze: (isFrozen) => {
+      freezer.set(isFrozen)
+    },
+    send
+  }
 }
 
 /** Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local` did not start. */
-export function onSupervisorGone (stop: () => void): void {
+export function onSupervisorGone(stop: () => void): void {
   if (process.connected === undefined) return // not a child of `local`
   if (!process.connected) {
     stop()

@@ -17,8 +17,8 @@ export type ScaleAction =
   /** Show the running plan, or the last one. */
   | { readonly kind: 'show' }
   /** Show the steps that a change to this number of partitions would take. */
-  | { readonly kind: 'propose', readonly partitions: number }
-  | { readonly kind: 'begin', readonly partitions: number }
+  | { readonly kind: 'propose'; readonly partitions: number }
+  | { readonly kind: 'begin'; readonly partitions: number }
   | { readonly kind: 'cancel' }
 
 /** Output and clock of `gokeydb scale`. */
@@ -32,14 +32,21 @@ export interface ScaleIo extends CommandIo {
  * the progress until the plan has ended.
  * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
  */
-export async function scaleCluster (url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
+export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
   const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
   const scaling = new Scaling(new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io), io)
   switch (action.kind) {
-    case 'show': await scaling.show(''); return
-    case 'propose': await scaling.show(`?partitions=${action.partitions}`); return
-    case 'begin': await scaling.begin(action.partitions); return
-    case 'cancel': await scaling.cancel()
+    case 'show':
+      await scaling.show('')
+      return
+    case 'propose':
+      await scaling.show(`?partitions=${action.partitions}`)
+      return
+    case 'begin':
+      await scaling.begin(action.partitions)
+      return
+    case 'cancel':
+      await scaling.cancel()
   }
 }
 
@@ -47,19 +54,19 @@ class Scaling {
   readonly #cluster: ClusterClient
   readonly #io: ScaleIo
 
-  constructor (cluster: ClusterClient, io: ScaleIo) {
+  constructor(cluster: ClusterClient, io: ScaleIo) {
     this.#cluster = cluster
     this.#io = io
   }
 
-  async show (query: string): Promise<void> {
+  async show(query: string): Promise<void> {
     const plan = await this.#plan(query)
     this.#io.say(`${headlineOf(plan)}${plan.state === 'proposed' ? '; nothing was changed' : ''}`)
     const table = stepsTable(plan)
     if (table !== '') this.#io.say(`\n${table.trimEnd()}`)
   }
 
-  async begin (partitions: number): Promise<void> {
+  async begin(partitions: number): Promise<void> {
     const isRequested = (plan: Plan): boolean => plan.partitions.to === partitions
     const before = await this.#plan()
     if (before.state === 'running' && isRequested(before)) {
@@ -76,16 +83,17 @@ class Scaling {
     this.#io.say(headlineOf(end))
   }
 
-  async cancel (): Promise<void> {
+  async cancel(): Promise<void> {
     const before = await this.#plan()
     if (!isUnderWay(before)) throw new Error(`nothing to cancel: ${headlineOf(before)}`)
-    if (before.state === 'running') await this.#change('cancel', ({ state }) => state === 'cancelling' || state === 'cancelled')
+    if (before.state === 'running')
+      await this.#change('cancel', ({ state }) => state === 'cancelling' || state === 'cancelled')
     const end = await this.#watch(before, () => true)
     if (end.state !== 'cancelled') throw new Error(`too late to cancel: ${headlineOf(end)}`)
     this.#io.say(headlineOf(end))
   }
 
-  async #plan (query = ''): Promise<Plan> {
+  async #plan(query = ''): Promise<Plan> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/plan${query}`)
     if (status === 200 && isPlan(body)) return body
     throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
@@ -96,7 +104,7 @@ class Scaling {
    * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because the refused request may be a
    * retry: an earlier attempt may have succeeded, and only its answer was lost
    */
-  async #change (request: string, isDone: (plan: Plan) => boolean): Promise<void> {
+  async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')
     if (status === 200 || isDone(await this.#plan())) return
     throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
@@ -106,7 +114,7 @@ class Scaling {
    * Shows the plan's progress until it ends, and returns its final state. A node that lags behind may still report the old state (`before`), or a
    * different plan (one for which `isMeant` returns false). Such reports are ignored for up to `PATIENCE_MS`.
    */
-  async #watch (before: Plan, isMeant: (plan: Plan) => boolean): Promise<Plan> {
+  async #watch(before: Plan, isMeant: (plan: Plan) => boolean): Promise<Plan> {
     const { redraw, say, nowMs, wait } = this.#io
     const old = JSON.stringify(before)
     let untilMs = nowMs() + PATIENCE_MS

@@ -11,17 +11,17 @@ export interface ListeningNode {
   readonly http: string
   readonly multiaddrs: readonly string[]
   /** Whether `/readyz` would answer 200 now. */
-  isReady (): boolean
+  isReady(): boolean
 }
 
 /** Output and timers, which tests replace. */
 export interface StartLinesIo {
-  say (line: string): void
-  after (ms: number, body: () => void): void
+  say(line: string): void
+  after(ms: number, body: () => void): void
 }
 
 /** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. */
-export function printStartLines (node: ListeningNode, io: StartLinesIo): void {
+export function printStartLines(node: ListeningNode, io: StartLinesIo): void {
   const fields = `${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}`
   const check = (waitedMs: number): void => {
     if (node.isReady()) {
@@ -29,7 +29,9 @@ export function printStartLines (node: ListeningNode, io: StartLinesIo): void {
       return
     }
     const waitMs = Math.min(CHECK_MS_MAX, CHECK_MS_MIN + Math.floor(waitedMs / 20))
-    io.after(waitMs, () => { check(waitedMs + waitMs) })
+    io.after(waitMs, () => {
+      check(waitedMs + waitMs)
+    })
   }
   io.say(`listening ${fields}`)
   check(0)

@@ -21,7 +21,7 @@ const CHECK_EVERY_MS = 1000
 
 /** The signals that stop a node or the `gokeydb local` command. A process gets SIGHUP when its terminal is closed. */
 export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
-export type StopSignal = typeof STOP_SIGNALS[number]
+export type StopSignal = (typeof STOP_SIGNALS)[number]
 
 /** What `StopSignals` needs from the node. */
 export interface StoppableNode {
@@ -29,12 +29,12 @@ export interface StoppableNode {
    * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the reason if the cluster refuses,
    * and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must be called once the node no longer holds any data.
    */
-  leave (decided: (failure: KvErrorDetail | undefined) => void): void
+  leave(decided: (failure: KvErrorDetail | undefined) => void): void
   /** Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it is undefined. */
-  checkLeaving (checked: (problem: string | undefined) => void): void
+  checkLeaving(checked: (problem: string | undefined) => void): void
   /** From now on the node reports that it is not ready, but keeps serving. */
-  drain (): void
-  stop (): Promise<void>
+  drain(): void
+  stop(): Promise<void>
 }
 
 /** How the process should shut down. */
@@ -57,11 +57,11 @@ export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolea
 /** Timers and process exit, injected so that tests can fake them. */
 export interface StopIo {
   readonly log: Logger
-  after (ms: number, body: () => void): void
+  after(ms: number, body: () => void): void
   /** Exits the process immediately, with the exit code for success. */
-  exit (): void
+  exit(): void
   /** Exits the process immediately, with the exit code for failure. */
-  fail (reason: string): void
+  fail(reason: string): void
 }
 
 /** Shuts down a node's process, either on a signal or when the node has left its cluster. */
@@ -76,7 +76,7 @@ export class StopSignals {
   #isDraining = false
   #isStopping = false
 
-  constructor (node: StoppableNode, options: StopOptions, io: StopIo) {
+  constructor(node: StoppableNode, options: StopOptions, io: StopIo) {
     this.#node = node
     this.#options = options
     this.#io = io
@@ -87,10 +87,12 @@ export class StopSignals {
    * cases, a second signal makes the process exit immediately. SIGHUP never counts as a second signal, because a terminal that is closed may cause
    * two of them: one from the shell and one from the kernel.
    */
-  signal (signal: StopSignal): void {
+  signal(signal: StopSignal): void {
     if (signal === 'SIGHUP' && this.#reason !== undefined) return
     if (this.#isStopping || (this.#isSignalled && !this.#isDraining)) {
-      this.#io.log.warn('stopped at once, without the remaining steps', { reason: `${signal} while the node was already stopping` })
+      this.#io.log.warn('stopped at once, without the remaining steps', {
+        reason: `${signal} while the node was already stopping`
+      })
       this.#io.exit()
       return
     }
@@ -109,31 +111,35 @@ export class StopSignals {
    * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request made it leave. Stops the node
    * after `departedMs` or `drainMs`, whichever is longer.
    */
-  departed (): void {
+  departed(): void {
     this.#begin('this node has left its cluster')
     this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
   }
 
   /** Stops the node after load balancers have had time to notice. If it is a member, it stays one. */
-  stop (reason: string): void {
+  stop(reason: string): void {
     this.#begin(reason)
     this.#stopAsMember()
   }
 
   /** Logs the first reason to stop. */
-  #begin (reason: string): void {
+  #begin(reason: string): void {
     if (this.#reason !== undefined) return
     this.#reason = reason
     this.#io.log.info('stopping', { reason })
   }
 
-  #stopAsMember (): void {
+  #stopAsMember(): void {
     const { drainMs } = this.#options
-    if (drainMs > 0 && !this.#isDraining) this.#io.log.info('this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait', { drainMs })
+    if (drainMs > 0 && !this.#isDraining)
+      this.#io.log.info(
+        'this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait',
+        { drainMs }
+      )
     this.#drain(drainMs)
   }
 
-  #drain (waitMs: number): void {
+  #drain(waitMs: number): void {
     if (this.#isDraining) return
     this.#isDraining = true
     if (waitMs === 0) {
@@ -141,32 +147,45 @@ export class StopSignals {
       return
     }
     this.#node.drain()
-    this.#io.after(waitMs, () => { this.#stopNow() })
+    this.#io.after(waitMs, () => {
+      this.#stopNow()
+    })
   }
 
-  #stopNow (): void {
+  #stopNow(): void {
     if (this.#isStopping) return
     this.#isStopping = true
     const { log, after, exit, fail } = this.#io
-    after(STOP_MS_MAX, () => { fail(`stopping took longer than ${STOP_MS_MAX} ms`) })
-    this.#node.stop().then(() => {
-      log.info('stopped', { reason: this.#reason ?? '' })
-      exit()
-    }, (error: unknown) => { fail(String(error)) })
+    after(STOP_MS_MAX, () => {
+      fail(`stopping took longer than ${STOP_MS_MAX} ms`)
+    })
+    this.#node.stop().then(
+      () => {
+        log.info('stopped', { reason: this.#reason ?? '' })
+        exit()
+      },
+      (error: unknown) => {
+        fail(String(error))
+      }
+    )
   }
 
-  #leave (): void {
+  #leave(): void {
     const { log, after } = this.#io
-    log.info('this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member')
+    log.info(
+      'this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member'
+    )
     this.#node.leave((failure) => {
       if (failure === undefined) this.#watchLeaving()
       else this.#stayMember(describeKvError(failure))
     })
-    after(LEAVE_MS_MAX, () => { this.#stayMember(`this node has not handed over all its data within ${LEAVE_MS_MAX / 60_000} minutes`) })
+    after(LEAVE_MS_MAX, () => {
+      this.#stayMember(`this node has not handed over all its data within ${LEAVE_MS_MAX / 60_000} minutes`)
+    })
   }
 
   /** Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that take over its data stop too. */
-  #watchLeaving (): void {
+  #watchLeaving(): void {
     this.#io.after(CHECK_EVERY_MS, () => {
       if (this.#isDraining) return
       this.#node.checkLeaving((problem) => {
@@ -177,7 +196,7 @@ export class StopSignals {
   }
 
   /** Stops the node without leaving. The request to leave need not be cancelled, because it lapses when the process ends. */
-  #stayMember (reason: string): void {
+  #stayMember(reason: string): void {
     if (this.#isDraining) return
     this.#io.log.warn('this node stops without having left its cluster: it stays a member', { reason })
     this.#stopAsMember()

@@ -8,9 +8,9 @@ import { readLogLine, RepetitionFilter } from './log-line.js'
 
 /** What the supervisor needs from a child process. */
 export interface Child {
-  kill (signal: 'SIGTERM' | 'SIGKILL'): void
-  freeze (isFrozen: boolean): void
-  send (message: ToNode): void
+  kill(signal: 'SIGTERM' | 'SIGKILL'): void
+  freeze(isFrozen: boolean): void
+  send(message: ToNode): void
 }
 
 /** Events of a child process. `onExit` comes last, once, after all output. */
@@ -57,21 +57,35 @@ export class Supervisor implements Processes {
   #summarised = false
   readonly #timers: Timer[] = []
 
-  constructor (nodes: readonly LocalNode[], io: SupervisorIo) {
+  constructor(nodes: readonly LocalNode[], io: SupervisorIo) {
     this.#io = io
-    this.#ended = new Promise((resolve) => { this.#end = resolve })
-    this.#runs = nodes.map((node) => ({ node, log: io.openLog(node), child: undefined, state: 'starting', http: undefined, lastError: undefined, lab: undefined }))
+    this.#ended = new Promise((resolve) => {
+      this.#end = resolve
+    })
+    this.#runs = nodes.map((node) => ({
+      node,
+      log: io.openLog(node),
+      child: undefined,
+      state: 'starting',
+      http: undefined,
+      lastError: undefined,
+      lab: undefined
+    }))
   }
 
   /** Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without being asked to. */
-  start (): Promise<number> {
-    this.#timers.push(this.#io.after(START_PATIENCE_MS, () => { this.#warnUnreadyNodes() }))
+  start(): Promise<number> {
+    this.#timers.push(
+      this.#io.after(START_PATIENCE_MS, () => {
+        this.#warnUnreadyNodes()
+      })
+    )
     for (const run of this.#runs) this.#spawn(run, run.node)
     return this.#ended
   }
 
   /** Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately. */
-  stop (): void {
+  stop(): void {
     if (this.#stopping) {
       this.#signal('SIGKILL')
       return
@@ -79,66 +93,75 @@ export class Supervisor implements Processes {
     this.#stopping = true
     this.#io.say('stopping all nodes (press Ctrl-C again to kill them)')
     this.#signal('SIGTERM')
-    this.#timers.push(this.#io.after(STOP_LIMIT_MS, () => {
-      for (const { node } of this.#running()) this.#io.warn(`${node.name} did not stop within ${STOP_LIMIT_MS / 1000} s and is killed`)
-      this.#signal('SIGKILL')
-    }))
+    this.#timers.push(
+      this.#io.after(STOP_LIMIT_MS, () => {
+        for (const { node } of this.#running())
+          this.#io.warn(`${node.name} did not stop within ${STOP_LIMIT_MS / 1000} s and is killed`)
+        this.#signal('SIGKILL')
+      })
+    )
     if (this.#running().length === 0) this.#finish()
   }
 
   /** Whether `stop` has been called. */
-  get isStopping (): boolean {
+  get isStopping(): boolean {
     return this.#stopping
   }
 
   /** The address that the node has announced, or undefined if it has never listened. */
-  httpOf (name: string): string | undefined {
+  httpOf(name: string): string | undefined {
     return this.#named(name).http
   }
 
-  stateOf (name: string): 'starting' | 'running' | 'stopped' {
+  stateOf(name: string): 'starting' | 'running' | 'stopped' {
     const { state, lab } = this.#named(name)
     if (lab !== undefined) return lab === 'killed' ? 'stopped' : 'starting'
     return state === 'listening' || state === 'ready' ? 'running' : state
   }
 
   /** Kills a node on purpose: that is not reported, and the supervisor goes on even if no node is left. */
-  kill (name: string): void {
+  kill(name: string): void {
     const run = this.#named(name)
     run.lab = 'killed'
     run.child?.kill('SIGKILL')
   }
 
-  restart (name: string): void {
+  restart(name: string): void {
     const run = this.#named(name)
     if (run.state === 'stopped') this.#respawn(run)
     else if (run.lab === 'killed') run.lab = 'restarting'
   }
 
-  freeze (name: string, isFrozen: boolean): void {
+  freeze(name: string, isFrozen: boolean): void {
     this.#named(name).child?.freeze(isFrozen)
   }
 
-  send (name: string, message: ToNode): void {
+  send(name: string, message: ToNode): void {
     this.#named(name).child?.send(message)
   }
 
-  #named (name: string): Run {
+  #named(name: string): Run {
     const run = this.#runs.find(({ node }) => node.name === name)
     assert(run !== undefined, `there is no node ${name}`)
     return run
   }
 
-  #spawn (run: Run, node: LocalNode): void {
+  #spawn(run: Run, node: LocalNode): void {
     run.child = this.#io.spawn(node, {
-      onOutput: (line) => { this.#onOutput(run, line) },
-      onLog: (line) => { this.#onLog(run, line) },
-      onExit: (reason) => { this.#onExit(run, reason) }
+      onOutput: (line) => {
+        this.#onOutput(run, line)
+      },
+      onLog: (line) => {
+        this.#onLog(run, line)
+      },
+      onExit: (reason) => {
+        this.#onExit(run, reason)
+      }
     })
   }
 
   /** The node gets its earlier port even if the system chose it, because an open page knows only that one. */
-  #respawn (run: Run): void {
+  #respawn(run: Run): void {
     const { node, http = '' } = run
     const port = /:(\d+)$/.exec(http)?.[1]
     run.log = this.#io.openLog(node)
@@ -148,15 +171,15 @@ export class Supervisor implements Processes {
     this.#spawn(run, port === undefined ? node : { ...node, args: [...node.args, `--port=${port}`] })
   }
 
-  #running (): readonly Run[] {
+  #running(): readonly Run[] {
     return this.#runs.filter(({ state }) => state !== 'stopped')
   }
 
-  #signal (signal: 'SIGTERM' | 'SIGKILL'): void {
+  #signal(signal: 'SIGTERM' | 'SIGKILL'): void {
     for (const { child } of this.#running()) child?.kill(signal)
   }
 
-  #onOutput (run: Run, line: string): void {
+  #onOutput(run: Run, line: string): void {
     const [, word, http] = /^(listening|ready) \S+ (https?:\/\/\S+)( \/\S+)*$/.exec(line) ?? []
     if (word === undefined || run.state === 'ready') {
       run.log.append(line)
@@ -168,7 +191,7 @@ export class Supervisor implements Processes {
     this.#printSummary()
   }
 
-  #onLog (run: Run, line: string): void {
+  #onLog(run: Run, line: string): void {
     run.log.append(line)
     const shown = readLogLine(line)
     if (shown === undefined) return
@@ -179,7 +202,7 @@ export class Supervisor implements Processes {
     this.#io.warn(`${run.node.name} ${shown.level}: ${shown.message}`)
   }
 
-  #onExit (run: Run, reason: string): void {
+  #onExit(run: Run, reason: string): void {
     run.state = 'stopped'
     run.child = undefined
     run.log.close()
@@ -189,34 +212,41 @@ export class Supervisor implements Processes {
     }
     if (!this.#stopping) {
       const why = run.lastError === undefined ? `see ${logPath(run)}` : run.lastError
-      this.#io.warn(reason === 'SIGKILL' ? `${run.node.name} was killed (SIGKILL), for example by "kill -9" or for lack of memory` : `${run.node.name} stopped by itself (${reason}): ${why}`)
+      this.#io.warn(
+        reason === 'SIGKILL'
+          ? `${run.node.name} was killed (SIGKILL), for example by "kill -9" or for lack of memory`
+          : `${run.node.name} stopped by itself (${reason}): ${why}`
+      )
     }
     if (this.#running().length > 0) this.#printSummary()
     else if (this.#stopping || this.#runs.every(({ lab }) => lab === undefined)) this.#finish()
   }
 
-  #finish (): void {
+  #finish(): void {
     for (const timer of this.#timers) timer.cancel()
     if (!this.#stopping) this.#io.warn('all nodes have stopped')
     this.#end(this.#stopping ? 0 : 1)
   }
 
   /** Once every node is ready or has exited, prints a summary with example `curl` commands. */
-  #printSummary (): void {
+  #printSummary(): void {
     const ready = this.#runs.filter(({ state }) => state === 'ready')
     if (this.#summarised || this.#stopping || ready.length < this.#running().length) return
     this.#summarised = true
     const first = ready[0]
-    this.#io.say(`${ready.length} of ${this.#runs.length} nodes are running. Logs: ${first === undefined ? '' : logPath(first)} and so on. Ctrl-C stops them.`)
+    this.#io.say(
+      `${ready.length} of ${this.#runs.length} nodes are running. Logs: ${first === undefined ? '' : logPath(first)} and so on. Ctrl-C stops them.`
+    )
     this.#io.say(`Watch them in a browser: ${plainIfLocal(first?.http ?? '')}/`)
     this.#io.say(`try: curl -X POST ${plainIfLocal(first?.http ?? '')}/set -d 'key=mykey&value=myvalue'`)
     this.#io.say(`     curl '${plainIfLocal(ready.at(-1)?.http ?? '')}/get?key=mykey'`)
   }
 
-  #warnUnreadyNodes (): void {
+  #warnUnreadyNodes(): void {
     for (const run of this.#runs) {
       if (run.state === 'starting') this.#io.warn(`${run.node.name} is not ready yet; see ${logPath(run)}`)
-      if (run.state === 'listening') this.#io.warn(`${run.node.name} is not ready yet; ${run.http ?? ''}/readyz?verbose says why`)
+      if (run.state === 'listening')
+        this.#io.warn(`${run.node.name} is not ready yet; ${run.http ?? ''}/readyz?verbose says why`)
     }
   }
 }

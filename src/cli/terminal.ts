@@ -5,7 +5,7 @@ export interface Output {
   readonly isTTY?: boolean
   /** Width in characters, if the terminal reports it. */
   readonly columns?: number
-  write (text: string): unknown
+  write(text: string): unknown
 }
 
 /** The width that is assumed if a terminal does not report its own. */
@@ -19,10 +19,13 @@ export class Terminal implements ScaleIo {
   readonly #output: Output
   #isDrawn = false
 
-  constructor (output: Output) {
+  constructor(output: Output) {
     this.#output = output
     // Cuts the line to the width of the terminal. A longer line would wrap, and `CLEAR_LINE` would clear only its last row.
-    if (output.isTTY === true) this.redraw = (line) => { this.#write(line.slice(0, (output.columns || COLUMNS_DEFAULT) - 1)) }
+    if (output.isTTY === true)
+      this.redraw = (line) => {
+        this.#write(line.slice(0, (output.columns || COLUMNS_DEFAULT) - 1))
+      }
   }
 
   readonly say = (line: string): void => {
@@ -32,15 +35,18 @@ export class Terminal implements ScaleIo {
 
   readonly nowMs = (): number => performance.now()
 
-  readonly wait = (ms: number): Promise<void> => new Promise((resolve) => { setTimeout(resolve, ms) })
+  readonly wait = (ms: number): Promise<void> =>
+    new Promise((resolve) => {
+      setTimeout(resolve, ms)
+    })
 
   /** Keeps the line that was drawn last: further output begins on a new line. */
-  end (): void {
+  end(): void {
     if (this.#isDrawn) this.#output.write('\n')
     this.#isDrawn = false
   }
 
-  #write (text: string): void {
+  #write(text: string): void {
     this.#output.write(`${this.#isDrawn ? CLEAR_LINE : ''}${text}`)
     this.#isDrawn = true
   }

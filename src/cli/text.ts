@@ -1,5 +1,5 @@
 /** A duration in its two largest units: `1h5m`. */
-export function durationText (ms: number): string {
+export function durationText(ms: number): string {
   const seconds = Math.floor(ms / 1000)
   if (seconds < 60) return `${seconds}s`
   if (seconds < 3600) return `${Math.floor(seconds / 60)}m${seconds % 60}s`
@@ -10,7 +10,7 @@ export function durationText (ms: number): string {
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const
 
 /** A size with its unit, such as `1.5 MiB`. */
-export function sizeText (bytes: number): string {
+export function sizeText(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`
   const power = Math.min(SIZE_UNITS.length, Math.floor(Math.log2(bytes) / 10))
   return `${(bytes / 1024 ** power).toFixed(1)} ${SIZE_UNITS[power - 1]}`
@@ -25,13 +25,25 @@ export const barText = (share: number): string => '█'.repeat(Math.floor(share 
 export const countText = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`
 
 /** Words as a list in a sentence: `a, b and c`. */
-export const listText = (words: readonly string[]): string => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`
+export const listText = (words: readonly string[]): string =>
+  words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`
 
 /** Rows of cells as lines with aligned columns. */
-export function alignedText (rows: ReadonlyArray<readonly string[]>): string {
+export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
   const widths: number[] = []
-  for (const row of rows) row.forEach((cell, column) => { widths[column] = Math.max(widths[column] ?? 0, cell.length) })
-  return rows.map((row) => `${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()}\n`).join('')
+  for (const row of rows)
+    row.forEach((cell, column) => {
+      widths[column] = Math.max(widths[column] ?? 0, cell.length)
+    })
+  return rows
+    .map(
+      (row) =>
+        `${row
+          .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+          .join('  ')
+          .trimEnd()}\n`
+    )
+    .join('')
 }
 
 /** What a table shows for a value that no node has reported. */
@@ -41,4 +53,5 @@ export const UNKNOWN = 'unknown'
 export const jsonText = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
 
 /** A path as it is typed in a shell. */
-export const shellText = (path: string): string => /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll('\'', '\'\\\'\'')}'`
+export const shellText = (path: string): string =>
+  /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`

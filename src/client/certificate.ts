@@ -9,13 +9,16 @@ export interface ClientCertificate {
 }
 
 /** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. */
-export function certificateProblemOf ({ cert, key }: ClientCertificate): string | undefined {
+export function certificateProblemOf({ cert, key }: ClientCertificate): string | undefined {
   const pem = (text: string | Buffer): string => String(text) // X509Certificate would also take DER, which node:tls does not
   let problem = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
   try {
     const certificate = new X509Certificate(pem(cert))
-    problem = 'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'
-    return certificate.checkPrivateKey(createPrivateKey(pem(key))) ? undefined : 'the key does not match the client certificate; give the key that it was made for'
+    problem =
+      'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'
+    return certificate.checkPrivateKey(createPrivateKey(pem(key)))
+      ? undefined
+      : 'the key does not match the client certificate; give the key that it was made for'
   } catch {
     return problem
   }

@@ -31,7 +31,11 @@ type LockClient = Pick<Client, 'transact' | 'waitForChange'>
  * @returns undefined if another still has the lock after `waitMs`
  * @throws {ClientError} if the cluster does not answer. If the outcome is unknown, the lock may be taken, and ends after its ttl
  */
-export async function acquireLock (client: LockClient, request: LockRequest, signal?: AbortSignal): Promise<Lock | undefined> {
+export async function acquireLock(
+  client: LockClient,
+  request: LockRequest,
+  signal?: AbortSignal
+): Promise<Lock | undefined> {
   const { database, key, holder, ttlMs, waitMs } = request
   const endMs = performance.now() + waitMs
   let onWaiting = request.onWaiting
@@ -39,9 +43,14 @@ export async function acquireLock (client: LockClient, request: LockRequest, sig
     signal?.throwIfAborted()
     let sentMs = performance.now()
     // This request is never aborted: it might still take the lock, which would then not be released.
-    let answer = await client.transact({ database, checks: [{ key, absent: true }], operations: [{ op: 'set', key, value: holder, ttl: ttlMs / 1000 }] })
+    let answer = await client.transact({
+      database,
+      checks: [{ key, absent: true }],
+      operations: [{ op: 'set', key, value: holder, ttl: ttlMs / 1000 }]
+    })
     const token = answer.kind === 'committed' ? answer.revision : undefined
-    if (token !== undefined && performance.now() - sentMs > ttlMs * RENEW_SHARE) { // the answer is so late that the lock may have ended
+    if (token !== undefined && performance.now() - sentMs > ttlMs * RENEW_SHARE) {
+      // the answer is so late that the lock may have ended
       sentMs = performance.now()
       answer = await renew(client, request, token, {})
     }
@@ -51,7 +60,12 @@ export async function acquireLock (client: LockClient, request: LockRequest, sig
       if (leftMs <= 0) return undefined
       onWaiting?.()
       onWaiting = undefined
-      revision = await client.waitForChange(database, key, { revision, waitMs: Math.min(leftMs, WAIT_MS_MAX) }, { signal })
+      revision = await client.waitForChange(
+        database,
+        key,
+        { revision, waitMs: Math.min(leftMs, WAIT_MS_MAX) },
+        { signal }
+      )
     }
   }
 }
@@ -70,12 +84,16 @@ export class Lock {
   #lastFailure = 'no answer has come, or this process was paused'
 
   /** @param sentMs when the request that set the lock's ttl was first sent. The cluster counts the ttl from a later moment */
-  constructor (client: LockClient, request: LockRequest, token: number, sentMs: number) {
+  constructor(client: LockClient, request: LockRequest, token: number, sentMs: number) {
     this.#client = client
     this.#request = request
     this.token = token
-    this.lost = new Promise((resolve) => { this.#tell = resolve })
-    this.#keep(sentMs).catch((error: unknown) => { this.#lose(String(error)) })
+    this.lost = new Promise((resolve) => {
+      this.#tell = resolve
+    })
+    this.#keep(sentMs).catch((error: unknown) => {
+      this.#lose(String(error))
+    })
   }
 
   /**
@@ -83,33 +101,50 @@ export class Lock {
    * @returns whether the lock was held until now
    * @throws {ClientError} if the cluster does not answer within the ttl, after which the lock ends anyway
    */
-  async release (): Promise<boolean> {
+  async release(): Promise<boolean> {
     this.#end()
     const { database, key, ttlMs } = this.#request
     const operations: Operation[] = [{ op: 'delete', key }]
-    return (await this.#client.transact({ database, checks: [{ key, revision: this.token }], operations }, { timeoutMs: ttlMs })).kind === 'committed'
+    return (
+      (
+        await this.#client.transact(
+          { database, checks: [{ key, revision: this.token }], operations },
+          { timeoutMs: ttlMs }
+        )
+      ).kind === 'committed'
+    )
   }
 
-  async #keep (firstSentMs: number): Promise<void> {
+  async #keep(firstSentMs: number): Promise<void> {
     const { ttlMs } = this.#request
     const { signal } = this.#ended
     for (let sentMs = firstSentMs; !signal.aborted;) {
       clearTimeout(this.#deadline)
       const leftMs = Math.max(0, sentMs + ttlMs * (1 - STOP_SHARE) - performance.now())
-      this.#deadline = setTimeout(() => { this.#lose(`it could not be renewed in time: ${this.#lastFailure}`) }, leftMs)
+      this.#deadline = setTimeout(() => {
+        this.#lose(`it could not be renewed in time: ${this.#lastFailure}`)
+      }, leftMs)
       await sleep(Math.max(0, sentMs + ttlMs * RENEW_SHARE - performance.now()), undefined, { signal })
       sentMs = await this.#renew()
     }
   }
 
   /** Tries until the deadline ends it. @returns when the request that succeeded was sent */
-  async #renew (): Promise<number> {
+  async #renew(): Promise<number> {
     const { signal } = this.#ended
     for (let failures = 1; ; failures++) {
       const sentMs = performance.now()
       try {
-        const { kind, revision } = await renew(this.#client, this.#request, this.token, { signal, timeoutMs: this.#request.ttlMs * RENEW_SHARE })
-        if (kind === 'conflict') this.#lose(revision === 0 ? 'its key has ended or was deleted' : `its key now has revision ${revision}, not ${this.token}`)
+        const { kind, revision } = await renew(this.#client, this.#request, this.token, {
+          signal,
+          timeoutMs: this.#request.ttlMs * RENEW_SHARE
+        })
+        if (kind === 'conflict')
+          this.#lose(
+            revision === 0
+              ? 'its key has ended or was deleted'
+              : `its key now has revision ${revision}, not ${this.token}`
+          )
         return sentMs
       } catch (error) {
         if (!(error instanceof ClientError)) throw error
@@ -119,17 +154,25 @@ export class Lock {
     }
   }
 
-  #lose (reason: string): void {
+  #lose(reason: string): void {
     if (!this.#ended.signal.aborted) this.#tell(reason)
     this.#end()
   }
 
-  #end (): void {
+  #end(): void {
     clearTimeout(this.#deadline)
     this.#ended.abort()
   }
 }
 
-function renew (client: LockClient, { database, key, ttlMs }: LockRequest, token: number, options: { signal?: AbortSignal, timeoutMs?: number }): Promise<TransactionAnswer> {
-  return client.transact({ database, checks: [{ key, revision: token }], operations: [{ op: 'expire', key, ttl: ttlMs / 1000 }] }, { ...options, isRepeatable: true })
+function renew(
+  client: LockClient,
+  { database, key, ttlMs }: LockRequest,
+  token: number,
+  options: { signal?: AbortSignal; timeoutMs?: number }
+): Promise<TransactionAnswer> {
+  return client.transact(
+    { database, checks: [{ key, revision: token }], operations: [{ op: 'expire', key, ttl: ttlMs / 1000 }] },
+    { ...options, isRepeatable: true }
+  )
 }

@@ -64,24 +64,35 @@ export class Nodes {
   #hasAnswered = false
 
   /** @param urls at least one `http://HOST:PORT` or `https://HOST:PORT` */
-  constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT, token?: string | (() => string), certificate?: ClientCertificate) {
+  constructor(
+    urls: readonly string[],
+    timeoutMs = TIMEOUT_MS_DEFAULT,
+    token?: string | (() => string),
+    certificate?: ClientCertificate
+  ) {
     if (urls.length === 0) throw new TypeError('the address of at least one node is needed')
     this.#urls = urls.map((url) => new URL(url).origin)
-    if (typeof token === 'string' && !/^[!-~]+$/.test(token)) throw new TypeError('the token is empty, or has spaces or other characters that no token has')
+    if (typeof token === 'string' && !/^[!-~]+$/.test(token))
+      throw new TypeError('the token is empty, or has spaces or other characters that no token has')
     const problem = certificate === undefined ? undefined : certificateProblemOf(certificate)
     if (problem !== undefined) throw new TypeError(problem)
-    this.#tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_MS_MAX, cert: certificate?.cert, key: certificate?.key })
+    this.#tlsAgent = new TlsAgent({
+      keepAlive: true,
+      timeout: IDLE_MS_MAX,
+      cert: certificate?.cert,
+      key: certificate?.key
+    })
     this.#timeoutMs = timeoutMs
     this.#token = typeof token === 'string' ? () => token : token
   }
 
   /** @throws {ClientError} if the request is refused, if the time is over, or at once if no node has ever been reached */
-  ask (request: Request, options: CallOptions = {}): Promise<Answer> {
+  ask(request: Request, options: CallOptions = {}): Promise<Answer> {
     return this.#failOver(request, options, async (response, url) => await readAnswer(response, url, request))
   }
 
   /** Like `ask`, but returns as soon as an answer with status 200 begins. Its stream fails if the node is silent for `silenceMs`. */
-  stream (request: Request, silenceMs: number, options: CallOptions = {}): Promise<IncomingMessage> {
+  stream(request: Request, silenceMs: number, options: CallOptions = {}): Promise<IncomingMessage> {
     return this.#failOver(request, options, async (response, url) => {
       if (response.statusCode === 200) return response.setTimeout(silenceMs)
       throw unexpectedAnswer(`HTTP ${(await readAnswer(response, url, request)).status} from ${url}`, 'unchanged')
@@ -89,17 +100,21 @@ export class Nodes {
   }
 
   /** Lets the next request begin at another node. */
-  skip (): void {
+  skip(): void {
     this.#current = (this.#current + 1) % this.#urls.length
   }
 
   /** Closes all connections, also those in use. */
-  close (): void {
+  close(): void {
     this.#agent.destroy()
     this.#tlsAgent.destroy()
   }
 
-  async #failOver<Result> (request: Request, options: CallOptions, read: (response: IncomingMessage, url: string) => Promise<Result>): Promise<Result> {
+  async #failOver<Result>(
+    request: Request,
+    options: CallOptions,
+    read: (response: IncomingMessage, url: string) => Promise<Result>
+  ): Promise<Result> {
     const { signal } = options
     const timeoutMs = Math.min(options.timeoutMs ?? this.#timeoutMs, TIMEOUT_MS_MAX)
     const endMs = performance.now() + timeoutMs + (request.waitMs ?? 0)
@@ -122,55 +137,83 @@ export class Nodes {
         if (reason === undefined || raisesDoubt || error.code !== 'unreachable') reason = error // a node's refusal says more than a failed connection
         if (isTemporary(error) && this.#current === index) this.skip()
         const isRoundOver = tries % this.#urls.length === 0
-        const isHopeless = !isTemporary(error) || (isInDoubt && request.effect === 'once') || (isRoundOver && !this.#hasAnswered && !isInDoubt)
+        const isHopeless =
+          !isTemporary(error) ||
+          (isInDoubt && request.effect === 'once') ||
+          (isRoundOver && !this.#hasAnswered && !isInDoubt)
         if (isHopeless || performance.now() >= endMs) throw finalError(reason, isInDoubt, this.#urls.length)
         if (isRoundOver) await sleep(pauseMs(tries / this.#urls.length), undefined, { signal })
       }
     }
   }
 
-  #send (url: string, request: Request, attemptMs: number, signal: AbortSignal | undefined): Promise<IncomingMessage> {
+  #send(url: string, request: Request, attemptMs: number, signal: AbortSignal | undefined): Promise<IncomingMessage> {
     const { method, path, body, waitMs = 0, deadlineMs = attemptMs } = request
-    const headers = this.#token === undefined ? request.headers : { ...request.headers, authorization: `Bearer ${this.#token()}` }
+    const headers =
+      this.#token === undefined ? request.headers : { ...request.headers, authorization: `Bearer ${this.#token()}` }
     return new Promise((resolve, reject) => {
       let isConnected = false
       const isTls = url.startsWith('https:')
-      const sent = (isTls ? httpsRequest : httpRequest)(url, {
-        method, headers, signal, agent: isTls ? this.#tlsAgent : this.#agent,
-        path: deadlineMs === 'none' ? path : `${path}${path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`,
-        timeout: waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
-      }, (response) => {
-        this.#hasAnswered = true
-        resolve(response)
-      })
+      const sent = (isTls ? httpsRequest : httpRequest)(
+        url,
+        {
+          method,
+          headers,
+          signal,
+          agent: isTls ? this.#tlsAgent : this.#agent,
+          path: deadlineMs === 'none' ? path : `${path}${path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`,
+          timeout: waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
+        },
+        (response) => {
+          this.#hasAnswered = true
+          resolve(response)
+        }
+      )
       sent.on('socket', (socket) => {
-        if (socket.connecting) socket.once(isTls ? 'secureConnect' : 'connect', () => { isConnected = true })
+        if (socket.connecting)
+          socket.once(isTls ? 'secureConnect' : 'connect', () => {
+            isConnected = true
+          })
         else isConnected = true
       })
-      sent.on('timeout', () => { sent.destroy(new Error('it is silent')) })
-      sent.on('error', (error) => { reject(unreachable(url, error, isConnected)) })
+      sent.on('timeout', () => {
+        sent.destroy(new Error('it is silent'))
+      })
+      sent.on('error', (error) => {
+        reject(unreachable(url, error, isConnected))
+      })
       sent.end(body)
     })
   }
 }
 
 /** The pause after a number of failed rounds, in ms. It is partly random, so that clients do not come back together. */
-export const pauseMs = (rounds: number): number => Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (rounds - 1)) * (1 + Math.random()) / 2
+export const pauseMs = (rounds: number): number =>
+  (Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (rounds - 1)) * (1 + Math.random())) / 2
 
-function unreachable (url: string, cause: unknown, wasConnected: boolean): ClientError {
+function unreachable(url: string, cause: unknown, wasConnected: boolean): ClientError {
   const tlsProblem = wasConnected ? undefined : tlsProblemOf(url, cause)
   if (tlsProblem !== undefined) return new ClientError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
   const { code, message } = cause as NodeJS.ErrnoException
-  return new ClientError(`no answer from ${url} (${code ?? message})`, { code: 'unreachable', outcome: wasConnected ? 'unknown' : 'unchanged', cause })
+  return new ClientError(`no answer from ${url} (${code ?? message})`, {
+    code: 'unreachable',
+    outcome: wasConnected ? 'unknown' : 'unchanged',
+    cause
+  })
 }
 
-function finalError (reason: ClientError, isInDoubt: boolean, nodeCount: number): ClientError {
+function finalError(reason: ClientError, isInDoubt: boolean, nodeCount: number): ClientError {
   const others = reason.code === 'unreachable' && nodeCount > 1 && !isInDoubt ? ', nor from the other nodes' : ''
-  const doubt = isInDoubt && reason.code !== 'write_unknown' ? 'the write may or may not take effect; an attempt ended with: ' : ''
-  return new ClientError(`${doubt}${reason.message}${others}`, { code: reason.code, outcome: isInDoubt ? 'unknown' : 'unchanged', cause: reason.cause })
+  const doubt =
+    isInDoubt && reason.code !== 'write_unknown' ? 'the write may or may not take effect; an attempt ended with: ' : ''
+  return new ClientError(`${doubt}${reason.message}${others}`, {
+    code: reason.code,
+    outcome: isInDoubt ? 'unknown' : 'unchanged',
+    cause: reason.cause
+  })
 }
 
-async function readAnswer (response: IncomingMessage, url: string, { answerCodes = [] }: Request): Promise<Answer> {
+async function readAnswer(response: IncomingMessage, url: string, { answerCodes = [] }: Request): Promise<Answer> {
   const chunks: Buffer[] = []
   let sizeBytes = 0
   try {

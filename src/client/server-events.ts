@@ -16,16 +16,17 @@ export class ServerEventParser {
   #data: string | undefined
 
   /** @returns the events that this text completes @throws {ClientError} if an event is too long */
-  push (text: string): ServerEvent[] {
+  push(text: string): ServerEvent[] {
     const [first = '', ...more] = text.split('\n')
     const lines = [this.#line + first, ...more]
     this.#line = lines.pop() as string
     const events = lines.flatMap((line) => this.#take(line.endsWith('\r') ? line.slice(0, -1) : line))
-    if (this.#line.length + (this.#data?.length ?? 0) > ANSWER_BYTES_MAX) throw unexpectedAnswer('an event without an end', 'unchanged')
+    if (this.#line.length + (this.#data?.length ?? 0) > ANSWER_BYTES_MAX)
+      throw unexpectedAnswer('an event without an end', 'unchanged')
     return events
   }
 
-  #take (line: string): ServerEvent[] {
+  #take(line: string): ServerEvent[] {
     if (line === '') {
       const events = this.#data === undefined ? [] : [{ name: this.#name || 'message', id: this.#id, data: this.#data }]
       this.#name = ''

@@ -21,10 +21,10 @@ export interface WatchRequest {
 
 /** As `WatchEvent` in `src/ports/store-api.ts`, but instead of ending, the watch says `interrupted` and goes on. */
 export type WatchEvent =
-  | { readonly kind: 'changes', readonly changes: readonly Change[], readonly position: string | undefined }
-  | { readonly kind: 'mark' | 'current', readonly position: string }
+  | { readonly kind: 'changes'; readonly changes: readonly Change[]; readonly position: string | undefined }
+  | { readonly kind: 'mark' | 'current'; readonly position: string }
   | { readonly kind: 'reset' }
-  | { readonly kind: 'interrupted', readonly reason: string }
+  | { readonly kind: 'interrupted'; readonly reason: string }
 
 /** A node sends a mark at least this often. One that has missed two is frozen or cut off. */
 const MARK_MS_MAX = 10_000
@@ -35,7 +35,11 @@ const REMEMBERED_COUNT_MAX = 200_000
 const QUERY_BYTES_MAX = 4096
 
 /** See `Client.watch`. @throws {ClientError} if the watch is refused, or if it cannot begin in time */
-export async function * watch (nodes: Nodes, request: WatchRequest, signal: AbortSignal | undefined): AsyncGenerator<WatchEvent, void> {
+export async function* watch(
+  nodes: Nodes,
+  request: WatchRequest,
+  signal: AbortSignal | undefined
+): AsyncGenerator<WatchEvent, void> {
   const progress = new WatchProgress(request.since)
   let hasBegun = false
   for (let failures = 0; ; failures++) {
@@ -61,25 +65,41 @@ export async function * watch (nodes: Nodes, request: WatchRequest, signal: Abor
   }
 }
 
-function formOf ({ database, keys = [], prefixes = [], withPrevious = false, latestOnly = false }: WatchRequest, since: string | undefined): string {
+function formOf(
+  { database, keys = [], prefixes = [], withPrevious = false, latestOnly = false }: WatchRequest,
+  since: string | undefined
+): string {
   return queryOf([
-    ['db', database], ...keys.map((key): QueryField => ['key', key]), ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
-    ['since', since], ['previous', withPrevious ? 1 : undefined], ['latest', latestOnly ? 1 : undefined]
+    ['db', database],
+    ...keys.map((key): QueryField => ['key', key]),
+    ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
+    ['since', since],
+    ['previous', withPrevious ? 1 : undefined],
+    ['latest', latestOnly ? 1 : undefined]
   ])
 }
 
 /** The events of one connection. */
-async function * receive (nodes: Nodes, form: string, signal: AbortSignal | undefined): AsyncGenerator<ServerEvent, void> {
-  const sent = form.length > QUERY_BYTES_MAX ? { method: 'POST', path: '/v1/watch', body: form } as const : { method: 'GET', path: `/v1/watch?${form}` } as const
+async function* receive(
+  nodes: Nodes,
+  form: string,
+  signal: AbortSignal | undefined
+): AsyncGenerator<ServerEvent, void> {
+  const sent =
+    form.length > QUERY_BYTES_MAX
+      ? ({ method: 'POST', path: '/v1/watch', body: form } as const)
+      : ({ method: 'GET', path: `/v1/watch?${form}` } as const)
   const headers = { accept: 'text/event-stream', 'content-type': 'application/x-www-form-urlencoded' }
   // The answer begins only with its first event.
   const request = { ...sent, headers, effect: 'read', deadlineMs: 'none', waitMs: MARK_MS_MAX } as const
   const response = await nodes.stream(request, SILENCE_MS_MAX, { signal })
   const parser = new ServerEventParser()
   try {
-    for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) yield * parser.push(text)
+    for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) yield* parser.push(text)
   } catch (cause) {
-    throw cause instanceof ClientError ? cause : new ClientError('the connection was lost', { code: 'unreachable', outcome: 'unchanged', cause })
+    throw cause instanceof ClientError
+      ? cause
+      : new ClientError('the connection was lost', { code: 'unreachable', outcome: 'unchanged', cause })
   }
 }
 
@@ -93,12 +113,12 @@ export class WatchProgress {
   /** How often each change will come again. A transaction may change a key twice. */
   readonly #repeats = new Map<string, number>()
 
-  constructor (since: string | undefined) {
+  constructor(since: string | undefined) {
     this.#position = since
   }
 
   /** Call this for each new connection. @returns its `since` */
-  resume (): string | undefined {
+  resume(): string | undefined {
     for (const name of this.#recent) {
       if (this.#repeats.size < REMEMBERED_COUNT_MAX) this.#repeats.set(name, (this.#repeats.get(name) ?? 0) + 1)
     }
@@ -107,7 +127,7 @@ export class WatchProgress {
   }
 
   /** @returns undefined if the event says nothing new @throws {ClientError} if the event ends the watch */
-  take ({ name, id, data }: ServerEvent): WatchEvent | undefined {
+  take({ name, id, data }: ServerEvent): WatchEvent | undefined {
     const body = parseObject(data)
     if (name === 'reset') {
       this.#reach('start') // half of a state is of no use: after an interruption it must begin again
@@ -115,7 +135,12 @@ export class WatchProgress {
       this.#isInState = true
       return { kind: 'reset' }
     }
-    const changes = name === 'message' ? objectsIn(body, 'changes').map(changeIn).filter((each) => this.#isNew(each, id)) : []
+    const changes =
+      name === 'message'
+        ? objectsIn(body, 'changes')
+            .map(changeIn)
+            .filter((each) => this.#isNew(each, id))
+        : []
     // `ended` may repeat the position of the last mark. The changes since that mark will then come again, and must stay remembered.
     if (id !== undefined && id !== this.#position) this.#reach(id)
     const error = errorIn(body)
@@ -124,13 +149,13 @@ export class WatchProgress {
     return id === undefined ? undefined : { kind: name === 'current' ? 'current' : 'mark', position: id }
   }
 
-  #reach (position: string): void {
+  #reach(position: string): void {
     this.#position = position
     this.#isInState = false
     this.#recent = []
   }
 
-  #isNew ({ revision, kind, key, json }: Change, position: string | undefined): boolean {
+  #isNew({ revision, kind, key, json }: Change, position: string | undefined): boolean {
     if (this.#isInState || (position !== undefined && this.#repeats.size === 0)) return true
     const name = `${revision} ${kind} ${kind === 'cleared' ? JSON.stringify(json) : key.toString('latin1')}`
     if (this.#recent.length < REMEMBERED_COUNT_MAX) this.#recent.push(name)

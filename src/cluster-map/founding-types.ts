@@ -59,24 +59,24 @@ export type FoundingPhase =
   /** This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a proposal or a cluster map. */
   | { readonly kind: 'waiting' }
   | {
-    readonly kind: 'proposing'
-    readonly clusterId: ClusterId
-    /** Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and repeated. */
-    readonly introduced: ReadonlyMap<NodeName, PeerId>
-    /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
-    readonly acceptances: ReadonlyMap<NodeName, PeerId>
-    /** For each peer that has accepted another cluster before, the id of that cluster. */
-    readonly promised: ReadonlyMap<PeerId, ClusterId>
-    /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
-    readonly majorityAtMs: number | undefined
-    readonly askAgainAtMs: number
-  }
+      readonly kind: 'proposing'
+      readonly clusterId: ClusterId
+      /** Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and repeated. */
+      readonly introduced: ReadonlyMap<NodeName, PeerId>
+      /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
+      readonly acceptances: ReadonlyMap<NodeName, PeerId>
+      /** For each peer that has accepted another cluster before, the id of that cluster. */
+      readonly promised: ReadonlyMap<PeerId, ClusterId>
+      /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
+      readonly majorityAtMs: number | undefined
+      readonly askAgainAtMs: number
+    }
   /** This node has accepted the proposal of cluster `clusterId`. It refuses other clusters, unless a proposal names `clusterId` in `supersedes`. */
-  | { readonly kind: 'promised', readonly clusterId: ClusterId }
+  | { readonly kind: 'promised'; readonly clusterId: ClusterId }
   /** This node will not found a cluster, and waits for the map of any existing one. */
   | { readonly kind: 'joining' }
   /** This node holds the map of a founded cluster. */
-  | { readonly kind: 'member', readonly clusterId: ClusterId }
+  | { readonly kind: 'member'; readonly clusterId: ClusterId }
 
 export interface FoundingState {
   readonly record: FoundingRecord
@@ -85,12 +85,32 @@ export interface FoundingState {
 
 /** An event. `name` is the name that the peer sent in its handshake. */
 export type FoundingInput =
-  | { readonly kind: 'hello', readonly peer: PeerId, readonly name: NodeName, readonly clusterName: string, readonly clusterId: ClusterId | undefined }
-  | { readonly kind: 'proposal', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
-  | { readonly kind: 'acceptance', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId }
+  | {
+      readonly kind: 'hello'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly clusterName: string
+      readonly clusterId: ClusterId | undefined
+    }
+  | {
+      readonly kind: 'proposal'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly clusterId: ClusterId
+      readonly configuration: string
+      readonly supersedes: ClusterId | undefined
+    }
+  | { readonly kind: 'acceptance'; readonly peer: PeerId; readonly name: NodeName; readonly clusterId: ClusterId }
   /** `isFounded` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its proposal. */
-  | { readonly kind: 'refusal', readonly peer: PeerId, readonly name: NodeName, readonly code: RefusalCode, readonly clusterId: ClusterId | undefined, readonly isFounded?: boolean }
-  | { readonly kind: 'map', readonly peer: PeerId, readonly name: NodeName, readonly map: ClusterMap }
+  | {
+      readonly kind: 'refusal'
+      readonly peer: PeerId
+      readonly name: NodeName
+      readonly code: RefusalCode
+      readonly clusterId: ClusterId | undefined
+      readonly isFounded?: boolean
+    }
+  | { readonly kind: 'map'; readonly peer: PeerId; readonly name: NodeName; readonly map: ClusterMap }
   | { readonly kind: 'tick' }
 
 /**
@@ -98,16 +118,16 @@ export type FoundingInput =
  * `found` and `adopt` before it is durable. If a message contains a promise, the `persist` of that promise is in the same step.
  */
 export type FoundingEffect =
-  | { readonly kind: 'persist', readonly record: FoundingRecord }
-  | { readonly kind: 'send', readonly peer: PeerId, readonly message: ClusterMessage }
+  | { readonly kind: 'persist'; readonly record: FoundingRecord }
+  | { readonly kind: 'send'; readonly peer: PeerId; readonly message: ClusterMessage }
   /** Send this node's newest map to the peer. */
-  | { readonly kind: 'offer-map', readonly peer: PeerId }
+  | { readonly kind: 'offer-map'; readonly peer: PeerId }
   /** The cluster exists once this map and the cluster's id are durable. Both are written in one batch. */
-  | { readonly kind: 'found', readonly map: ClusterMap }
+  | { readonly kind: 'found'; readonly map: ClusterMap }
   /** Adopt the map and the id of its cluster, in one batch. */
-  | { readonly kind: 'adopt', readonly map: ClusterMap }
+  | { readonly kind: 'adopt'; readonly map: ClusterMap }
   /** Call `stepFounding` with a `tick` at this time. An earlier call does no harm. */
-  | { readonly kind: 'wake', readonly atMs: number }
+  | { readonly kind: 'wake'; readonly atMs: number }
 
 export interface FoundingStep {
   readonly state: FoundingState

@@ -13,20 +13,27 @@ export interface GroupRoles {
  * fails.
  */
 export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
-  replicas.length % 2 === 1 ? { voters: replicas, learners: [] } : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
+  replicas.length % 2 === 1
+    ? { voters: replicas, learners: [] }
+    : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
 
 /** With at least this many replicas, every acknowledged write is on two disks. Two replicas are not enough, because only one of them votes. */
 export const SAFE_VOTER_COUNT = 3
 
 /** Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred master (leader). */
-export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean => a.length === b.length && a.every((member, position) => member === b[position])
+export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
+  a.length === b.length && a.every((member, position) => member === b[position])
 
 /** Whether two partitions have their replicas on the same members, in any order. */
-export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]): boolean => a.length === b.length && a.every((member) => b.includes(member))
+export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
+  a.length === b.length && a.every((member) => b.includes(member))
 
 /** Whether two groups have the same voters and the same learners. */
-export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean => hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
+export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean =>
+  hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
 
 /** Whether a member has its desired role in a group. For a member that should be a learner, being a voter counts as well. */
 export const hasDesiredRole = ({ voters, learners }: GroupRoles, desired: GroupRoles, member: MemberId): boolean =>
-  desired.voters.includes(member) ? voters.includes(member) : desired.learners.includes(member) && (learners.includes(member) || voters.includes(member))
+  desired.voters.includes(member)
+    ? voters.includes(member)
+    : desired.learners.includes(member) && (learners.includes(member) || voters.includes(member))

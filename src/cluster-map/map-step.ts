@@ -6,7 +6,7 @@ export type MapOutcome =
   | 'changed'
   /** The map is already as the command requests, for instance because the command was repeated. */
   | 'unchanged'
-  | { readonly refused: RefusalCode, readonly reason: string }
+  | { readonly refused: RefusalCode; readonly reason: string }
 
 export interface MapStep {
   /** The map of the next epoch (version); if nothing has changed, the same object as before. */
@@ -14,12 +14,12 @@ export interface MapStep {
   readonly outcome: MapOutcome
 }
 
-export function changed (map: ClusterMap, change: Partial<ClusterMap>): MapStep {
+export function changed(map: ClusterMap, change: Partial<ClusterMap>): MapStep {
   return { map: { ...map, ...change, epoch: toEpoch(map.epoch + 1) }, outcome: 'changed' }
 }
 
 export const unchanged = (map: ClusterMap): MapStep => ({ map, outcome: 'unchanged' })
 
-export function refuse (map: ClusterMap, refused: RefusalCode, reason: string): MapStep {
+export function refuse(map: ClusterMap, refused: RefusalCode, reason: string): MapStep {
   return { map, outcome: { refused, reason } }
 }

@@ -16,10 +16,11 @@ import { hasSameReplicas, rolesOf } from './group-roles.js'
 export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'range'>): number => last - first + 1
 
 /** The id of the next new partition. Ids are never reused. */
-export const nextPartitionId = (idMax: PartitionId): PartitionId => idMax + (idMax + 1 === SYSTEM_PARTITION ? 2 : 1) as PartitionId
+export const nextPartitionId = (idMax: PartitionId): PartitionId =>
+  (idMax + (idMax + 1 === SYSTEM_PARTITION ? 2 : 1)) as PartitionId
 
 /** A partition's left neighbour, if the two can be merged: they must be equal in size, and the merged range must start at a multiple of its size. */
-export function mergeTarget (map: ClusterMap, { position, range }: PlacedPartition): MapPartition | undefined {
+export function mergeTarget(map: ClusterMap, { position, range }: PlacedPartition): MapPartition | undefined {
   const left = map.partitions[position - 1]
   const size = bucketCountOf({ range })
   return left === undefined || bucketCountOf(left) !== size || left.range.first % (2 * size) !== 0 ? undefined : left
@@ -33,9 +34,10 @@ export const isMerging = (map: ClusterMap, position: number): boolean =>
  * Halves every partition that is too large for a cluster with `partitionCount` partitions. The left half keeps the partition's id. The right half is
  * a new partition with the same replicas. The new partition's Raft group is created by an entry in the log of the old partition.
  */
-export function applySplit (map: ClusterMap, partitionCount: number): MapStep {
+export function applySplit(map: ClusterMap, partitionCount: number): MapStep {
   if (!isRunning(map)) return refuse(map, 'outdated', 'partitions are only split while a plan runs')
-  if (map.partitions.some(({ merge }) => merge !== undefined)) return refuse(map, 'outdated', 'partitions are being merged')
+  if (map.partitions.some(({ merge }) => merge !== undefined))
+    return refuse(map, 'outdated', 'partitions are being merged')
   const sizeMax = BUCKET_COUNT / partitionCount
   let idMax = map.partitionIdMax
   const partitions = map.partitions.flatMap((partition): MapPartition[] => {
@@ -46,21 +48,29 @@ export function applySplit (map: ClusterMap, partitionCount: number): MapStep {
     const middle = first + size / 2
     return [
       { ...partition, range: { first, last: toBucket(middle - 1) } },
-      { id: idMax, range: { first: toBucket(middle), last }, replicas: partition.replicas, initialVoters: rolesOf(partition.replicas).voters, merge: undefined }
+      {
+        id: idMax,
+        range: { first: toBucket(middle), last },
+        replicas: partition.replicas,
+        initialVoters: rolesOf(partition.replicas).voters,
+        merge: undefined
+      }
     ]
   })
   if (idMax > PARTITION_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every partition id there is')
   return idMax === map.partitionIdMax ? unchanged(map) : changed(map, { partitions, partitionIdMax: idMax })
 }
 
-export function applySeal (map: ClusterMap, id: PartitionId): MapStep {
+export function applySeal(map: ClusterMap, id: PartitionId): MapStep {
   const partition = findPartition(map, id)
   if (partition === undefined) return refuse(map, 'outdated', `there is no partition ${id}`)
   if (partition.merge !== undefined) return unchanged(map)
   if (!isRunning(map)) return refuse(map, 'outdated', 'partitions are only merged while a plan runs')
   const left = mergeTarget(map, partition)
-  if (left === undefined || isMerging(map, partition.position - 1) || isMerging(map, partition.position)) return refuse(map, 'outdated', `partition ${id} has no neighbour to be merged into now`)
-  if (!hasSameReplicas(left.replicas, partition.replicas)) return refuse(map, 'outdated', `partitions ${left.id} and ${id} have their replicas on different members`)
+  if (left === undefined || isMerging(map, partition.position - 1) || isMerging(map, partition.position))
+    return refuse(map, 'outdated', `partition ${id} has no neighbour to be merged into now`)
+  if (!hasSameReplicas(left.replicas, partition.replicas))
+    return refuse(map, 'outdated', `partitions ${left.id} and ${id} have their replicas on different members`)
   return changePartition(map, partition.position, { merge: { epoch: toEpoch(map.epoch + 1), sealedAt: undefined } })
 }
 
@@ -68,18 +78,28 @@ export function applySeal (map: ClusterMap, id: PartitionId): MapStep {
  * Decides whether an attempted merge takes place. This decision is final.
  * @param sealedAt the log position at which the partition was sealed, that is, closed for the merge. If undefined, the merge is abandoned.
  */
-export function applyDecision (map: ClusterMap, id: PartitionId, epoch: Epoch, sealedAt: SealPosition | undefined): MapStep {
+export function applyDecision(
+  map: ClusterMap,
+  id: PartitionId,
+  epoch: Epoch,
+  sealedAt: SealPosition | undefined
+): MapStep {
   const partition = findPartition(map, id)
   const merge = partition?.merge
-  if (partition === undefined || merge?.epoch !== epoch) return refuse(map, 'outdated', `partition ${id} is not being merged by this attempt any more`)
-  if (merge.sealedAt !== undefined) return sealedAt === undefined ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`) : unchanged(map)
+  if (partition === undefined || merge?.epoch !== epoch)
+    return refuse(map, 'outdated', `partition ${id} is not being merged by this attempt any more`)
+  if (merge.sealedAt !== undefined)
+    return sealedAt === undefined
+      ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)
+      : unchanged(map)
   return changePartition(map, partition.position, { merge: sealedAt === undefined ? undefined : { epoch, sealedAt } })
 }
 
-export function applyMerged (map: ClusterMap, id: PartitionId, epoch: Epoch): MapStep {
+export function applyMerged(map: ClusterMap, id: PartitionId, epoch: Epoch): MapStep {
   const partition = findPartition(map, id)
   if (partition === undefined) return unchanged(map)
-  if (partition.merge?.epoch !== epoch || partition.merge.sealedAt === undefined) return refuse(map, 'outdated', `the merge of partition ${id} was not decided by this attempt`)
+  if (partition.merge?.epoch !== epoch || partition.merge.sealedAt === undefined)
+    return refuse(map, 'outdated', `the merge of partition ${id} was not decided by this attempt`)
   const left = map.partitions[partition.position - 1]
   assert(left !== undefined, 'a merged partition has a left neighbour')
   const partitions = map.partitions.filter((_, position) => position !== partition.position)
@@ -87,8 +107,11 @@ export function applyMerged (map: ClusterMap, id: PartitionId, epoch: Epoch): Ma
   return changed(map, { partitions })
 }
 
-const isRunning = ({ plan }: ClusterMap): boolean => plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
+const isRunning = ({ plan }: ClusterMap): boolean =>
+  plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
 
-function changePartition (map: ClusterMap, position: number, change: Partial<MapPartition>): MapStep {
-  return changed(map, { partitions: map.partitions.map((each, at) => at === position ? { ...each, ...change } : each) })
+function changePartition(map: ClusterMap, position: number, change: Partial<MapPartition>): MapStep {
+  return changed(map, {
+    partitions: map.partitions.map((each, at) => (at === position ? { ...each, ...change } : each))
+  })
 }

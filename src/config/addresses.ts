@@ -34,7 +34,7 @@ export interface PlacedNode extends NodeAddress {
 }
 
 /** Gives the nodes of each machine consecutive ports, starting at the base ports. Ports may exceed the valid range, which `checkPorts` reports. */
-export function placeNodes (names: readonly NodeName[], keys: ConfigKeys): readonly PlacedNode[] {
+export function placeNodes(names: readonly NodeName[], keys: ConfigKeys): readonly PlacedNode[] {
   const counts = new Map<string, number>()
   return names.map((name) => {
     const entry = keys.hosts?.entries.find((each) => each.name.value === name)?.address?.value
@@ -45,15 +45,23 @@ export function placeNodes (names: readonly NodeName[], keys: ConfigKeys): reado
   })
 }
 
-function placeNode (name: NodeName, keys: ConfigKeys, { entry, machine, offset }: { entry: TcpAddress | undefined, machine: string, offset: number }): PlacedNode {
+function placeNode(
+  name: NodeName,
+  keys: ConfigKeys,
+  { entry, machine, offset }: { entry: TcpAddress | undefined; machine: string; offset: number }
+): PlacedNode {
   const bindIp = effectiveBindIp(keys)
   const base = baseP2pPort(keys)
-  const count = (port: number): number => port === 0 ? 0 : port + offset
+  const count = (port: number): number => (port === 0 ? 0 : port + offset)
   const redisBase = keys['network.redis_port']?.value
   const p2pPort = entry?.port ?? count(base)
-  const move = (address: TcpAddress): TcpAddress => ({ ...address, port: address.port === base ? p2pPort : count(address.port ?? base) })
+  const move = (address: TcpAddress): TcpAddress => ({
+    ...address,
+    port: address.port === base ? p2pPort : count(address.port ?? base)
+  })
   const listenParts = baseListen(keys).map(move)
-  const reached = entry ?? dialable(listenParts.find(({ port }) => port === p2pPort) ?? { ...ipAddress(bindIp), port: p2pPort })
+  const reached =
+    entry ?? dialable(listenParts.find(({ port }) => port === p2pPort) ?? { ...ipAddress(bindIp), port: p2pPort })
   const multiaddr = withValidPort({ ...reached, port: p2pPort })
   return {
     name,
@@ -72,11 +80,15 @@ function placeNode (name: NodeName, keys: ConfigKeys, { entry, machine, offset }
 }
 
 /** The libp2p listen addresses of the first node in a configuration file, or of a node that has no such file. */
-export function baseListen (keys: ConfigKeys): readonly TcpAddress[] {
-  return keys['network.listen']?.value.map(({ value }) => value) ?? [{ ...ipAddress(effectiveBindIp(keys)), port: baseP2pPort(keys) }]
+export function baseListen(keys: ConfigKeys): readonly TcpAddress[] {
+  return (
+    keys['network.listen']?.value.map(({ value }) => value) ?? [
+      { ...ipAddress(effectiveBindIp(keys)), port: baseP2pPort(keys) }
+    ]
+  )
 }
 
-export function effectiveBindIp (keys: ConfigKeys): string {
+export function effectiveBindIp(keys: ConfigKeys): string {
   const { default: byDefault, defaultWithHosts } = SETTINGS['network.bind_ip']
   return keys['network.bind_ip']?.value ?? (keys.hosts === undefined ? byDefault : defaultWithHosts)
 }
@@ -85,15 +97,20 @@ export function effectiveBindIp (keys: ConfigKeys): string {
 export const httpPortOf = (keys: ConfigKeys): number => keys['network.port']?.value ?? SETTINGS['network.port'].default
 
 /** `network.p2p_port`, or the first port of `network.listen`, or the default. */
-export function baseP2pPort (keys: ConfigKeys): number {
-  return keys['network.p2p_port']?.value ?? keys['network.listen']?.value[0]?.value.port ?? SETTINGS['network.p2p_port'].default
+export function baseP2pPort(keys: ConfigKeys): number {
+  return (
+    keys['network.p2p_port']?.value ??
+    keys['network.listen']?.value[0]?.value.port ??
+    SETTINGS['network.p2p_port'].default
+  )
 }
 
-function ipAddress (ip: string): TcpAddress {
+function ipAddress(ip: string): TcpAddress {
   return hostAddress(ip) ?? { protocol: 'ip4', host: ip, port: undefined, peer: undefined }
 }
 
 const dialable = (address: TcpAddress): TcpAddress => ({ ...address, host: dialableIp(address.host) })
 
 /** Limits the port to 65535, because a multiaddr cannot contain a larger one. `checkPorts` reports the invalid port later. */
-const withValidPort = (address: TcpAddress): Multiaddr => formatTcpAddress({ ...address, port: Math.min(address.port ?? 0, 65535) })
+const withValidPort = (address: TcpAddress): Multiaddr =>
+  formatTcpAddress({ ...address, port: Math.min(address.port ?? 0, 65535) })

@@ -4,9 +4,9 @@ import type { Origin, Report } from './problem.js'
 
 /** A YAML value with its position in the file. */
 export type Located =
-  | { readonly kind: 'mapping', readonly at: Origin, readonly entries: readonly LocatedEntry[] }
-  | { readonly kind: 'list', readonly at: Origin, readonly items: readonly Located[] }
-  | { readonly kind: 'scalar', readonly at: Origin, readonly value: unknown }
+  | { readonly kind: 'mapping'; readonly at: Origin; readonly entries: readonly LocatedEntry[] }
+  | { readonly kind: 'list'; readonly at: Origin; readonly items: readonly Located[] }
+  | { readonly kind: 'scalar'; readonly at: Origin; readonly value: unknown }
 
 export interface LocatedEntry {
   readonly key: string
@@ -22,7 +22,7 @@ const DEPTH_MAX = 16
 const NODES_MAX = 100_000
 
 /** Parses YAML 1.2. Returns undefined if the file is too large, or its syntax is too broken for the values to be checked. */
-export function readDocument (text: string, file: string, report: Report): Located | undefined {
+export function readDocument(text: string, file: string, report: Report): Located | undefined {
   const lines = new LineCounter()
   const start: Origin = { source: file, line: 1, column: 1 }
   if (text.length > CONFIG_SIZE_MAX) {
@@ -52,7 +52,7 @@ export function readDocument (text: string, file: string, report: Report): Locat
 /** If one of these variables is set, for whatever program, the `yaml` package prints all that it reads. It has no option against that. */
 const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM']
 
-function parseQuietly (text: string, lineCounter: LineCounter): Document.Parsed {
+function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
   const hidden = Object.entries(process.env).filter(([name]) => DEBUG_VARIABLES.includes(name))
   for (const [name] of hidden) delete process.env[name]
   try {
@@ -64,13 +64,20 @@ function parseQuietly (text: string, lineCounter: LineCounter): Document.Parsed 
 
 /** The problems for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the secret. */
 const FIXED_MESSAGES: readonly ErrorCode[] = [
-  'BAD_INDENT', 'BLOCK_AS_IMPLICIT_KEY', 'BLOCK_IN_FLOW', 'MISSING_CHAR', 'MULTILINE_IMPLICIT_KEY', 'NON_STRING_KEY', 'TAB_AS_INDENT'
+  'BAD_INDENT',
+  'BLOCK_AS_IMPLICIT_KEY',
+  'BLOCK_IN_FLOW',
+  'MISSING_CHAR',
+  'MULTILINE_IMPLICIT_KEY',
+  'NON_STRING_KEY',
+  'TAB_AS_INDENT'
 ]
 
-function describeSyntax (code: ErrorCode, message: string): string {
+function describeSyntax(code: ErrorCode, message: string): string {
   if (code === 'DUPLICATE_KEY') return 'this key is given twice; keep one of them'
   if (code === 'MULTIPLE_DOCS') return 'the file holds several YAML documents; keep one, without "---" in between'
-  if (code === 'BAD_DQ_ESCAPE') return 'YAML syntax: a backslash in double quotes begins an escape, and this is none; use single quotes'
+  if (code === 'BAD_DQ_ESCAPE')
+    return 'YAML syntax: a backslash in double quotes begins an escape, and this is none; use single quotes'
   if (FIXED_MESSAGES.includes(code)) return `YAML syntax: ${message.trim().replace(/\s+/g, ' ')}`
   return 'YAML syntax: this cannot stand here; check indentation, commas and brackets, and put a value that begins with a sign in quotes'
 }
@@ -84,20 +91,24 @@ class Walker {
   readonly #report: Report
   #left = NODES_MAX
 
-  constructor (document: Document<ParsedNode, boolean>, originAt: (offset: number) => Origin, report: Report) {
+  constructor(document: Document<ParsedNode, boolean>, originAt: (offset: number) => Origin, report: Report) {
     this.#document = document
     this.#originAt = originAt
     this.#report = report
   }
 
-  locate (node: Node | null | undefined, parent: Origin, depth: number): Located {
-    if (--this.#left < 0) throw new TooLargeError(`the file expands to more than ${NODES_MAX} values; use fewer aliases`)
+  locate(node: Node | null | undefined, parent: Origin, depth: number): Located {
+    if (--this.#left < 0)
+      throw new TooLargeError(`the file expands to more than ${NODES_MAX} values; use fewer aliases`)
     if (depth > DEPTH_MAX) throw new TooLargeError(`the file nests deeper than ${DEPTH_MAX} levels`)
     const at = node?.range == null ? parent : this.#originAt(node.range[0])
     if (isAlias(node)) {
       const target = node.resolve(this.#document)
       if (target !== undefined) return { ...this.locate(target, at, depth + 1), at }
-      this.#report(at, '"*" refers to an anchor, but none of that name comes before this; if it begins a value, put that in quotes')
+      this.#report(
+        at,
+        '"*" refers to an anchor, but none of that name comes before this; if it begins a value, put that in quotes'
+      )
       return { kind: 'scalar', at, value: undefined }
     }
     if (isMap(node)) {
@@ -109,7 +120,7 @@ class Walker {
     return { kind: 'scalar', at, value: isScalar(node) ? node.value : null }
   }
 
-  #entry (keyNode: unknown, valueNode: unknown, parent: Origin, depth: number): LocatedEntry {
+  #entry(keyNode: unknown, valueNode: unknown, parent: Origin, depth: number): LocatedEntry {
     const keyAt = isScalar(keyNode) && keyNode.range != null ? this.#originAt(keyNode.range[0]) : parent
     const key = isScalar(keyNode) ? String(keyNode.value) : ''
     const value = this.locate(nodeOf(valueNode), keyAt, depth + 1)
@@ -119,13 +130,17 @@ class Walker {
   }
 }
 
-const nodeOf = (value: unknown): Node | undefined => isAlias(value) || isMap(value) || isSeq(value) || isScalar(value) ? value : undefined
+const nodeOf = (value: unknown): Node | undefined =>
+  isAlias(value) || isMap(value) || isSeq(value) || isScalar(value) ? value : undefined
 
 /** The value without its positions. */
-export function toPlain (located: Located): unknown {
+export function toPlain(located: Located): unknown {
   switch (located.kind) {
-    case 'mapping': return Object.fromEntries(located.entries.map(({ key, value }) => [key, toPlain(value)]))
-    case 'list': return located.items.map(toPlain)
-    case 'scalar': return located.value
+    case 'mapping':
+      return Object.fromEntries(located.entries.map(({ key, value }) => [key, toPlain(value)]))
+    case 'list':
+      return located.items.map(toPlain)
+    case 'scalar':
+      return located.value
   }
 }

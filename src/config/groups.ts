@@ -17,10 +17,13 @@ export interface GroupsRead {
 }
 
 /** Reads `cluster.master_slaves`. Reports errors, and returns the valid parts. */
-export function readGroups (located: Located, report: Report): GroupsRead {
+export function readGroups(located: Located, report: Report): GroupsRead {
   if (located.kind !== 'list' || located.items.length === 0) {
     const found = located.kind === 'list' ? 'an empty list' : show(toPlain(located))
-    report(located.at, `cluster.master_slaves must be a list of groups, each with a master and its slaves, found ${found}; leave the key out to have replicas placed automatically`)
+    report(
+      located.at,
+      `cluster.master_slaves must be a list of groups, each with a master and its slaves, found ${found}; leave the key out to have replicas placed automatically`
+    )
     return { groups: [], names: [], complete: false }
   }
   const groups: ReplicaGroup[] = []
@@ -32,7 +35,7 @@ export function readGroups (located: Located, report: Report): GroupsRead {
   }
   for (const [index, item] of located.items.entries()) {
     const group = readGroup(`cluster.master_slaves[${index}]`, item, unreadable)
-    const members = [...group.master === undefined ? [] : [group.master], ...group.slaves]
+    const members = [...(group.master === undefined ? [] : [group.master]), ...group.slaves]
     for (const [position, member] of members.entries()) {
       const earlier = names.get(member.value)
       if (earlier === undefined) {
@@ -40,14 +43,18 @@ export function readGroups (located: Located, report: Report): GroupsRead {
         continue
       }
       const ownMaster = position > 0 && member.value === group.master?.value
-      report(member.at, ownMaster
-        ? `"${member.value}" is the master of this group and cannot be its own slave; remove it from slaves`
-        : `"${member.value}" is named twice (first in line ${earlier.at.line ?? '?'}); a node belongs to one group, once`)
+      report(
+        member.at,
+        ownMaster
+          ? `"${member.value}" is the master of this group and cannot be its own slave; remove it from slaves`
+          : `"${member.value}" is named twice (first in line ${earlier.at.line ?? '?'}); a node belongs to one group, once`
+      )
     }
     if (members.length > REPLICAS_MAX) {
       report(item.at, `this group has ${members.length} nodes; at most ${REPLICAS_MAX} may hold one partition`)
     }
-    if (group.master !== undefined) groups.push({ master: group.master.value, slaves: group.slaves.map(({ value }) => value) })
+    if (group.master !== undefined)
+      groups.push({ master: group.master.value, slaves: group.slaves.map(({ value }) => value) })
   }
   return { groups, names: [...names.keys()], complete }
 }
@@ -57,7 +64,7 @@ interface GroupRead {
   readonly slaves: ReadonlyArray<Field<NodeName>>
 }
 
-function readGroup (name: string, located: Located, report: Report): GroupRead {
+function readGroup(name: string, located: Located, report: Report): GroupRead {
   const reader = new MappingReader(name, located, report)
   const given = reader.located('master') !== undefined
   const master = reader.text('master', nodeNameSchema)

@@ -13,13 +13,16 @@ import { hostSchema, nodeNameSchema } from './schema.js'
 export interface HostsRead {
   readonly at: Origin
   /** The entries in order of appearance. An invalid address is reported as a problem, and is undefined here. */
-  readonly entries: ReadonlyArray<{ readonly name: Field<NodeName>, readonly address: Field<TcpAddress> | undefined }>
+  readonly entries: ReadonlyArray<{ readonly name: Field<NodeName>; readonly address: Field<TcpAddress> | undefined }>
 }
 
 /** Reads `network.hosts`. Returns undefined if it is not a mapping of names. */
-export function readHosts (located: Located, report: Report): HostsRead | undefined {
+export function readHosts(located: Located, report: Report): HostsRead | undefined {
   if (located.kind !== 'mapping' || located.entries.length === 0) {
-    report(located.at, `network.hosts must be a mapping such as {node1: 10.0.0.1}, found ${located.kind === 'mapping' ? 'an empty one' : show(toPlain(located))}`)
+    report(
+      located.at,
+      `network.hosts must be a mapping such as {node1: 10.0.0.1}, found ${located.kind === 'mapping' ? 'an empty one' : show(toPlain(located))}`
+    )
     return undefined
   }
   const entries: Array<HostsRead['entries'][number]> = []
@@ -36,12 +39,15 @@ export function readHosts (located: Located, report: Report): HostsRead | undefi
 }
 
 /** Checks that the entries name exactly the nodes in `master_slaves`. */
-export function checkHosts (hosts: HostsRead, names: readonly NodeName[], report: Report): void {
+export function checkHosts(hosts: HostsRead, names: readonly NodeName[], report: Report): void {
   const known = new Set(names)
   const given = new Set(hosts.entries.map(({ name }) => name.value))
   for (const { name } of hosts.entries) {
     if (!known.has(name.value)) {
-      report(name.at, `network.hosts names "${name.value}", which cluster.master_slaves does not${didYouMean(name.value, known)}`)
+      report(
+        name.at,
+        `network.hosts names "${name.value}", which cluster.master_slaves does not${didYouMean(name.value, known)}`
+      )
     }
   }
   const missing = names.filter((name) => !given.has(name))

@@ -12,24 +12,28 @@ export const INVITE_FILE = 'invite'
 const PREFIX = 'gkdb_invite.'
 const CHECKSUM_BYTES = 4
 
-const checksumOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest().subarray(0, CHECKSUM_BYTES)
+const checksumOf = (bytes: Uint8Array): Buffer =>
+  createHash('sha256').update(bytes).digest().subarray(0, CHECKSUM_BYTES)
 
-export function inviteText (invite: Invite): string {
+export function inviteText(invite: Invite): string {
   const bytes = encodeInvite(invite)
   return PREFIX + Buffer.concat([bytes, checksumOf(bytes)]).toString('base64url')
 }
 
 /** The invite, or what is wrong with the text. The message never quotes the text. White space is skipped, because mail and chat fold long lines. */
-export function parseInvite (text: string): Invite | string {
+export function parseInvite(text: string): Invite | string {
   const joined = text.replace(/\s/g, '')
-  if (!joined.startsWith(PREFIX)) return `is not what "gokeydb invite" has printed, which begins with "${PREFIX}"; to join by an address, use: gokeydb --join MULTIADDR`
+  if (!joined.startsWith(PREFIX))
+    return `is not what "gokeydb invite" has printed, which begins with "${PREFIX}"; to join by an address, use: gokeydb --join MULTIADDR`
   const all = Buffer.from(joined.slice(PREFIX.length), 'base64url')
   const bytes = all.subarray(0, -CHECKSUM_BYTES)
-  if (!checksumOf(bytes).equals(all.subarray(-CHECKSUM_BYTES))) return 'is incomplete or was changed; copy all of what "gokeydb invite" has printed'
+  if (!checksumOf(bytes).equals(all.subarray(-CHECKSUM_BYTES)))
+    return 'is incomplete or was changed; copy all of what "gokeydb invite" has printed'
   try {
     return decodeInvite(bytes)
   } catch (error) {
-    if (error instanceof DecodeError) return `cannot be read (${error.message}); run the same version of GoKeyDB as the cluster`
+    if (error instanceof DecodeError)
+      return `cannot be read (${error.message}); run the same version of GoKeyDB as the cluster`
     throw error
   }
 }
@@ -40,7 +44,7 @@ export const isLoopbackMultiaddr = (multiaddr: string): boolean => /^\/(?:ip4\/1
  * The defaults of an invited node without a configuration file. If the cluster is on other machines, the node has to be reachable from there. If it
  * is on this machine, the usual ports and the usual directory are taken.
  */
-export function invitedDefaults ({ multiaddrs, certificate }: Invite): KeyOverride[] {
+export function invitedDefaults({ multiaddrs, certificate }: Invite): KeyOverride[] {
   const defaults = multiaddrs.every(isLoopbackMultiaddr)
     ? { 'network.port': '0', 'network.p2p_port': '0', 'storage.path': `./data/invited-${certificate.key.slice(-8)}` }
     : { 'network.bind_ip': multiaddrs.every((multiaddr) => multiaddr.startsWith('/ip6/')) ? '::' : '0.0.0.0' }

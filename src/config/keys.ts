@@ -27,13 +27,13 @@ export interface ConfigKeys extends GivenSettings {
   /** False if something in `network` is invalid, so that the nodes' ports are unknown. */
   readonly networkComplete: boolean
   /** Where these sections are in the file. Used as the location of an error that no single key is to blame for. */
-  readonly at: { readonly cluster: Origin, readonly groups: Origin, readonly network: Origin }
+  readonly at: { readonly cluster: Origin; readonly groups: Origin; readonly network: Origin }
 }
 
 /** The secret itself, or the file that holds it, relative to the working directory. */
 export type SecretSource =
-  | { readonly kind: 'text', readonly text: string }
-  | { readonly kind: 'file', readonly path: string }
+  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'file'; readonly path: string }
 
 /** While the cluster's secret is being changed, some peers refuse this node's secret. The fallback is what the node then tries instead. */
 export interface Fallback<Secret> {
@@ -42,7 +42,7 @@ export interface Fallback<Secret> {
 }
 
 /** Reads all keys of a configuration, and checks each value. Relations between keys are checked where the keys are used. */
-export function readKeys (root: Located, overrides: readonly KeyOverride[], report: Report): ConfigKeys {
+export function readKeys(root: Located, overrides: readonly KeyOverride[], report: Report): ConfigKeys {
   const file = new MappingReader('', root, report)
   let networkComplete = true
   const networkReport: Report = (at, message) => {
@@ -53,8 +53,18 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
     new MappingReader(name, file.located(name) ?? { kind: 'scalar', at: file.at, value: null }, to, overrides)
   const cluster = section('cluster')
   const network = section('network', networkReport)
-  const tls = new MappingReader('network.tls', network.located('tls') ?? { kind: 'scalar', at: network.at, value: null }, report, overrides)
-  const sections = new Map([['cluster', cluster], ['storage', section('storage')], ['network', network], ['network.tls', tls]])
+  const tls = new MappingReader(
+    'network.tls',
+    network.located('tls') ?? { kind: 'scalar', at: network.at, value: null },
+    report,
+    overrides
+  )
+  const sections = new Map([
+    ['cluster', cluster],
+    ['storage', section('storage')],
+    ['network', network],
+    ['network.tls', tls]
+  ])
   const tuning = section('tuning')
   file.finish()
 
@@ -76,7 +86,7 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
 }
 
 /** Reads the keys that have a row in `SETTINGS`, and reports all others. */
-function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSettings {
+function readSettings(sections: ReadonlyMap<string, MappingReader>): GivenSettings {
   const given = Object.entries(SETTINGS).map(([path, { read }]) => {
     const [name = '', key = ''] = path.split(/\.(?=\w+$)/)
     const section = sections.get(name)
@@ -88,22 +98,32 @@ function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSetti
 }
 
 /** A secret is given inline (`key`) or as a path (`<key>_file`). It is an error if one source (config file, environment or flags) gives both. */
-function chooseSecret (given: GivenSettings, key: 'cluster.secret' | 'cluster.fallback_secret', report: Report): Field<SecretSource> | undefined {
+function chooseSecret(
+  given: GivenSettings,
+  key: 'cluster.secret' | 'cluster.fallback_secret',
+  report: Report
+): Field<SecretSource> | undefined {
   const text = given[key]
   const file = given[`${key}_file`]
-  if (text !== undefined && file !== undefined && text.rank === file.rank) report(file.at, `${key} and ${key}_file are both given; keep one of them`)
-  if (file !== undefined && (text === undefined || file.rank >= text.rank)) return { ...file, value: { kind: 'file', path: file.value } }
+  if (text !== undefined && file !== undefined && text.rank === file.rank)
+    report(file.at, `${key} and ${key}_file are both given; keep one of them`)
+  if (file !== undefined && (text === undefined || file.rank >= text.rank))
+    return { ...file, value: { kind: 'file', path: file.value } }
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
 }
 
 /** A node has at most one fallback: either a second secret, or connecting without a secret. */
-function chooseFallback (given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
+function chooseFallback(given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
   const secret = chooseSecret(given, 'cluster.fallback_secret', report)
   const without = given['cluster.fallback_without_secret']
   if (without?.value !== true) return secret && { secret }
-  if (secret !== undefined) report(without.at, 'cluster.fallback_without_secret and a fallback secret are both given; keep one of them')
+  if (secret !== undefined)
+    report(without.at, 'cluster.fallback_without_secret and a fallback secret are both given; keep one of them')
   else if (given['cluster.secret'] === undefined && given['cluster.secret_file'] === undefined) {
-    report(without.at, 'cluster.fallback_without_secret has no effect, because there is no cluster.secret; remove it, or give the secret')
+    report(
+      without.at,
+      'cluster.fallback_without_secret has no effect, because there is no cluster.secret; remove it, or give the secret'
+    )
   }
   return { secret: undefined }
 }

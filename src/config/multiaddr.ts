@@ -16,15 +16,16 @@ export interface TcpAddress {
 }
 
 export type TcpAddressResult =
-  | { readonly ok: true, readonly address: TcpAddress }
+  | { readonly ok: true; readonly address: TcpAddress }
   /** `reason` says what is wrong with the address, as a sentence without its subject, e.g. "must begin with /ip4…". */
-  | { readonly ok: false, readonly reason: string }
+  | { readonly ok: false; readonly reason: string }
 
 const PROTOCOLS = ['ip4', 'ip6', 'dns', 'dns4', 'dns6'] as const
 
 /** Parses a multiaddr; only TCP over an IP address or a DNS name is supported. */
-export function parseTcpAddress (text: string): TcpAddressResult {
-  if (text.length > MULTIADDR_SIZE_BYTES_MAX) return { ok: false, reason: `is longer than ${MULTIADDR_SIZE_BYTES_MAX} characters` }
+export function parseTcpAddress(text: string): TcpAddressResult {
+  if (text.length > MULTIADDR_SIZE_BYTES_MAX)
+    return { ok: false, reason: `is longer than ${MULTIADDR_SIZE_BYTES_MAX} characters` }
   let components
   try {
     components = multiaddr(text).getComponents()
@@ -34,26 +35,29 @@ export function parseTcpAddress (text: string): TcpAddressResult {
   }
   const [host, tcp, p2p, ...rest] = components
   const protocol = PROTOCOLS.find((known) => known === host?.name)
-  if (protocol === undefined || host?.value === undefined) return { ok: false, reason: 'must begin with /ip4, /ip6, /dns, /dns4 or /dns6' }
-  if (protocol.startsWith('dns') && !isHostName(host.value)) return { ok: false, reason: `names a malformed host (${show(host.value)})` }
+  if (protocol === undefined || host?.value === undefined)
+    return { ok: false, reason: 'must begin with /ip4, /ip6, /dns, /dns4 or /dns6' }
+  if (protocol.startsWith('dns') && !isHostName(host.value))
+    return { ok: false, reason: `names a malformed host (${show(host.value)})` }
   const base = { protocol, host: host.value, port: undefined, peer: undefined }
   if (tcp === undefined) return { ok: true, address: base }
   if (tcp.name !== 'tcp') return { ok: false, reason: `has /${tcp.name} after the host where only /tcp is supported` }
   const address = { ...base, port: Number(tcp.value) }
   if (p2p === undefined) return { ok: true, address }
   if (p2p.name !== 'p2p' || rest.length > 0) return { ok: false, reason: 'may have nothing but /p2p/ID after the port' }
-  if (p2p.value === undefined || !isPeerId(p2p.value)) return { ok: false, reason: `has a malformed peer id (${show(p2p.value)})` }
+  if (p2p.value === undefined || !isPeerId(p2p.value))
+    return { ok: false, reason: `has a malformed peer id (${show(p2p.value)})` }
   return { ok: true, address: { ...address, peer: p2p.value } }
 }
 
 /** The canonical text of an address. This is the only place outside the transport that creates a `Multiaddr`. */
-export function formatTcpAddress ({ protocol, host, port, peer }: TcpAddress): Multiaddr {
+export function formatTcpAddress({ protocol, host, port, peer }: TcpAddress): Multiaddr {
   const text = `/${protocol}/${host}${port === undefined ? '' : `/tcp/${port}`}${peer === undefined ? '' : `/p2p/${peer}`}`
   return multiaddr(text).toString() as Multiaddr
 }
 
 /** Converts an IP address or a host name to the beginning of a multiaddr. Returns undefined if `host` is neither. */
-export function hostAddress (host: string): TcpAddress | undefined {
+export function hostAddress(host: string): TcpAddress | undefined {
   const version = isIP(host)
   if (version === 4) return { protocol: 'ip4', host, port: undefined, peer: undefined }
   if (version === 6) return host.includes('%') ? undefined : { protocol: 'ip6', host, port: undefined, peer: undefined }
@@ -64,10 +68,13 @@ export function hostAddress (host: string): TcpAddress | undefined {
  * A host name consists of labels of letters, digits, `-` and `_`. The last label must not be a number, so that a mistyped IPv4 address is not taken
  * for a name.
  */
-function isHostName (text: string): boolean {
+function isHostName(text: string): boolean {
   const labels = text.split('.')
-  return text.length <= 253 && labels.every((label) => /^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$/.test(label)) &&
+  return (
+    text.length <= 253 &&
+    labels.every((label) => /^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$/.test(label)) &&
     !/^\d+$/.test(labels.at(-1) ?? '')
+  )
 }
 
 export const isWildcard = (ip: string): boolean => ip === '0.0.0.0' || /^[0:]+$/.test(ip)
@@ -75,7 +82,7 @@ export const isWildcard = (ip: string): boolean => ip === '0.0.0.0' || /^[0:]+$/
 export const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1' || host === 'localhost'
 
 /** The address at which a process on the same machine reaches a port bound to `ip`. */
-export function dialableIp (ip: string): string {
+export function dialableIp(ip: string): string {
   if (!isWildcard(ip)) return ip
   return isIP(ip) === 6 ? '::1' : '127.0.0.1'
 }

@@ -32,7 +32,7 @@ export interface NodeSettings extends CommonSettings {
   /** Addresses that are announced to other nodes; if empty, the addresses in `listen` are announced. */
   readonly announce: readonly Multiaddr[]
   /** All nodes of the file, including this one, in the file's order. Empty if there is no file. */
-  readonly nodes: ReadonlyArray<{ readonly name: NodeName, readonly multiaddr: Multiaddr }>
+  readonly nodes: ReadonlyArray<{ readonly name: NodeName; readonly multiaddr: Multiaddr }>
   readonly partitions: number
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
@@ -59,27 +59,37 @@ interface NodeFlags {
 }
 
 /** Checks a node's own `--port`, `--redis-port`, `--listen` and `--announce`. */
-export function readNodeOverrides (flags: NodeFlags, report: Report): NodeOverrides {
-  const readPort = (name: string, text: string | undefined): number | undefined => text === undefined
-    ? undefined
-    : checkValue({ name, at: originOf(name), rank: 2, value: /^\d{1,9}$/.test(text) ? Number(text) : text }, portSchema, report)?.value
+export function readNodeOverrides(flags: NodeFlags, report: Report): NodeOverrides {
+  const readPort = (name: string, text: string | undefined): number | undefined =>
+    text === undefined
+      ? undefined
+      : checkValue(
+          { name, at: originOf(name), rank: 2, value: /^\d{1,9}$/.test(text) ? Number(text) : text },
+          portSchema,
+          report
+        )?.value
   const httpPort = readPort('--port', flags.port)
   const redisPort = readPort('--redis-port', flags.redisPort)
-  const addresses = (name: 'listen' | 'announce'): readonly Multiaddr[] => flags[name].flatMap((value, index) => {
-    if (index === LIST_ITEMS_MAX) report(originOf(`--${name}`), `is given more than ${LIST_ITEMS_MAX} times`)
-    const checked = checkValue({ name: `--${name}`, at: originOf(`--${name}`), rank: 2, value }, multiaddrSchema(name), report)
-    return checked === undefined ? [] : [formatTcpAddress(checked.value)]
-  })
+  const addresses = (name: 'listen' | 'announce'): readonly Multiaddr[] =>
+    flags[name].flatMap((value, index) => {
+      if (index === LIST_ITEMS_MAX) report(originOf(`--${name}`), `is given more than ${LIST_ITEMS_MAX} times`)
+      const checked = checkValue(
+        { name: `--${name}`, at: originOf(`--${name}`), rank: 2, value },
+        multiaddrSchema(name),
+        report
+      )
+      return checked === undefined ? [] : [formatTcpAddress(checked.value)]
+    })
   return {
-    ...httpPort === undefined ? {} : { httpPort },
-    ...redisPort === undefined ? {} : { redisPort },
-    ...flags.listen.length === 0 ? {} : { listen: addresses('listen') },
-    ...flags.announce.length === 0 ? {} : { announce: addresses('announce') }
+    ...(httpPort === undefined ? {} : { httpPort }),
+    ...(redisPort === undefined ? {} : { redisPort }),
+    ...(flags.listen.length === 0 ? {} : { listen: addresses('listen') }),
+    ...(flags.announce.length === 0 ? {} : { announce: addresses('announce') })
   }
 }
 
 /** The settings of one of the nodes that a configuration file lists. `name` must be one of the file's nodes. */
-export function nodeSettings (config: ClusterConfig, name: NodeName, overrides: NodeOverrides): NodeSettings {
+export function nodeSettings(config: ClusterConfig, name: NodeName, overrides: NodeOverrides): NodeSettings {
   const node = config.nodes.find((each) => each.name === name)
   assert(node !== undefined, `"${name}" is a node of the file`)
   const { file, storagePath, nodes, ...common } = config
@@ -100,9 +110,12 @@ export function nodeSettings (config: ClusterConfig, name: NodeName, overrides: 
 }
 
 /** The settings of a node without a file: from the environment, flags and defaults. */
-export function standaloneSettings (
-  name: NodeName | undefined, overrides: readonly KeyOverride[]
-): { readonly ok: true, readonly settings: NodeSettings } | { readonly ok: false, readonly problems: readonly ConfigProblem[] } {
+export function standaloneSettings(
+  name: NodeName | undefined,
+  overrides: readonly KeyOverride[]
+):
+  | { readonly ok: true; readonly settings: NodeSettings }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[] } {
   const { report, problems } = gatherProblems()
   const keys = readKeys({ kind: 'scalar', at: originOf('the environment and flags'), value: null }, overrides, report)
   if (problems().length > 0) return { ok: false, problems: problems() }
@@ -126,16 +139,21 @@ export function standaloneSettings (
 }
 
 /** Reports a problem if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is listed twice. */
-export function checkOwnPorts ({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {
+export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {
   if (redisPort === httpPort && redisPort !== 0) {
-    report(originOf(`Redis port ${redisPort}`), "is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it")
+    report(
+      originOf(`Redis port ${redisPort}`),
+      "is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it"
+    )
   }
   const seen = new Set<string>()
   for (const text of listen) {
     const parsed = parseTcpAddress(text)
     if (!parsed.ok || parsed.address.port === 0) continue
-    if (parsed.address.port === httpPort) report(originOf(text), `this node's HTTP port is ${httpPort} too; change one of the two ports`)
-    if (parsed.address.port === redisPort) report(originOf(text), `this node's Redis port is ${redisPort} too; change one of the two ports`)
+    if (parsed.address.port === httpPort)
+      report(originOf(text), `this node's HTTP port is ${httpPort} too; change one of the two ports`)
+    if (parsed.address.port === redisPort)
+      report(originOf(text), `this node's Redis port is ${redisPort} too; change one of the two ports`)
     if (seen.has(text)) report(originOf(text), 'this node would listen at this address twice; list it only once')
     seen.add(text)
   }

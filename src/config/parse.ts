@@ -68,26 +68,28 @@ export interface NodeNames {
 }
 
 export type ParseResult =
-  | { readonly ok: true, readonly config: ClusterConfig, readonly named: NodeNames }
+  | { readonly ok: true; readonly config: ClusterConfig; readonly named: NodeNames }
   /** `named` is defined if the nodes' names could be read. */
-  | { readonly ok: false, readonly problems: readonly ConfigProblem[], readonly named: NodeNames | undefined }
+  | { readonly ok: false; readonly problems: readonly ConfigProblem[]; readonly named: NodeNames | undefined }
 
 /**
  * Parses a configuration file, with overrides from the environment and flags. Reports all problems together, repairs
  * nothing, and touches no other file.
  */
-export function parseConfig (text: string, file: string, overrides: readonly KeyOverride[] = []): ParseResult {
+export function parseConfig(text: string, file: string, overrides: readonly KeyOverride[] = []): ParseResult {
   const { report, problems } = gatherProblems()
   const root = readDocument(text, file, report)
   if (root === undefined) return { ok: false, problems: problems(), named: undefined }
   const keys = readKeys(root, overrides, report)
   const partitions = keys['cluster.nodes']?.value
-  if (!keys.partitionsGiven) report(keys.at.cluster, 'cluster.nodes is missing: give the number of partitions, a power of two')
+  if (!keys.partitionsGiven)
+    report(keys.at.cluster, 'cluster.nodes is missing: give the number of partitions, a power of two')
   const named = namedNodes(keys, report)
   const nodes = named === undefined ? [] : placeNodes(named.names, keys)
   if (nodes.length > NODES_MAX) report(named?.at ?? keys.at.cluster, tooManyNodes(nodes.length, keys))
   else if (keys.networkComplete) checkPorts(nodes, keys, report)
-  if (problems().length > 0 || named === undefined || partitions === undefined) return { ok: false, problems: problems(), named }
+  if (problems().length > 0 || named === undefined || partitions === undefined)
+    return { ok: false, problems: problems(), named }
   const config: ClusterConfig = {
     file,
     partitions,
@@ -100,7 +102,7 @@ export function parseConfig (text: string, file: string, overrides: readonly Key
 }
 
 /** The settings that depend only on their own key, with defaults filled in. */
-export function commonSettings (keys: ConfigKeys): CommonSettings {
+export function commonSettings(keys: ConfigKeys): CommonSettings {
   return {
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
@@ -124,13 +126,14 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
 }
 
 /** Relative to the working directory. */
-export const storagePathOf = (keys: ConfigKeys): string => keys['storage.path']?.value ?? SETTINGS['storage.path'].default
+export const storagePathOf = (keys: ConfigKeys): string =>
+  keys['storage.path']?.value ?? SETTINGS['storage.path'].default
 
 /**
  * The names of the nodes: from `master_slaves`, else from `hosts`, else `node1`, `node2`, … as many as there are partitions. Undefined if the key
  * that determines the names is invalid or missing.
  */
-function namedNodes (keys: ConfigKeys, report: Report): NodeNames | undefined {
+function namedNodes(keys: ConfigKeys, report: Report): NodeNames | undefined {
   const { groups, hosts, 'cluster.nodes': partitions } = keys
   if (groups !== undefined) {
     if (!groups.complete) return undefined
@@ -139,10 +142,16 @@ function namedNodes (keys: ConfigKeys, report: Report): NodeNames | undefined {
   }
   if (hosts !== undefined) return { names: hosts.entries.map(({ name }) => name.value), at: hosts.at }
   if (partitions === undefined) return undefined
-  return { names: Array.from({ length: partitions.value }, (_, index) => toNodeName(`node${index + 1}`)), at: partitions.at }
+  return {
+    names: Array.from({ length: partitions.value }, (_, index) => toNodeName(`node${index + 1}`)),
+    at: partitions.at
+  }
 }
 
-function tooManyNodes (count: number, { groups, hosts }: ConfigKeys): string {
-  const advice = groups === undefined && hosts === undefined ? ': name them in cluster.master_slaves or network.hosts to have fewer nodes than partitions' : ''
+function tooManyNodes(count: number, { groups, hosts }: ConfigKeys): string {
+  const advice =
+    groups === undefined && hosts === undefined
+      ? ': name them in cluster.master_slaves or network.hosts to have fewer nodes than partitions'
+      : ''
   return `the file describes ${count} nodes; at most ${NODES_MAX} are allowed${advice}`
 }

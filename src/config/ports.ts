@@ -7,7 +7,7 @@ import type { Origin, Report } from './problem.js'
 const PORT_MAX = 65535
 
 /** Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or unreachable. */
-export function checkPorts (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
+export function checkPorts(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   checkListenPort(keys, report)
   checkRange(nodes, keys, report)
   checkCollisions(nodes, keys, report)
@@ -19,26 +19,40 @@ export function checkPorts (nodes: readonly PlacedNode[], keys: ConfigKeys, repo
 }
 
 /** Each node must listen at the port that the others dial. */
-function checkListenPort (keys: ConfigKeys, report: Report): void {
+function checkListenPort(keys: ConfigKeys, report: Report): void {
   const { 'network.p2p_port': p2pPort, 'network.listen': listen } = keys
   if (p2pPort === undefined || listen === undefined || listen.value.length === 0) return
   if (listen.value.some(({ value }) => value.port === p2pPort.value)) return
-  report(p2pPort.at, `the other nodes dial network.p2p_port (${p2pPort.value}), but no address of network.listen has that port; use that port in one of the addresses, or leave network.p2p_port out`)
+  report(
+    p2pPort.at,
+    `the other nodes dial network.p2p_port (${p2pPort.value}), but no address of network.listen has that port; use that port in one of the addresses, or leave network.p2p_port out`
+  )
 }
 
-function checkRange (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
+function checkRange(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   const http = nodes.find(({ httpPort }) => httpPort > PORT_MAX)
   if (http !== undefined) {
-    report(keys['network.port']?.at ?? keys.at.network, `counting up from network.port, "${http.name}" gets HTTP port ${http.httpPort}; ports end at ${PORT_MAX}, so lower network.port`)
+    report(
+      keys['network.port']?.at ?? keys.at.network,
+      `counting up from network.port, "${http.name}" gets HTTP port ${http.httpPort}; ports end at ${PORT_MAX}, so lower network.port`
+    )
   }
   const redis = nodes.find(({ redisPort = 0 }) => redisPort > PORT_MAX)
   if (redis !== undefined) {
-    report(redisOrigin(keys), `counting up from network.redis_port, "${redis.name}" gets Redis port ${redis.redisPort}; ports end at ${PORT_MAX}, so lower network.redis_port`)
+    report(
+      redisOrigin(keys),
+      `counting up from network.redis_port, "${redis.name}" gets Redis port ${redis.redisPort}; ports end at ${PORT_MAX}, so lower network.redis_port`
+    )
   }
-  const p2p = nodes.find(({ p2pPort, listenParts }) => p2pPort > PORT_MAX || listenParts.some(({ port }) => (port ?? 0) > PORT_MAX))
+  const p2p = nodes.find(
+    ({ p2pPort, listenParts }) => p2pPort > PORT_MAX || listenParts.some(({ port }) => (port ?? 0) > PORT_MAX)
+  )
   if (p2p !== undefined) {
     const port = Math.max(p2p.p2pPort, ...p2p.listenParts.map((part) => part.port ?? 0))
-    report(p2pOrigin(keys), `counting up from network.p2p_port, "${p2p.name}" gets libp2p port ${port}; ports end at ${PORT_MAX}, so lower network.p2p_port`)
+    report(
+      p2pOrigin(keys),
+      `counting up from network.p2p_port, "${p2p.name}" gets libp2p port ${port}; ports end at ${PORT_MAX}, so lower network.p2p_port`
+    )
   }
 }
 
@@ -49,17 +63,19 @@ interface PortUse {
   readonly key: 'network.port' | 'network.p2p_port' | 'network.redis_port'
 }
 
-function portUses ({ name, httpPort, p2pPort, listenParts, redisPort }: PlacedNode): readonly PortUse[] {
+function portUses({ name, httpPort, p2pPort, listenParts, redisPort }: PlacedNode): readonly PortUse[] {
   const p2pPorts = new Set([p2pPort, ...listenParts.map(({ port }) => port ?? 0)])
   return [
     { port: httpPort, use: `the HTTP port of "${name}"`, key: 'network.port' },
     ...[...p2pPorts].map((port): PortUse => ({ port, use: `the libp2p port of "${name}"`, key: 'network.p2p_port' })),
-    ...redisPort === undefined ? [] : [{ port: redisPort, use: `the Redis port of "${name}"`, key: 'network.redis_port' } as const]
+    ...(redisPort === undefined
+      ? []
+      : [{ port: redisPort, use: `the Redis port of "${name}"`, key: 'network.redis_port' } as const])
   ]
 }
 
 /** No port may be used twice on one machine. Reports only the first collision, since the others follow the same pattern. */
-function checkCollisions (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
+function checkCollisions(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   const users = new Map<string, PortUse>()
   for (const node of nodes) {
     for (const user of portUses(node)) {
@@ -72,24 +88,40 @@ function checkCollisions (nodes: readonly PlacedNode[], keys: ConfigKeys, report
       }
       const both = [other.key, user.key]
       const [at, apart] = both.includes('network.redis_port')
-        ? [redisOrigin(keys), `network.redis_port and ${both.includes('network.port') ? 'network.port' : 'network.p2p_port'}`]
+        ? [
+            redisOrigin(keys),
+            `network.redis_port and ${both.includes('network.port') ? 'network.port' : 'network.p2p_port'}`
+          ]
         : [p2pOrigin(keys), 'network.port and network.p2p_port']
-      report(at, `port ${user.port} would be both ${other.use} and ${user.use}; keep ${apart} at least ${nodes.length} apart`)
+      report(
+        at,
+        `port ${user.port} would be both ${other.use} and ${user.use}; keep ${apart} at least ${nodes.length} apart`
+      )
       return
     }
   }
 }
 
 /** A node that is dialled from other machines must not listen on loopback only. */
-function checkReach (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
-  const hidden = nodes.find(({ host, listenParts }) => !isLoopback(host) && listenParts.every((part) => isLoopback(part.host)))
+function checkReach(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
+  const hidden = nodes.find(
+    ({ host, listenParts }) => !isLoopback(host) && listenParts.every((part) => isLoopback(part.host))
+  )
   if (hidden === undefined || keys.hosts === undefined) return
-  report((keys['network.listen'] ?? keys['network.bind_ip'] ?? keys.hosts).at, `the other nodes dial "${hidden.name}" at ${hidden.host}, but it listens at ${effectiveBindIp(keys)}, which only its own machine can reach; use bind_ip: 0.0.0.0`)
+  report(
+    (keys['network.listen'] ?? keys['network.bind_ip'] ?? keys.hosts).at,
+    `the other nodes dial "${hidden.name}" at ${hidden.host}, but it listens at ${effectiveBindIp(keys)}, which only its own machine can reach; use bind_ip: 0.0.0.0`
+  )
 }
 
 const redisOrigin = (keys: ConfigKeys): Origin => keys['network.redis_port']?.at ?? keys.at.network
 
 /** The position of the value that determines the libp2p ports. */
-function p2pOrigin (keys: ConfigKeys): Origin {
-  return keys['network.p2p_port']?.at ?? keys['network.listen']?.value.find(({ value }) => value.port === baseP2pPort(keys))?.at ?? keys['network.port']?.at ?? keys.at.network
+function p2pOrigin(keys: ConfigKeys): Origin {
+  return (
+    keys['network.p2p_port']?.at ??
+    keys['network.listen']?.value.find(({ value }) => value.port === baseP2pPort(keys))?.at ??
+    keys['network.port']?.at ??
+    keys.at.network
+  )
 }

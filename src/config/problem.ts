@@ -19,23 +19,25 @@ export const originOf = (source: string): Origin => ({ source, line: undefined, 
 export type Report = (at: Origin, message: string) => void
 
 /** `file:line:column: message`, or `--flag: message`. */
-export function formatProblem ({ source, line, column, message }: ConfigProblem): string {
+export function formatProblem({ source, line, column, message }: ConfigProblem): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
   // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's password can be recognised.
   return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@')
 }
 
 /** Sorts by source, then line, then column. */
-function byPosition (a: ConfigProblem, b: ConfigProblem): number {
+function byPosition(a: ConfigProblem, b: ConfigProblem): number {
   if (a.source !== b.source) return a.source < b.source ? -1 : 1
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
 }
 
 /** A `Report` that collects problems, and returns them sorted by position. */
-export function gatherProblems (): { readonly report: Report, readonly problems: () => readonly ConfigProblem[] } {
+export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly ConfigProblem[] } {
   const problems: ConfigProblem[] = []
   return {
-    report: (at, message) => { problems.push({ ...at, message }) },
+    report: (at, message) => {
+      problems.push({ ...at, message })
+    },
     problems: () => [...problems].sort(byPosition)
   }
 }

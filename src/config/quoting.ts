@@ -14,7 +14,7 @@ const HARMLESS: readonly RegExp[] = [
 export const isHarmless = (text: string): boolean => HARMLESS.some((shape) => shape.test(text))
 
 /** Describes a value for an error message. What could be a secret is not quoted, and the rest is cut after 60 characters. */
-export function show (value: unknown): string {
+export function show(value: unknown): string {
   if (value === null || value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of ${value.length}`
   if (typeof value === 'object') return 'a mapping'

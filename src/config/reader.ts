@@ -36,13 +36,13 @@ export interface KeyOverride {
 export class MappingReader {
   readonly at: Origin
   readonly #name: string
-  readonly #entries: ReadonlyMap<string, { readonly keyAt: Origin, readonly value: Located }>
+  readonly #entries: ReadonlyMap<string, { readonly keyAt: Origin; readonly value: Located }>
   readonly #overrides: readonly KeyOverride[]
   readonly #report: Report
   readonly #knownKeys = new Set<string>()
 
   /** @param name the mapping's name in messages, such as `network`, or an empty string for the whole file */
-  constructor (name: string, located: Located, report: Report, overrides: readonly KeyOverride[] = []) {
+  constructor(name: string, located: Located, report: Report, overrides: readonly KeyOverride[] = []) {
     this.#name = name
     this.at = located.at
     this.#report = report
@@ -56,34 +56,39 @@ export class MappingReader {
   }
 
   /** A key's unchecked value in the file, or undefined if the file does not have the key. */
-  located (key: string): Located | undefined {
+  located(key: string): Located | undefined {
     this.#knownKeys.add(key)
     return this.#entries.get(key)?.value
   }
 
   /** The position of a key in the file, or of the mapping if the key is missing. */
-  keyAt (key: string): Origin {
+  keyAt(key: string): Origin {
     return this.#entries.get(key)?.keyAt ?? this.at
   }
 
   /** A key's value from the source with the highest rank, or undefined if no source gives a valid one. Invalid values are reported. */
-  text<Value> (key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
+  text<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
     return this.#scalar(key, schema, (text) => text)
   }
 
   /** Like `text`, but digits in a flag or an environment variable are read as a number. */
-  number (key: string, schema: ValueSchema<number>): Field<number> | undefined {
-    return this.#scalar(key, schema, (text) => /^-?\d{1,15}$/.test(text) ? Number(text) : text)
+  number(key: string, schema: ValueSchema<number>): Field<number> | undefined {
+    return this.#scalar(key, schema, (text) => (/^-?\d{1,15}$/.test(text) ? Number(text) : text))
   }
 
   /** Like `text`, but "true" and "false" in a flag or an environment variable are read as booleans. */
-  boolean (key: string, schema: ValueSchema<boolean>): Field<boolean> | undefined {
-    return this.#scalar(key, schema, (text) => text === 'true' || text === 'false' ? text === 'true' : text)
+  boolean(key: string, schema: ValueSchema<boolean>): Field<boolean> | undefined {
+    return this.#scalar(key, schema, (text) => (text === 'true' || text === 'false' ? text === 'true' : text))
   }
 
-  #scalar<Value> (key: string, schema: ValueSchema<Value>, fromText: (text: string) => unknown): Field<Value> | undefined {
+  #scalar<Value>(
+    key: string,
+    schema: ValueSchema<Value>,
+    fromText: (text: string) => unknown
+  ): Field<Value> | undefined {
     const located = this.located(key)
-    let field = located === undefined ? undefined : this.#check(this.#path(key), located.at, 0, toPlain(located), schema)
+    let field =
+      located === undefined ? undefined : this.#check(this.#path(key), located.at, 0, toPlain(located), schema)
     for (const { source, texts, rank } of this.#overridesOf(key)) {
       for (const text of texts) field = this.#check(source, originOf(source), rank, fromText(text), schema) ?? field
     }
@@ -91,11 +96,13 @@ export class MappingReader {
   }
 
   /** A list; invalid items are reported and left out. */
-  list<Item> (key: string, schema: ValueSchema<Item>): Field<ReadonlyArray<Field<Item>>> | undefined {
+  list<Item>(key: string, schema: ValueSchema<Item>): Field<ReadonlyArray<Field<Item>>> | undefined {
     const located = this.located(key)
     let field: Field<ReadonlyArray<Field<Item>>> | undefined
     if (located?.kind === 'list') {
-      const items = located.items.map((item, index) => this.#check(`${this.#path(key)}[${index}]`, item.at, 0, toPlain(item), schema))
+      const items = located.items.map((item, index) =>
+        this.#check(`${this.#path(key)}[${index}]`, item.at, 0, toPlain(item), schema)
+      )
       field = { value: items.filter((item) => item !== undefined), at: located.at, rank: 0 }
     } else if (located !== undefined) {
       this.#report(located.at, `${this.#path(key)} must be a list, found ${show(toPlain(located))}`)
@@ -106,40 +113,52 @@ export class MappingReader {
       field = { value: items.filter((item) => item !== undefined), at, rank }
     }
     if (field !== undefined && field.value.length > LIST_ITEMS_MAX) {
-      this.#report(field.at, `${this.#path(key)} has ${field.value.length} entries; at most ${LIST_ITEMS_MAX} are allowed`)
+      this.#report(
+        field.at,
+        `${this.#path(key)} has ${field.value.length} entries; at most ${LIST_ITEMS_MAX} are allowed`
+      )
     }
     return field
   }
 
   /** Reports every key that was not read. */
-  finish (): void {
+  finish(): void {
     for (const [key, { keyAt, value }] of this.#entries) {
       if (this.#knownKeys.has(key)) continue
       const meant = didYouMean(key, this.#knownKeys, this.#path(''))
       // `{secret:X}` and `{secret: X,Y}` turn the secret, or its end, into a key without a value.
       const isName = meant === '' ? /^[a-z_.-]{1,32}$/.test(key) && toPlain(value) !== null : /^[\w.-]+$/.test(key)
-      this.#report(keyAt, isName
-        ? `there is no key "${this.#path(key)}"${meant}`
-        : `${this.#name || 'the file'} has no such key${meant || '; write "key: value" with a space, and put a value with commas in quotes'}`)
+      this.#report(
+        keyAt,
+        isName
+          ? `there is no key "${this.#path(key)}"${meant}`
+          : `${this.#name || 'the file'} has no such key${meant || '; write "key: value" with a space, and put a value with commas in quotes'}`
+      )
     }
   }
 
-  #path (key: string): string {
+  #path(key: string): string {
     return this.#name === '' ? key : `${this.#name}.${key}`
   }
 
-  #overridesOf (key: string): readonly KeyOverride[] {
+  #overridesOf(key: string): readonly KeyOverride[] {
     return this.#overrides.filter((override) => override.key === this.#path(key))
   }
 
-  #check<Value> (name: string, at: Origin, rank: Rank, value: unknown, schema: ValueSchema<Value>): Field<Value> | undefined {
+  #check<Value>(
+    name: string,
+    at: Origin,
+    rank: Rank,
+    value: unknown,
+    schema: ValueSchema<Value>
+  ): Field<Value> | undefined {
     return checkValue({ name, at, rank, value }, schema, this.#report)
   }
 }
 
 /** Checks one value; if it is invalid, reports it and returns undefined. */
-export function checkValue<Value> (
-  { name, at, rank, value }: { name: string, at: Origin, rank: Rank, value: unknown },
+export function checkValue<Value>(
+  { name, at, rank, value }: { name: string; at: Origin; rank: Rank; value: unknown },
   schema: ValueSchema<Value>,
   report: Report
 ): Field<Value> | undefined {

@@ -19,7 +19,7 @@ export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX
 export const TEXT_SIZE_MAX = 4096
 export const SECRET_SIZE_MAX = 1024
 
-export function wholeNumber (min: number, max: number): ValueSchema<number> {
+export function wholeNumber(min: number, max: number): ValueSchema<number> {
   const message = `must be a whole number from ${min} to ${max}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
@@ -28,15 +28,18 @@ export function wholeNumber (min: number, max: number): ValueSchema<number> {
 const DURATION_UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 }
 
 /** A time with its unit (`3s`, `500ms`, `2m`), or 0; the value is in milliseconds. */
-export function durationMs (maxMinutes: number): ValueSchema<number> {
+export function durationMs(maxMinutes: number): ValueSchema<number> {
   const message = `must be a whole number with its unit, such as 3s or 500ms, up to ${maxMinutes}m, or 0`
-  return v.pipe(v.union([v.string(), v.number()], message), v.rawTransform(({ dataset, addIssue, NEVER }) => {
-    const [, count = '', unit = ''] = /^(\d{1,9}) ?(ms|s|m)$/.exec(String(dataset.value)) ?? []
-    const ms = String(dataset.value) === '0' ? 0 : Number(count) * (DURATION_UNITS[unit] ?? NaN)
-    if (ms <= maxMinutes * 60_000) return ms
-    addIssue({ message })
-    return NEVER
-  }))
+  return v.pipe(
+    v.union([v.string(), v.number()], message),
+    v.rawTransform(({ dataset, addIssue, NEVER }) => {
+      const [, count = '', unit = ''] = /^(\d{1,9}) ?(ms|s|m)$/.exec(String(dataset.value)) ?? []
+      const ms = String(dataset.value) === '0' ? 0 : Number(count) * (DURATION_UNITS[unit] ?? NaN)
+      if (ms <= maxMinutes * 60_000) return ms
+      addIssue({ message })
+      return NEVER
+    })
+  )
 }
 
 const MIB = 1024 * 1024
@@ -45,69 +48,97 @@ export const MEMORY_MIN_TEXT = `${MEMORY_BYTES_MIN / MIB}MiB`
 const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its unit, such as 256MiB or 2GiB, or "unlimited"`
 
 /** A memory limit in bytes, or Infinity. `256m` and `256Mi` mean 256 MiB, as they do for Docker and Kubernetes; `256MB` means 256 million bytes. */
-export const memorySchema: ValueSchema<number> = v.pipe(v.string(MEMORY_MESSAGE), v.rawTransform(({ dataset, addIssue, NEVER }) => {
-  if (dataset.value === 'unlimited') return Infinity
-  const [, count, prefix, suffix] = /^(\d{1,9}(?:\.\d{1,3})?) ?([mg])(ib|i|b)?$/.exec(dataset.value.toLowerCase()) ?? []
-  const bytes = Math.floor(Number(count) * (suffix === 'b' ? 1000 : 1024) ** (prefix === 'g' ? 3 : 2))
-  if (bytes >= MEMORY_BYTES_MIN) return bytes
-  addIssue({ message: MEMORY_MESSAGE })
-  return NEVER
-}))
+export const memorySchema: ValueSchema<number> = v.pipe(
+  v.string(MEMORY_MESSAGE),
+  v.rawTransform(({ dataset, addIssue, NEVER }) => {
+    if (dataset.value === 'unlimited') return Infinity
+    const [, count, prefix, suffix] =
+      /^(\d{1,9}(?:\.\d{1,3})?) ?([mg])(ib|i|b)?$/.exec(dataset.value.toLowerCase()) ?? []
+    const bytes = Math.floor(Number(count) * (suffix === 'b' ? 1000 : 1024) ** (prefix === 'g' ? 3 : 2))
+    if (bytes >= MEMORY_BYTES_MIN) return bytes
+    addIssue({ message: MEMORY_MESSAGE })
+    return NEVER
+  })
+)
 
 export const portSchema = wholeNumber(0, 65535)
 
 export const partitionsSchema: ValueSchema<number> = v.pipe(
   v.number(partitionCountProblem(NaN)),
-  v.check((count) => partitionCountProblem(count) === undefined, ({ input }) => partitionCountProblem(input) ?? '')
+  v.check(
+    (count) => partitionCountProblem(count) === undefined,
+    ({ input }) => partitionCountProblem(input) ?? ''
+  )
 )
 
 export const textSchema: ValueSchema<string> = v.pipe(
   v.string('must be text'),
-  v.check((text) => text.length >= 1 && text.length <= TEXT_SIZE_MAX && !text.includes('\0'), `must be text of 1 to ${TEXT_SIZE_MAX} characters`)
+  v.check(
+    (text) => text.length >= 1 && text.length <= TEXT_SIZE_MAX && !text.includes('\0'),
+    `must be text of 1 to ${TEXT_SIZE_MAX} characters`
+  )
 )
 
 export const secretSchema: ValueSchema<string> = v.pipe(
   v.string('must be text (quote it)'),
-  v.check((text) => text.length >= 1 && text.length <= SECRET_SIZE_MAX, `must be text of 1 to ${SECRET_SIZE_MAX} characters`)
+  v.check(
+    (text) => text.length >= 1 && text.length <= SECRET_SIZE_MAX,
+    `must be text of 1 to ${SECRET_SIZE_MAX} characters`
+  )
 )
 
 export const booleanSchema: ValueSchema<boolean> = v.boolean('must be true or false')
 
 const NAME_MESSAGE = 'must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit'
 
-export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE), v.transform(toNodeName))
+export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(
+  v.string(NAME_MESSAGE),
+  v.check(isNodeName, NAME_MESSAGE),
+  v.transform(toNodeName)
+)
 
 export const clusterNameSchema: ValueSchema<string> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE))
 
 const IP_MESSAGE = 'must be an IP address of this machine, or 0.0.0.0 for all of them'
 
-export const bindIpSchema: ValueSchema<string> = v.pipe(v.string(IP_MESSAGE), v.check((text) => isIP(text) !== 0 && !text.includes('%'), IP_MESSAGE))
+export const bindIpSchema: ValueSchema<string> = v.pipe(
+  v.string(IP_MESSAGE),
+  v.check((text) => isIP(text) !== 0 && !text.includes('%'), IP_MESSAGE)
+)
 
 const HOST_MESSAGE = 'must be an IP address, a host name without a port, or a multiaddr such as /ip4/10.0.0.4/tcp/9080'
 
 /** The machine that a node runs on: an address without a port, or a multiaddr with or without one. */
-export const hostSchema: ValueSchema<TcpAddress> = v.pipe(v.string(HOST_MESSAGE), v.rawTransform(({ dataset, addIssue, NEVER }) => {
-  const text = dataset.value
-  const parsed = text.startsWith('/') ? parseTcpAddress(text) : undefined
-  if (parsed?.ok === false) {
-    addIssue({ message: `${HOST_MESSAGE}; it ${parsed.reason}` })
+export const hostSchema: ValueSchema<TcpAddress> = v.pipe(
+  v.string(HOST_MESSAGE),
+  v.rawTransform(({ dataset, addIssue, NEVER }) => {
+    const text = dataset.value
+    const parsed = text.startsWith('/') ? parseTcpAddress(text) : undefined
+    if (parsed?.ok === false) {
+      addIssue({ message: `${HOST_MESSAGE}; it ${parsed.reason}` })
+      return NEVER
+    }
+    const address = parsed?.address ?? hostAddress(text)
+    if (address !== undefined && address.port !== 0) return address
+    addIssue({ message: address === undefined ? HOST_MESSAGE : 'must name a port that others can dial, not 0' })
     return NEVER
-  }
-  const address = parsed?.address ?? hostAddress(text)
-  if (address !== undefined && address.port !== 0) return address
-  addIssue({ message: address === undefined ? HOST_MESSAGE : 'must name a port that others can dial, not 0' })
-  return NEVER
-}))
+  })
+)
 
-const ORIGIN_MESSAGE = 'must be the origin of web pages, such as https://shop.example or http://localhost:3000, or "*" for all'
+const ORIGIN_MESSAGE =
+  'must be the origin of web pages, such as https://shop.example or http://localhost:3000, or "*" for all'
 
 /**
  * The origin of a web page, as browsers write it in the `Origin` header: scheme, host and port, without a path. A "*" within a host is refused,
  * because it would not work as a wildcard.
  */
-export const originSchema: ValueSchema<string> = v.pipe(v.string(ORIGIN_MESSAGE), v.check((text) => text === '*' || webOriginOf(text) === text.toLowerCase(), ORIGIN_MESSAGE), v.transform((text) => text.toLowerCase()))
+export const originSchema: ValueSchema<string> = v.pipe(
+  v.string(ORIGIN_MESSAGE),
+  v.check((text) => text === '*' || webOriginOf(text) === text.toLowerCase(), ORIGIN_MESSAGE),
+  v.transform((text) => text.toLowerCase())
+)
 
-function webOriginOf (text: string): string | undefined {
+function webOriginOf(text: string): string | undefined {
   if (!URL.canParse(text) || text.includes('*')) return undefined
   const { protocol, host, origin } = new URL(text)
   // Pages inside an app have their own scheme, such as capacitor://localhost or tauri://localhost.
@@ -123,18 +154,21 @@ const EXAMPLES: Record<MultiaddrUse, string> = {
   announce: 'must be a multiaddr such as /ip4/203.0.113.7/tcp/9080 or /dns4/db.example.org/tcp/9080'
 }
 
-export function multiaddrSchema (use: MultiaddrUse): ValueSchema<TcpAddress> {
-  return v.pipe(v.string(EXAMPLES[use]), v.rawTransform(({ dataset, addIssue, NEVER }) => {
-    const parsed = parseTcpAddress(dataset.value)
-    const reason = parsed.ok ? unfit(parsed.address, use) : parsed.reason
-    if (parsed.ok && reason === undefined) return parsed.address
-    addIssue({ message: `${EXAMPLES[use]}; it ${reason ?? ''}` })
-    return NEVER
-  }))
+export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
+  return v.pipe(
+    v.string(EXAMPLES[use]),
+    v.rawTransform(({ dataset, addIssue, NEVER }) => {
+      const parsed = parseTcpAddress(dataset.value)
+      const reason = parsed.ok ? unfit(parsed.address, use) : parsed.reason
+      if (parsed.ok && reason === undefined) return parsed.address
+      addIssue({ message: `${EXAMPLES[use]}; it ${reason ?? ''}` })
+      return NEVER
+    })
+  )
 }
 
 /** Why a well-formed address cannot be used in this way, or undefined if it can. */
-function unfit ({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
+function unfit({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
   if (port === undefined) return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'
   if (use !== 'listen' && port === 0) return 'has port 0, which cannot be dialled'

@@ -7,7 +7,11 @@ import { SECRET_SIZE_MAX } from './schema.js'
  * Returns the cluster's secret, either from the configuration itself or from the secret file. One line break at the end of that file is removed.
  * Returns undefined if no secret is configured. If the file is unreadable or invalid, reports the problem and also returns undefined.
  */
-export function readSecret (source: Field<SecretSource> | undefined, readFile: (path: string) => string, report: Report): string | undefined {
+export function readSecret(
+  source: Field<SecretSource> | undefined,
+  readFile: (path: string) => string,
+  report: Report
+): string | undefined {
   if (source === undefined) return undefined
   if (source.value.kind === 'text') return source.value.text
   const { path } = source.value
@@ -17,11 +21,19 @@ export function readSecret (source: Field<SecretSource> | undefined, readFile: (
   } catch (problem) {
     // Neither the path nor the system's message is quoted, because the secret itself may have been given instead of its path.
     const code = (problem as NodeJS.ErrnoException).code ?? 'failed'
-    report(source.at, `cannot read the secret file (${code}); give the path of a file that this user may read, not the secret itself`)
+    report(
+      source.at,
+      `cannot read the secret file (${code}); give the path of a file that this user may read, not the secret itself`
+    )
     return undefined
   }
   const secret = text.replace(/\r?\n$/, '')
   if (secret.length >= 1 && secret.length <= SECRET_SIZE_MAX) return secret
-  report(source.at, secret === '' ? `the secret file "${path}" is empty` : `the secret file "${path}" holds ${secret.length} characters; at most ${SECRET_SIZE_MAX} are allowed`)
+  report(
+    source.at,
+    secret === ''
+      ? `the secret file "${path}" is empty`
+      : `the secret file "${path}" holds ${secret.length} characters; at most ${SECRET_SIZE_MAX} are allowed`
+  )
   return undefined
 }

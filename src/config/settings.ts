@@ -4,8 +4,21 @@ import { DATABASE_MAX } from '../../protocols/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
-  bindIpSchema, booleanSchema, clusterNameSchema, durationMs, MEMORY_MIN_TEXT, memorySchema, multiaddrSchema, originSchema, partitionsSchema, portSchema,
-  REPLICAS_MAX, SECRET_SIZE_MAX, secretSchema, textSchema, wholeNumber
+  bindIpSchema,
+  booleanSchema,
+  clusterNameSchema,
+  durationMs,
+  MEMORY_MIN_TEXT,
+  memorySchema,
+  multiaddrSchema,
+  originSchema,
+  partitionsSchema,
+  portSchema,
+  REPLICAS_MAX,
+  SECRET_SIZE_MAX,
+  secretSchema,
+  textSchema,
+  wholeNumber
 } from './schema.js'
 import type { ValueSchema } from './schema.js'
 import { snakeCase } from './tuning.js'
@@ -17,12 +30,27 @@ interface SettingReader<Given> {
   readonly asText: 'one' | 'list' | undefined
 }
 
-const text = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({ read: (section, key) => section.text(key, schema), asText: 'one' })
-const number = (schema: ValueSchema<number>): SettingReader<Field<number> | undefined> => ({ read: (section, key) => section.number(key, schema), asText: 'one' })
-const boolean: SettingReader<Field<boolean> | undefined> = { read: (section, key) => section.boolean(key, booleanSchema), asText: 'one' }
-const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArray<Field<Item>>> | undefined> => ({ read: (section, key) => section.list(key, schema), asText: 'list' })
+const text = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({
+  read: (section, key) => section.text(key, schema),
+  asText: 'one'
+})
+const number = (schema: ValueSchema<number>): SettingReader<Field<number> | undefined> => ({
+  read: (section, key) => section.number(key, schema),
+  asText: 'one'
+})
+const boolean: SettingReader<Field<boolean> | undefined> = {
+  read: (section, key) => section.boolean(key, booleanSchema),
+  asText: 'one'
+}
+const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArray<Field<Item>>> | undefined> => ({
+  read: (section, key) => section.list(key, schema),
+  asText: 'list'
+})
 /** For keys whose values have a structure of their own, which `groups.ts` and `hosts.ts` check. */
-const structure: SettingReader<Located | undefined> = { read: (section, key) => section.located(key), asText: undefined }
+const structure: SettingReader<Located | undefined> = {
+  read: (section, key) => section.located(key),
+  asText: undefined
+}
 
 /**
  * Maximum of `network.drain`. This is longer than any load balancer needs to notice that a node is stopping, and short enough that an operator does
@@ -44,168 +72,215 @@ const QUOTA_MAX = 100_000_000_000
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
-    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'groups',
+    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedAs: 'groups',
     ...structure,
     comment: `Partition i belongs to group i mod (number of groups): \`master\` is its preferred master, \`slaves\` hold the other replicas. Up to ${REPLICAS_MAX} nodes per group. Without master_slaves the coordinator places the replicas; the nodes are then those of network.hosts, or else node1, node2, … as many as \`nodes\` says.`
   },
   'cluster.replicas': {
-    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'replicas',
+    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedAs: 'replicas',
     ...number(wholeNumber(1, REPLICAS_MAX)),
     default: 3,
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.name': {
-    usedIn: 'src/start-node.ts', usedAs: 'clusterName',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'clusterName',
     ...text(clusterNameSchema),
     default: 'gokeydb',
-    comment: 'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
+    comment:
+      'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
   },
   'cluster.nodes': {
-    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'partitions',
+    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedAs: 'partitions',
     ...number(partitionsSchema),
     /** Applies only to a cluster that is founded without a file, because a file must set this key. */
     default: 16,
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
   'cluster.secret': {
-    usedIn: 'src/transport/transport.ts', usedAs: 'secret',
+    usedIn: 'src/transport/transport.ts',
+    usedAs: 'secret',
     ...text(secretSchema),
     comment: '' // described together with the next key
   },
   'cluster.secret_file': {
-    usedIn: 'src/transport/transport.ts', usedAs: 'secret',
+    usedIn: 'src/transport/transport.ts',
+    usedAs: 'secret',
     ...text(textSchema),
     comment: `Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to ${SECRET_SIZE_MAX} characters, or a file that holds it, relative to the working directory. Default: none, so the peer ports accept any node.`
   },
   'cluster.fallback_secret': {
-    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
+    usedIn: 'src/transport/transport.ts',
+    usedAs: 'fallback',
     ...text(secretSchema),
     comment: '' // described together with the next key
   },
   'cluster.fallback_secret_file': {
-    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
+    usedIn: 'src/transport/transport.ts',
+    usedAs: 'fallback',
     ...text(textSchema),
-    comment: 'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/the-secret.md. Default: none.'
+    comment:
+      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/the-secret.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
-    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
+    usedIn: 'src/transport/transport.ts',
+    usedAs: 'fallback',
     ...boolean,
     default: false,
-    comment: 'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
+    comment:
+      'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
   },
   'storage.path': {
-    usedIn: 'src/start-node.ts', usedAs: 'dataDirectory',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'dataDirectory',
     ...text(textSchema),
     default: './data',
     comment: 'The directory for data, relative to the working directory; node1 uses path/node1. Default {default}.'
   },
   'storage.memory': {
-    usedIn: 'src/program.ts', usedAs: 'memoryBytes',
+    usedIn: 'src/program.ts',
+    usedAs: 'memoryBytes',
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'network.hosts': {
-    usedIn: 'src/start-node.ts', usedAs: 'nodes',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'nodes',
     ...structure,
-    comment: 'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
+    comment:
+      'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
   },
   'network.port': {
-    usedIn: 'src/start-node.ts', usedAs: 'httpPort',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'httpPort',
     ...number(portSchema),
     default: 8080,
-    comment: 'The HTTP port of the first node; the second has port + 1, and so on. 0 lets the system choose. Default {default}.'
+    comment:
+      'The HTTP port of the first node; the second has port + 1, and so on. 0 lets the system choose. Default {default}.'
   },
   'network.p2p_port': {
-    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'listen',
+    usedIn: 'src/transport/libp2p-node.ts',
+    usedAs: 'listen',
     ...number(portSchema),
     default: 9080,
-    comment: 'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
+    comment:
+      'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
   'network.redis_port': {
-    usedIn: 'src/start-node.ts', usedAs: 'redisPort',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'redisPort',
     ...number(portSchema),
-    comment: 'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
+    comment:
+      'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
   },
   'network.redis_database': {
-    usedIn: 'src/start-node.ts', usedAs: 'redisDatabase',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'redisDatabase',
     ...number(wholeNumber(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
   'network.require_token': {
-    usedIn: 'src/start-node.ts', usedAs: 'requiresToken',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'requiresToken',
     ...boolean,
-    comment: 'With true, clients on the node\'s own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/security.md).'
+    comment:
+      "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/security.md)."
   },
   'network.access_log': {
-    usedIn: 'src/http/middleware/middleware.ts', usedAs: 'hasAccessLog',
+    usedIn: 'src/http/middleware/middleware.ts',
+    usedAs: 'hasAccessLog',
     ...boolean,
-    comment: 'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
+    comment:
+      'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
   },
   'network.client_requests_per_second': {
-    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next keys
   },
   'network.client_bytes_per_second': {
-    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment: '' // described together with the next key
   },
   'network.client_connections_max': {
-    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
-    comment: 'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/security.md).'
+    comment:
+      'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/security.md).'
   },
   'network.bind_ip': {
-    usedIn: 'src/start-node.ts', usedAs: 'httpHost',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'httpHost',
     ...text(bindIpSchema),
     /** Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless configured otherwise. */
     default: '127.0.0.1',
     /** With `hosts`, nodes must be reachable from other machines. */
     defaultWithHosts: '0.0.0.0',
-    comment: 'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
+    comment:
+      'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
   },
   'network.listen': {
-    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'listen',
+    usedIn: 'src/transport/libp2p-node.ts',
+    usedAs: 'listen',
     ...list(multiaddrSchema('listen')),
-    comment: 'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
+    comment:
+      'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
   },
   'network.join': {
-    usedIn: 'src/start-node.ts', usedAs: 'join',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'join',
     ...list(multiaddrSchema('join')),
-    comment: 'Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
+    comment:
+      'Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
   },
   'network.announce': {
-    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'announce',
+    usedIn: 'src/transport/libp2p-node.ts',
+    usedAs: 'announce',
     ...list(multiaddrSchema('announce')),
-    comment: 'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
+    comment:
+      'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
   },
   'network.drain': {
-    usedIn: 'src/cli/stop-signals.ts', usedAs: 'drainMs',
+    usedIn: 'src/cli/stop-signals.ts',
+    usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
     comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/behind-a-proxy.md.`
   },
   'network.tls.cert': {
-    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'tls',
     ...text(textSchema),
     comment: '' // described together with the next key
   },
   'network.tls.key': {
-    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'tls',
     ...text(textSchema),
-    comment: 'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
+    comment:
+      'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
   },
   'network.tls.ca': {
-    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    usedIn: 'src/start-node.ts',
+    usedAs: 'tls',
     ...text(textSchema),
-    comment: 'A PEM file with the certificate authorities whose certificates clients may present; they need not present one. Default: none.'
+    comment:
+      'A PEM file with the certificate authorities whose certificates clients may present; they need not present one. Default: none.'
   },
   'network.origins': {
-    usedIn: 'src/http/middleware/web-pages.ts', usedAs: 'origins',
+    usedIn: 'src/http/middleware/web-pages.ts',
+    usedAs: 'origins',
     ...list(originSchema),
-    comment: 'Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost. Default: none; browsers then get answers only if they use an IP address, localhost or a name in `hosts`.'
+    comment:
+      'Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost. Default: none; browsers then get answers only if they use an IP address, localhost or a name in `hosts`.'
   }
 }
 
@@ -216,6 +291,6 @@ export type GivenSettings = { readonly [Key in SettingKey]: ReturnType<(typeof S
 
 /** The keys that an environment variable or a flag can set as well. */
 export const OVERRIDABLE_KEYS: Readonly<Record<string, 'one' | 'list'>> = Object.fromEntries([
-  ...Object.entries(SETTINGS).flatMap(([key, { asText }]) => asText === undefined ? [] : [[key, asText] as const]),
+  ...Object.entries(SETTINGS).flatMap(([key, { asText }]) => (asText === undefined ? [] : [[key, asText] as const])),
   ...Object.keys(TUNING).map((name) => [`tuning.${snakeCase(name)}`, 'one'] as const)
 ])

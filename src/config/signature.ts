@@ -5,7 +5,7 @@ import type { ClusterConfig } from './parse.js'
  * comments, order of keys, and omitted defaults. The order of groups and nodes matters, because it determines which group
  * a partition belongs to and which port a node has. The secret is not included.
  */
-export function clusterSignature ({ clusterName, partitions, groups, replicas }: ClusterConfig): string {
+export function clusterSignature({ clusterName, partitions, groups, replicas }: ClusterConfig): string {
   return JSON.stringify({
     name: clusterName,
     nodes: partitions,

@@ -15,16 +15,24 @@ export interface TlsPaths {
  * Undefined if TLS is not wanted, or if a path is missing, which is reported.
  * @param sectionAt where the file has the key `tls`, if it has. An empty section is a mistake, and must not leave the ports unencrypted
  */
-export function chooseTls (given: GivenSettings, sectionAt: Origin | undefined, report: Report): TlsPaths | undefined {
+export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, report: Report): TlsPaths | undefined {
   const [cert, key, ca] = [given['network.tls.cert'], given['network.tls.key'], given['network.tls.ca']]
   if (cert !== undefined && key !== undefined) return { cert, key, ca }
   const at = sectionAt ?? (cert ?? key ?? ca)?.at
-  if (at !== undefined) report(at, 'network.tls needs both cert and key (--tls-cert, --tls-key), the paths of PEM files; "gokeydb tls self-signed" makes them')
+  if (at !== undefined)
+    report(
+      at,
+      'network.tls needs both cert and key (--tls-cert, --tls-key), the paths of PEM files; "gokeydb tls self-signed" makes them'
+    )
   return undefined
 }
 
 /** Reads and checks the files. Returns undefined if TLS is not wanted, or after it has reported why they cannot be used. */
-export function readTls (paths: TlsPaths | undefined, readFile: (path: string) => string, report: Report): Credentials | undefined {
+export function readTls(
+  paths: TlsPaths | undefined,
+  readFile: (path: string) => string,
+  report: Report
+): Credentials | undefined {
   if (paths === undefined) return undefined
   const result = checkCredentials({ cert: paths.cert.value, key: paths.key.value, ca: paths.ca?.value }, readFile)
   if (result.ok) return result.credentials

@@ -24,23 +24,36 @@ const SYNCS_PER_REMEMBERED_MIN = 10
 const probeRoundMs = (probeTimeoutMs: number): number => probeTimeoutMs + Math.floor(0.8 * probeTimeoutMs) + 90
 
 /** Reads the `tuning` section and checks the relations between its numbers. */
-export function readTuning (reader: MappingReader, report: Report): Tuning {
+export function readTuning(reader: MappingReader, report: Report): Tuning {
   const given = mapTuning(({ min, max }, name) => reader.number(snakeCase(name), wholeNumber(min, max)))
   reader.finish()
   const tuning: Tuning = mapTuning((row, name) => given[name]?.value ?? row.default)
   if (tuning.electionTimeoutMs < HEARTBEATS_PER_ELECTION_MIN * tuning.heartbeatMs) {
-    report((given.electionTimeoutMs ?? given.heartbeatMs ?? reader).at, `tuning.election_timeout_ms (${tuning.electionTimeoutMs}) must be at least ${HEARTBEATS_PER_ELECTION_MIN} times tuning.heartbeat_ms (${tuning.heartbeatMs}); raise the first or lower the second`)
+    report(
+      (given.electionTimeoutMs ?? given.heartbeatMs ?? reader).at,
+      `tuning.election_timeout_ms (${tuning.electionTimeoutMs}) must be at least ${HEARTBEATS_PER_ELECTION_MIN} times tuning.heartbeat_ms (${tuning.heartbeatMs}); raise the first or lower the second`
+    )
   }
   const roundMs = probeRoundMs(tuning.probeTimeoutMs)
   if (tuning.probeIntervalMs <= roundMs) {
-    report((given.probeIntervalMs ?? given.probeTimeoutMs ?? reader).at, `tuning.probe_interval_ms (${tuning.probeIntervalMs}) must be more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that helpers can answer; raise the first or lower the second`)
+    report(
+      (given.probeIntervalMs ?? given.probeTimeoutMs ?? reader).at,
+      `tuning.probe_interval_ms (${tuning.probeIntervalMs}) must be more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that helpers can answer; raise the first or lower the second`
+    )
   }
   for (const name of ['syncIntervalMs', 'reconnectIntervalMs'] as const) {
-    if (tuning[name] < tuning.probeIntervalMs) report((given[name] ?? given.probeIntervalMs ?? reader).at, `tuning.${snakeCase(name)} (${tuning[name]}) must be at least tuning.probe_interval_ms (${tuning.probeIntervalMs}); raise the first or lower the second`)
+    if (tuning[name] < tuning.probeIntervalMs)
+      report(
+        (given[name] ?? given.probeIntervalMs ?? reader).at,
+        `tuning.${snakeCase(name)} (${tuning[name]}) must be at least tuning.probe_interval_ms (${tuning.probeIntervalMs}); raise the first or lower the second`
+      )
   }
   const rememberedMsMin = SYNCS_PER_REMEMBERED_MIN * tuning.syncIntervalMs
   if (tuning.deadRememberedMs < rememberedMsMin) {
-    report((given.deadRememberedMs ?? given.syncIntervalMs ?? reader).at, `tuning.dead_remembered_ms (${tuning.deadRememberedMs}) must be at least ${SYNCS_PER_REMEMBERED_MIN} times tuning.sync_interval_ms (${tuning.syncIntervalMs}), so that every node learns of a death before any node forgets it; raise the first or lower the second`)
+    report(
+      (given.deadRememberedMs ?? given.syncIntervalMs ?? reader).at,
+      `tuning.dead_remembered_ms (${tuning.deadRememberedMs}) must be at least ${SYNCS_PER_REMEMBERED_MIN} times tuning.sync_interval_ms (${tuning.syncIntervalMs}), so that every node learns of a death before any node forgets it; raise the first or lower the second`
+    )
   }
   return tuning
 }

@@ -1,4 +1,14 @@
-import { BUCKET_COUNT, PARTITION_ID_MAX, assert, toBucket, type Bucket, type BucketRange, type LogIndex, type PartitionId, type PeerId } from '../base/index.js'
+import {
+  BUCKET_COUNT,
+  PARTITION_ID_MAX,
+  assert,
+  toBucket,
+  type Bucket,
+  type BucketRange,
+  type LogIndex,
+  type PartitionId,
+  type PeerId
+} from '../base/index.js'
 
 /**
  * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's data. The other is empty,
@@ -87,18 +97,19 @@ const MAP_KEY = single(KEY_PREFIX.map)
 const SYSTEM_MAP_KEY = single(KEY_PREFIX.systemMap)
 const SIDES_KEY = single(KEY_PREFIX.sides)
 
-const dataPrefix = (isBack: boolean): number => isBack ? KEY_PREFIX.backData : KEY_PREFIX.data
+const dataPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backData : KEY_PREFIX.data)
 
 /** The first bytes of all data keys on one side of a bucket. `bucket` may be `BUCKET_COUNT`, which gives a key after all data of this side. */
-const bucketPrefix = (bucket: number, isBack: boolean): Buffer => Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
+const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
+  Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
 
 /** A prefix and a partition id. `partition` may be 2^32, which gives a key after all others with this prefix. */
-function numbered (prefix: number, partition: number): Buffer {
+function numbered(prefix: number, partition: number): Buffer {
   if (partition > PARTITION_ID_MAX) return Buffer.of(prefix + 1)
   return Buffer.of(prefix, partition >>> 24, (partition >>> 16) & 0xff, (partition >>> 8) & 0xff, partition & 0xff)
 }
 
-function withText (prefix: Buffer, text: string): Buffer {
+function withText(prefix: Buffer, text: string): Buffer {
   return Buffer.concat([prefix, Buffer.from(text, 'utf8')])
 }
 
@@ -116,10 +127,11 @@ export const replicaStateKey = (partition: PartitionId): Buffer => numbered(KEY_
 export const installingKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.installing, partition)
 export const retiredKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.retired, partition)
 export const draftKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.draft, partition)
-export const sessionKey = (partition: PartitionId, peer: PeerId): Buffer => withText(numbered(KEY_PREFIX.session, partition), peer)
+export const sessionKey = (partition: PartitionId, peer: PeerId): Buffer =>
+  withText(numbered(KEY_PREFIX.session, partition), peer)
 
 /** The key of the log record whose first entry has `firstIndex`. */
-export function logKey (partition: PartitionId, firstIndex: LogIndex): Buffer {
+export function logKey(partition: PartitionId, firstIndex: LogIndex): Buffer {
   const key = Buffer.allocUnsafe(13)
   key[0] = KEY_PREFIX.log
   key.writeUInt32BE(partition, 1)
@@ -128,7 +140,7 @@ export function logKey (partition: PartitionId, firstIndex: LogIndex): Buffer {
   return key
 }
 
-function sequenced (prefix: number, sequence: number): Buffer {
+function sequenced(prefix: number, sequence: number): Buffer {
   const key = Buffer.alloc(9, prefix)
   key.writeBigUInt64BE(BigInt(sequence), 1)
   return key
@@ -137,10 +149,13 @@ function sequenced (prefix: number, sequence: number): Buffer {
 export const watchedKey = (): Buffer => single(KEY_PREFIX.watched)
 export const historyLabelKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyLabel, sequence)
 export const historyChangesKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyChanges, sequence)
-export const historyChangesRange = (): KeyRange => ({ from: single(KEY_PREFIX.historyChanges), to: single(KEY_PREFIX.historyChanges + 1) })
+export const historyChangesRange = (): KeyRange => ({
+  from: single(KEY_PREFIX.historyChanges),
+  to: single(KEY_PREFIX.historyChanges + 1)
+})
 
 /** The key under which a client's key is stored on one side of its bucket. */
-export function dataKey (bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
+export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
   const stored = Buffer.allocUnsafe(DATA_KEY_OVERHEAD_BYTES + key.length)
   stored[0] = dataPrefix(isBack)
   stored[1] = bucket >>> 8
@@ -153,7 +168,7 @@ export function dataKey (bucket: Bucket, key: Uint8Array, isBack = false): Buffe
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
 
 /** Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides. */
-export function dataKeyOn (isBack: boolean, key: Uint8Array): Uint8Array {
+export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
   const prefix = dataPrefix(isBack)
   if (key[0] === prefix) return key
   const moved = Buffer.from(key)
@@ -177,18 +192,20 @@ export const recordRanges = (): readonly KeyRange[] => [
 export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
 
 /** The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the whole log. */
-export function logRange (partition: PartitionId, from?: LogIndex): KeyRange {
+export function logRange(partition: PartitionId, from?: LogIndex): KeyRange {
   return {
     from: from === undefined ? numbered(KEY_PREFIX.log, partition) : logKey(partition, from),
     to: numbered(KEY_PREFIX.log, partition + 1)
   }
 }
 
-export const sessionRange = (partition: PartitionId): KeyRange =>
-  ({ from: numbered(KEY_PREFIX.session, partition), to: numbered(KEY_PREFIX.session, partition + 1) })
+export const sessionRange = (partition: PartitionId): KeyRange => ({
+  from: numbered(KEY_PREFIX.session, partition),
+  to: numbered(KEY_PREFIX.session, partition + 1)
+})
 
 /** One side of the buckets `first` to `last`, both included. */
-export function dataRange ({ first, last }: BucketRange, isBack = false): KeyRange {
+export function dataRange({ first, last }: BucketRange, isBack = false): KeyRange {
   assert(first <= last && last < BUCKET_COUNT, `an invalid bucket range: ${first} to ${last}`)
   return { from: bucketPrefix(first, isBack), to: bucketPrefix(last + 1, isBack) }
 }

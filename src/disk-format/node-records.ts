@@ -1,12 +1,35 @@
 import {
-  DecodeError, LINEAGE_MARK_COUNT_MAX, assert, toBatchNumber, toGeneration, toIncarnation, type BatchNumber, type ClusterId, type Generation,
-  type Incarnation, type Lineage, type LineageMark,
-  type MemberId, type Multiaddr, type NodeName, type PeerId, type Reader
+  DecodeError,
+  LINEAGE_MARK_COUNT_MAX,
+  assert,
+  toBatchNumber,
+  toGeneration,
+  toIncarnation,
+  type BatchNumber,
+  type ClusterId,
+  type Generation,
+  type Incarnation,
+  type Lineage,
+  type LineageMark,
+  type MemberId,
+  type Multiaddr,
+  type NodeName,
+  type PeerId,
+  type Reader
 } from '../base/index.js'
 import { readSettingEdit, writeSettingEdits } from '../../protocols/cluster/index.js'
 import type { SettingEdit } from '../../protocols/cluster/index.js'
 import { batchKey, foundingKey, levelKey, nodeKey, peerKey } from './key-layout.js'
-import { decodeWithChecksum, encodeWithChecksum, readClusterId, readMemberId, readNodeName, readOneNumber, readPeerId, required } from './record-codec.js'
+import {
+  decodeWithChecksum,
+  encodeWithChecksum,
+  readClusterId,
+  readMemberId,
+  readNodeName,
+  readOneNumber,
+  readPeerId,
+  required
+} from './record-codec.js'
 
 /** The size limit of `NodeRecord.configuration`, in bytes of UTF-8. */
 export const CONFIGURATION_BYTES_MAX = 1024 * 1024
@@ -48,8 +71,11 @@ export interface NodeRecord {
   readonly isNewcomer: boolean
 }
 
-export function encodeNodeRecord (record: NodeRecord): Buffer {
-  assert(Buffer.byteLength(record.configuration) <= CONFIGURATION_BYTES_MAX, 'the cluster section of the configuration file is too long')
+export function encodeNodeRecord(record: NodeRecord): Buffer {
+  assert(
+    Buffer.byteLength(record.configuration) <= CONFIGURATION_BYTES_MAX,
+    'the cluster section of the configuration file is too long'
+  )
   return encodeWithChecksum(nodeKey(), (writer) => {
     writer.string(1, record.name).string(2, record.peer).uint(3, record.generation).string(4, record.configuration)
     if (record.clusterId !== undefined) writer.string(5, record.clusterId)
@@ -64,7 +90,7 @@ export function encodeNodeRecord (record: NodeRecord): Buffer {
 }
 
 /** @throws {DecodeError} */
-export function decodeNodeRecord (record: Uint8Array): NodeRecord {
+export function decodeNodeRecord(record: Uint8Array): NodeRecord {
   return decodeWithChecksum(nodeKey(), record, (reader) => {
     let name: NodeName | undefined
     let peer: PeerId | undefined
@@ -80,19 +106,44 @@ export function decodeNodeRecord (record: Uint8Array): NodeRecord {
     const edits: SettingEdit[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
-        case 1: name = readNodeName(reader); break
-        case 2: peer = readPeerId(reader); break
-        case 3: generation = toGeneration(reader.uint()); break
-        case 4: configuration = reader.string(CONFIGURATION_BYTES_MAX); break
-        case 5: clusterId = readClusterId(reader); break
-        case 6: memberId = readMemberId(reader); break
-        case 7: promiseMs = reader.uint(); break
-        case 8: length = reader.uint(); break
-        case 9: marks.push(reader.uint()); break
-        case 10: unrecognisedSince = toBatchNumber(reader.uint()); break
-        case 11: isNewcomer = reader.uint() === 1; break
-        case 12: readSettingEdit(reader.message(), edits); break
-        default: reader.skip()
+        case 1:
+          name = readNodeName(reader)
+          break
+        case 2:
+          peer = readPeerId(reader)
+          break
+        case 3:
+          generation = toGeneration(reader.uint())
+          break
+        case 4:
+          configuration = reader.string(CONFIGURATION_BYTES_MAX)
+          break
+        case 5:
+          clusterId = readClusterId(reader)
+          break
+        case 6:
+          memberId = readMemberId(reader)
+          break
+        case 7:
+          promiseMs = reader.uint()
+          break
+        case 8:
+          length = reader.uint()
+          break
+        case 9:
+          marks.push(reader.uint())
+          break
+        case 10:
+          unrecognisedSince = toBatchNumber(reader.uint())
+          break
+        case 11:
+          isNewcomer = reader.uint() === 1
+          break
+        case 12:
+          readSettingEdit(reader.message(), edits)
+          break
+        default:
+          reader.skip()
       }
     }
     if (marks.length !== Math.min(length, LINEAGE_MARK_COUNT_MAX)) throw new DecodeError('a lineage without its marks')
@@ -112,18 +163,22 @@ export function decodeNodeRecord (record: Uint8Array): NodeRecord {
   })
 }
 
-export function encodeBatchNumber (batch: BatchNumber): Buffer {
-  return encodeWithChecksum(batchKey(), (writer) => { writer.uint(1, batch) })
+export function encodeBatchNumber(batch: BatchNumber): Buffer {
+  return encodeWithChecksum(batchKey(), (writer) => {
+    writer.uint(1, batch)
+  })
 }
 
 /** @throws {DecodeError} */
-export function decodeBatchNumber (record: Uint8Array): BatchNumber {
+export function decodeBatchNumber(record: Uint8Array): BatchNumber {
   return decodeWithChecksum(batchKey(), record, (reader) => toBatchNumber(readOneNumber(reader)))
 }
 
 /** Encodes the level of commands that a version must know to start on this disk. */
-export function encodeLevel (level: number): Buffer {
-  return encodeWithChecksum(levelKey(), (writer) => { writer.uint(1, level) })
+export function encodeLevel(level: number): Buffer {
+  return encodeWithChecksum(levelKey(), (writer) => {
+    writer.uint(1, level)
+  })
 }
 
 /** @throws {DecodeError} */
@@ -139,7 +194,7 @@ export interface FoundingRecord {
   readonly contender: ClusterId | undefined
 }
 
-export function encodeFoundingRecord (record: FoundingRecord): Buffer {
+export function encodeFoundingRecord(record: FoundingRecord): Buffer {
   return encodeWithChecksum(foundingKey(), (writer) => {
     if (record.proposed !== undefined) writer.string(1, record.proposed)
     if (record.accepted !== undefined) writer.string(2, record.accepted)
@@ -148,17 +203,24 @@ export function encodeFoundingRecord (record: FoundingRecord): Buffer {
 }
 
 /** @throws {DecodeError} */
-export function decodeFoundingRecord (record: Uint8Array): FoundingRecord {
+export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
   return decodeWithChecksum(foundingKey(), record, (reader) => {
     let proposed: ClusterId | undefined
     let accepted: ClusterId | undefined
     let contender: ClusterId | undefined
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
-        case 1: proposed = readClusterId(reader); break
-        case 2: accepted = readClusterId(reader); break
-        case 3: contender = readClusterId(reader); break
-        default: reader.skip()
+        case 1:
+          proposed = readClusterId(reader)
+          break
+        case 2:
+          accepted = readClusterId(reader)
+          break
+        case 3:
+          contender = readClusterId(reader)
+          break
+        default:
+          reader.skip()
       }
     }
     return { proposed, accepted, contender }
@@ -186,11 +248,12 @@ export interface KnownPeerRecord {
 }
 
 /** Encodes the record of a peer. Addresses that are too long or exceed the maximum number are left out: the peer will announce them again. */
-export function encodeKnownPeer (peer: PeerId, record: KnownPeerRecord): Buffer {
+export function encodeKnownPeer(peer: PeerId, record: KnownPeerRecord): Buffer {
   return encodeWithChecksum(peerKey(peer), (writer) => {
     writer.string(1, record.name).uint(2, record.generation).uint(3, record.heardBatch)
     writer.string(4, Buffer.byteLength(record.http) <= ADDRESS_BYTES_MAX ? record.http : '')
-    for (const multiaddr of record.multiaddrs.filter(isRememberedAddress).slice(0, KNOWN_ADDRESS_COUNT_MAX)) writer.string(5, multiaddr)
+    for (const multiaddr of record.multiaddrs.filter(isRememberedAddress).slice(0, KNOWN_ADDRESS_COUNT_MAX))
+      writer.string(5, multiaddr)
     writer.uint(6, record.incarnation).bool(7, record.left).bytes(8, record.signature)
     if (record.mark !== undefined) writer.uint(9, record.mark.position).uint(10, record.mark.mark)
     if (record.rolledBack !== undefined) writer.uint(11, record.rolledBack.position).uint(12, record.rolledBack.mark)
@@ -198,7 +261,7 @@ export function encodeKnownPeer (peer: PeerId, record: KnownPeerRecord): Buffer 
 }
 
 /** @throws {DecodeError} */
-export function decodeKnownPeer (peer: PeerId, record: Uint8Array): KnownPeerRecord {
+export function decodeKnownPeer(peer: PeerId, record: Uint8Array): KnownPeerRecord {
   return decodeWithChecksum(peerKey(peer), record, (reader) => {
     let name: NodeName | undefined
     let generation: Generation | undefined
@@ -214,19 +277,44 @@ export function decodeKnownPeer (peer: PeerId, record: Uint8Array): KnownPeerRec
     const multiaddrs: Multiaddr[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
-        case 1: name = readNodeName(reader); break
-        case 2: generation = toGeneration(reader.uint()); break
-        case 3: heardBatch = toBatchNumber(reader.uint()); break
-        case 4: http = reader.string(ADDRESS_BYTES_MAX); break
-        case 5: multiaddrs.push(readAddress(reader, multiaddrs.length)); break
-        case 6: incarnation = toIncarnation(reader.uint()); break
-        case 7: left = reader.bool(); break
-        case 8: signature = new Uint8Array(reader.bytes(SIGNATURE_BYTES_MAX)); break
-        case 9: position = reader.uint(); break
-        case 10: mark = reader.uint(); break
-        case 11: rolledBackPosition = reader.uint(); break
-        case 12: rolledBackMark = reader.uint(); break
-        default: reader.skip()
+        case 1:
+          name = readNodeName(reader)
+          break
+        case 2:
+          generation = toGeneration(reader.uint())
+          break
+        case 3:
+          heardBatch = toBatchNumber(reader.uint())
+          break
+        case 4:
+          http = reader.string(ADDRESS_BYTES_MAX)
+          break
+        case 5:
+          multiaddrs.push(readAddress(reader, multiaddrs.length))
+          break
+        case 6:
+          incarnation = toIncarnation(reader.uint())
+          break
+        case 7:
+          left = reader.bool()
+          break
+        case 8:
+          signature = new Uint8Array(reader.bytes(SIGNATURE_BYTES_MAX))
+          break
+        case 9:
+          position = reader.uint()
+          break
+        case 10:
+          mark = reader.uint()
+          break
+        case 11:
+          rolledBackPosition = reader.uint()
+          break
+        case 12:
+          rolledBackMark = reader.uint()
+          break
+        default:
+          reader.skip()
       }
     }
     return {
@@ -244,9 +332,10 @@ export function decodeKnownPeer (peer: PeerId, record: Uint8Array): KnownPeerRec
   })
 }
 
-const isRememberedAddress = (text: string): boolean => text.startsWith('/') && Buffer.byteLength(text) <= ADDRESS_BYTES_MAX
+const isRememberedAddress = (text: string): boolean =>
+  text.startsWith('/') && Buffer.byteLength(text) <= ADDRESS_BYTES_MAX
 
-function readAddress (reader: Reader, count: number): Multiaddr {
+function readAddress(reader: Reader, count: number): Multiaddr {
   if (count >= KNOWN_ADDRESS_COUNT_MAX) throw new DecodeError(`more than ${KNOWN_ADDRESS_COUNT_MAX} addresses`)
   const text = reader.string(ADDRESS_BYTES_MAX)
   if (!isRememberedAddress(text)) throw new DecodeError(`not a multiaddr: ${text}`)

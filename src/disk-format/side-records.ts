@@ -11,7 +11,7 @@ export interface SideRun extends BucketRange {
 }
 
 /** Divides a range of buckets into runs with the same side. */
-export function sideRuns ({ first, last }: BucketRange, sides: Sides): readonly SideRun[] {
+export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly SideRun[] {
   const runs: SideRun[] = []
   let from = first
   for (let bucket: number = first; bucket <= last; bucket++) {
@@ -23,14 +23,14 @@ export function sideRuns ({ first, last }: BucketRange, sides: Sides): readonly 
 }
 
 /** Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which then switch sides. */
-export function encodeSides (sides: Sides): Buffer {
+export function encodeSides(sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
     for (const { first, last, isBack } of sideRuns(ALL_BUCKETS, sides)) if (isBack) writer.uint(1, first).uint(2, last)
   })
 }
 
 /** @throws {DecodeError} */
-export function decodeSides (record: Uint8Array): Sides {
+export function decodeSides(record: Uint8Array): Sides {
   return decodeWithChecksum(sidesKey(), record, (reader) => {
     const sides = new Array<boolean>(BUCKET_COUNT).fill(false)
     let first = 0
@@ -54,12 +54,14 @@ export interface DraftRecord {
  * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits before the spare side has been
  * emptied, the node empties that side after the restart.
  */
-export function encodeDraft (partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {
-  return encodeWithChecksum(draftKey(partition), (writer) => { writer.uint(1, range.first).uint(2, range.last).uint(3, Number(isReplaced)) })
+export function encodeDraft(partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {
+  return encodeWithChecksum(draftKey(partition), (writer) => {
+    writer.uint(1, range.first).uint(2, range.last).uint(3, Number(isReplaced))
+  })
 }
 
 /** @throws {DecodeError} */
-export function decodeDraft (partition: PartitionId, record: Uint8Array): DraftRecord {
+export function decodeDraft(partition: PartitionId, record: Uint8Array): DraftRecord {
   return decodeWithChecksum(draftKey(partition), record, (reader) => {
     const numbers = [0, 0, 0, 0]
     for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -72,7 +74,7 @@ export function decodeDraft (partition: PartitionId, record: Uint8Array): DraftR
   })
 }
 
-function bucketFrom (number: number): Bucket {
+function bucketFrom(number: number): Bucket {
   if (number >= BUCKET_COUNT) throw new DecodeError(`there is no bucket ${number}`)
   return toBucket(number)
 }

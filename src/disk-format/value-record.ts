@@ -16,10 +16,17 @@ const FORMAT_EXPIRING = 1
 const EXPIRY_BYTES = 6
 
 /** Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ expiry(6, if any) ‖ value, with one allocation. `key` is the storage key of the record. */
-export function encodeValueRecord (key: Uint8Array, revision: Revision, value: Uint8Array, expiresAtMs?: number): Buffer {
+export function encodeValueRecord(
+  key: Uint8Array,
+  revision: Revision,
+  value: Uint8Array,
+  expiresAtMs?: number
+): Buffer {
   let revisionSize = 1
   for (let rest: number = revision; rest >= 0x80; rest = Math.floor(rest / 0x80)) revisionSize++
-  const record = Buffer.allocUnsafe(CHECKSUM_BYTES + 1 + revisionSize + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) + value.length)
+  const record = Buffer.allocUnsafe(
+    CHECKSUM_BYTES + 1 + revisionSize + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) + value.length
+  )
   record[CHECKSUM_BYTES] = expiresAtMs === undefined ? FORMAT_PLAIN : FORMAT_EXPIRING
   let at = CHECKSUM_BYTES + 1
   let rest: number = revision
@@ -31,26 +38,32 @@ export function encodeValueRecord (key: Uint8Array, revision: Revision, value: U
 }
 
 /** The same record in two parts, of which the second is `value` itself. */
-export function valueRecordParts (key: Uint8Array, revision: Revision, value: Uint8Array, expiresAtMs?: number): Uint8Array[] {
+export function valueRecordParts(
+  key: Uint8Array,
+  revision: Revision,
+  value: Uint8Array,
+  expiresAtMs?: number
+): Uint8Array[] {
   return extendChecksum(encodeValueRecord(key, revision, value.subarray(0, 0), expiresAtMs), [value])
 }
 
 /** Divides an encoded record as `valueRecordParts` does, if its value has at least `bytesMin`. @throws {DecodeError} */
-export function dividedValueRecord (key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
+export function dividedValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
   const { value } = decodeValueHead(key, record)
   return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]
 }
 
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
-export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRecord {
+export function decodeValueRecord(key: Uint8Array, record: Uint8Array): ValueRecord {
   verifyChecksum(key, record)
   return decodeValueHead(key, record)
 }
 
 /** Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty. @throws {DecodeError} */
-export function decodeValueHead (key: Uint8Array, record: Uint8Array): ValueRecord {
+export function decodeValueHead(key: Uint8Array, record: Uint8Array): ValueRecord {
   const format = record[CHECKSUM_BYTES]
-  if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING) throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
+  if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING)
+    throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
   let revision = 0
   let scale = 1
   let at = CHECKSUM_BYTES + 1
@@ -58,7 +71,8 @@ export function decodeValueHead (key: Uint8Array, record: Uint8Array): ValueReco
     const byte = record[at++]
     if (byte === undefined) throw new DecodeError(`${describeKey(key)}: truncated revision`)
     revision += (byte & 0x7f) * scale
-    if (revision > Number.MAX_SAFE_INTEGER || at > CHECKSUM_BYTES + 9) throw new DecodeError(`${describeKey(key)}: the revision is beyond 2^53`)
+    if (revision > Number.MAX_SAFE_INTEGER || at > CHECKSUM_BYTES + 9)
+      throw new DecodeError(`${describeKey(key)}: the revision is beyond 2^53`)
     if (byte < 0x80) break
     scale *= 0x80
   }

@@ -5,7 +5,21 @@ import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
 import { WATCH_PATH } from './paths.js'
-import { type CommonHeaders, type FailOptions, type Header, type Reply, answersOverloaded, bodiesOverloaded, errorHeaders, jsonHeaders, logUnexpected, noHeaders, readJsonHeaders, requestsOverloaded, unexpected } from './reply.js'
+import {
+  type CommonHeaders,
+  type FailOptions,
+  type Header,
+  type Reply,
+  answersOverloaded,
+  bodiesOverloaded,
+  errorHeaders,
+  jsonHeaders,
+  logUnexpected,
+  noHeaders,
+  readJsonHeaders,
+  requestsOverloaded,
+  unexpected
+} from './reply.js'
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './request-order.js'
 import type { HeaderName } from './fast/head.js'
@@ -66,7 +80,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   #whenSettled: Array<() => void> | undefined
 
   /** @param readAtMs the time at which the request was read, by `performance.now()` */
-  constructor (method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
+  constructor(method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
     this.method = method
     this.path = path
     this.isSafe = method === 'POST' ? path === WATCH_PATH : method !== 'PUT' && method !== 'DELETE'
@@ -78,10 +92,10 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     connection.order.enter(this)
   }
 
-  abstract header (name: HeaderName): string | undefined
+  abstract header(name: HeaderName): string | undefined
 
   /** Whether the request has this header more than once. `header` then joins the values with commas. */
-  abstract isRepeated (name: HeaderName): boolean
+  abstract isRepeated(name: HeaderName): boolean
 
   /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
   abstract readonly hasTerms: boolean
@@ -89,28 +103,28 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   abstract readonly isForwarded: boolean
 
   /** Calls `use` with the whole body, unless the request is answered with an error first, for example because the body exceeds `sizeBytesMax`. */
-  abstract withBody (sizeBytesMax: number, use: (body: Buffer) => void): void
+  abstract withBody(sizeBytesMax: number, use: (body: Buffer) => void): void
 
   /** The request's target, for the log. */
-  protected abstract get url (): string
+  protected abstract get url(): string
 
   /** Sends the answer after the answers to earlier requests. If `answer` is undefined, there is nothing to send. */
-  protected abstract send (answer: Answer | undefined): void
+  protected abstract send(answer: Answer | undefined): void
 
   /** Whether the exchange is answered or abandoned. */
-  get settled (): boolean {
+  get settled(): boolean {
     return this.#settled
   }
 
-  get clientAddress (): string | undefined {
+  get clientAddress(): string | undefined {
     return this.connection.caller.address
   }
 
-  get caller (): Caller {
+  get caller(): Caller {
     return this.connection.caller
   }
 
-  countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined {
+  countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined {
     const { slot } = this.connection
     const problem = slot.assign(this.principal)
     this.isSurplus = problem !== undefined && slot.isAnonymous
@@ -119,14 +133,17 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     return hasRate ? slot.countRequest(this.#readAtMs) : undefined
   }
 
-  addHeaders (...headers: Header[]): void {
-    this.#moreHeaders = [...this.#moreHeaders ?? [], ...headers]
+  addHeaders(...headers: Header[]): void {
+    this.#moreHeaders = [...(this.#moreHeaders ?? []), ...headers]
   }
 
   /** Does the work for the request, unless middleware refuses it. */
-  begin (work: () => void): void {
+  begin(work: () => void): void {
     try {
-      if (this.hasTerms && this.header('x-timing') !== undefined) this.onTrace = (trace) => { this.#trace = trace }
+      if (this.hasTerms && this.header('x-timing') !== undefined)
+        this.onTrace = (trace) => {
+          this.#trace = trace
+        }
       const refusal = this.shared.middleware.refusal(this)
       if (refusal === undefined) work()
       else this.fail(refusal)
@@ -139,7 +156,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * Counts bytes of the body against the limit until the exchange is settled.
    * @returns false if the limit is exceeded; the request has then been answered with an error
    */
-  reserveBodyBytes (sizeBytes: number): boolean {
+  reserveBodyBytes(sizeBytes: number): boolean {
     if (!this.shared.bodies.take(this.client, sizeBytes)) {
       this.fail(bodiesOverloaded)
       return false
@@ -149,13 +166,13 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /** Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its body. */
-  releaseBody (): void {
+  releaseBody(): void {
     this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
     this.#releasedBodyBytes = this.bodyBytes
   }
 
   /** Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a limit of its own. */
-  releaseRequest (): void {
+  releaseRequest(): void {
     if (this.#holdsRequest) this.shared.gate.limits.requests.release(this.client, 1)
     this.#holdsRequest = false
   }
@@ -164,7 +181,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`).
    * A request on keys is answered with an error instead if too many are waiting.
    */
-  runInOrder (key: Uint8Array | undefined, step: () => void): void {
+  runInOrder(key: Uint8Array | undefined, step: () => void): void {
     if (key !== undefined && !this.#settled) {
       this.#holdsRequest ||= this.shared.gate.limits.requests.take(this.client, 1)
       if (!this.#holdsRequest) return this.fail(requestsOverloaded)
@@ -176,7 +193,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and answered with 500.
    * A failed assertion is then thrown again, which stops the process.
    */
-  run (step: () => void): void {
+  run(step: () => void): void {
     try {
       step()
     } catch (thrown) {
@@ -185,12 +202,16 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /** Wraps `give`, which sends the node's answer: an exception in it is logged and answered with 500. */
-  awaitAnswer<Given> (give: (given: Given) => void): (given: Given) => void {
-    return (given) => { this.run(() => { give(given) }) }
+  awaitAnswer<Given>(give: (given: Given) => void): (given: Given) => void {
+    return (given) => {
+      this.run(() => {
+        give(given)
+      })
+    }
   }
 
   /** Calls `cleanUp` once the exchange is answered or abandoned, or now if it already is. */
-  whenSettled (cleanUp: () => void): void {
+  whenSettled(cleanUp: () => void): void {
     if (this.#settled) cleanUp()
     else (this.#whenSettled ??= []).push(cleanUp)
   }
@@ -200,7 +221,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * @param cancel called if the connection closes; it should stop the work for the request
    * @param shorten called if the client has only closed its sending side and may still read; it should make the answer come sooner
    */
-  whenDisconnected (cancel: () => void, shorten: () => void): void {
+  whenDisconnected(cancel: () => void, shorten: () => void): void {
     const { onClose, onEnd, socket } = this.connection
     const disconnect = (): void => {
       this.abandon()
@@ -217,7 +238,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
-  writeAnswer<Form, Given> (write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
+  writeAnswer<Form, Given>(write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
     try {
       write(this, form, given)
     } catch (thrown) {
@@ -226,16 +247,16 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /** Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has written has to ask first. */
-  hasAnswerRoom (sizeBytes: number): boolean {
+  hasAnswerRoom(sizeBytes: number): boolean {
     const { answers } = this.shared
     return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasRoom(this.client, sizeBytes)
   }
 
-  succeedJson (text: string): void {
+  succeedJson(text: string): void {
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  succeed (body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = [], status = 200): void {
+  succeed(body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = [], status = 200): void {
     if (this.#settled) return
     const { connection, shared } = this
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
@@ -249,31 +270,38 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.#settle(status, sizeBytes, { status, common, headers, body, bodyBytes: sizeBytes, large })
   }
 
-  succeedEmpty (headers: Header[], status = 204): void {
+  succeedEmpty(headers: Header[], status = 204): void {
     if (this.#settled) return
     this.outcome = 'done'
     this.#settle(status, 0, { status, common: noHeaders, headers, body: '', bodyBytes: 0, large: undefined })
   }
 
-  fail (detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
+  fail(detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
     if (this.#settled) return
     const status = statusByCode[detail.code]
     this.outcome = detail.code
     const bodyBytes = Buffer.byteLength(text)
-    this.#settle(status, bodyBytes, { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, bodyBytes, large: undefined })
+    this.#settle(status, bodyBytes, {
+      status,
+      common: noHeaders,
+      headers: errorHeaders(detail, text, more),
+      body: text,
+      bodyBytes,
+      large: undefined
+    })
   }
 
   /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this `status` itself. */
-  abandon (status = CLIENT_GONE): void {
+  abandon(status = CLIENT_GONE): void {
     this.#settle(status, this.answerBytes, undefined)
   }
 
   /** The headers that middleware has added. */
-  protected get moreHeaders (): readonly Header[] {
+  protected get moreHeaders(): readonly Header[] {
     return this.#moreHeaders ?? []
   }
 
-  #settle (status: number, answerBytes: number, answer: Answer | undefined): void {
+  #settle(status: number, answerBytes: number, answer: Answer | undefined): void {
     if (this.#settled) return
     this.#settled = true
     this.status = this.connection.socket.destroyed ? CLIENT_GONE : status
@@ -293,7 +321,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.connection.order.leave(this)
   }
 
-  #failed (thrown: unknown): void {
+  #failed(thrown: unknown): void {
     logUnexpected(this.shared.log, thrown, this.method, this.url)
     if (this.#settled) this.connection.socket.destroy()
     else this.fail(unexpected)

@@ -16,10 +16,10 @@ const WAIT_MS_MAX = 5000
 
 /** The part of a request that the queue controls. */
 export interface PausableBody {
-  pause (): unknown
-  resume (): unknown
+  pause(): unknown
+  resume(): unknown
   /** How many bytes of the body have been read. */
-  readBytes (): number
+  readBytes(): number
 }
 
 /** Calls the given callback after `ms` ms. Returns a function that cancels the call. */
@@ -28,7 +28,9 @@ export type After = (ms: number, body: () => void) => () => void
 /** Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because this process was busy. */
 const afterByTimer: After = (ms, body) => {
   let immediate: NodeJS.Immediate | undefined
-  const timer = setTimeout(() => { immediate = setImmediate(body) }, ms)
+  const timer = setTimeout(() => {
+    immediate = setImmediate(body)
+  }, ms)
   return () => {
     clearTimeout(timer)
     clearImmediate(immediate)
@@ -55,7 +57,7 @@ export class BodyQueue {
   #placedBytes = 0
 
   /** @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A lone body can exceed it */
-  constructor (sizeBytesMax: number, after = afterByTimer) {
+  constructor(sizeBytesMax: number, after = afterByTimer) {
     this.#sizeBytesMax = sizeBytesMax
     this.#after = after
   }
@@ -66,7 +68,7 @@ export class BodyQueue {
    * @param refuse answers the request with an error. It is called if too many bodies are waiting, or if this one has waited too long
    * @returns a function to call once the request is answered, or undefined if the body has not entered the queue
    */
-  enter (body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
+  enter(body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
     if (!(sizeBytes > SMALL_BYTES)) return undefined
     if (this.#waiting.size * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
       refuse()
@@ -76,10 +78,12 @@ export class BodyQueue {
     body.pause()
     this.#waiting.add(entry)
     this.#admit()
-    return () => { this.#leave(entry) }
+    return () => {
+      this.#leave(entry)
+    }
   }
 
-  #admit (): void {
+  #admit(): void {
     for (const entry of this.#waiting) {
       if (this.#placedBytes > 0 && this.#placedBytes + entry.sizeBytes > this.#sizeBytesMax) return
       this.#waiting.delete(entry)
@@ -92,7 +96,7 @@ export class BodyQueue {
   }
 
   /** Takes the place away after `leftMs`, or sooner if the body stops arriving. */
-  #watch (entry: Entry, leftMs: number): void {
+  #watch(entry: Entry, leftMs: number): void {
     const beforeBytes = entry.body.readBytes()
     entry.cancelTimer = this.#after(PROGRESS_MS, () => {
       const readBytes = entry.body.readBytes()
@@ -102,7 +106,7 @@ export class BodyQueue {
     })
   }
 
-  #leave (entry: Entry): void {
+  #leave(entry: Entry): void {
     entry.cancelTimer()
     if (this.#waiting.delete(entry)) entry.body.resume()
     if (entry.hasPlace) this.#placedBytes -= entry.sizeBytes

@@ -13,12 +13,12 @@ const OVERHEAD_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 1024, j
 const ESCAPED_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 6, multipart: 1 }
 
 /** The limit for a body that sets one key. The largest key and value fit, even if every byte is escaped. */
-export function setBodyBytesMax (format: BodyFormat): number {
+export function setBodyBytesMax(format: BodyFormat): number {
   return (KEY_BYTES_MAX + VALUE_BYTES_MAX) * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
 }
 
 /** The limit for a body that only has a key. */
-export function keyBodyBytesMax (format: BodyFormat): number {
+export function keyBodyBytesMax(format: BodyFormat): number {
   return KEY_BYTES_MAX * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
 }
 
@@ -27,12 +27,12 @@ interface BodyOwner {
   readonly request: IncomingMessage
   readonly shared: HttpShared
   readonly settled: boolean
-  continueBody (): void
-  queueBody (): boolean
-  refuseBody (sizeBytesMax: number): void
-  reserveBodyBytes (sizeBytes: number): boolean
-  run (step: () => void): void
-  abandon (): void
+  continueBody(): void
+  queueBody(): boolean
+  refuseBody(sizeBytesMax: number): void
+  reserveBodyBytes(sizeBytes: number): boolean
+  run(step: () => void): void
+  abandon(): void
 }
 
 /**
@@ -40,7 +40,7 @@ interface BodyOwner {
  * bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before anything is read; otherwise the received bytes are
  * counted. If the client closes the connection, the request is abandoned.
  */
-export function readBody (exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
+export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
   // Without a length this is NaN, which is not greater than anything.
   if (Number(request.headers['content-length']) > sizeBytesMax) {
@@ -70,17 +70,21 @@ export function readBody (exchange: BodyOwner, sizeBytesMax: number, done: (body
   request.on('end', () => {
     ended = true
     if (exchange.settled) return
-    exchange.run(() => { done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length)) })
+    exchange.run(() => {
+      done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length))
+    })
     body = undefined // these listeners live as long as the request, and a watch may last for days
   })
-  request.on('close', () => { if (!ended) exchange.abandon() })
+  request.on('close', () => {
+    if (!ended) exchange.abandon()
+  })
 }
 
 /**
  * Appends to a buffer that doubles when it is full. A list of chunks would cost a hundred bytes per chunk, and a hostile client can send
  * chunks of one byte.
  */
-function append (body: Buffer, length: number, chunk: Buffer): Buffer {
+function append(body: Buffer, length: number, chunk: Buffer): Buffer {
   const needed = length + chunk.length
   if (needed <= body.length) {
     chunk.copy(body, length)

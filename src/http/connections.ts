@@ -13,7 +13,7 @@ interface NewestRequest {
   readonly isComplete: boolean
   /** Whether the request has its answer. */
   readonly settled: boolean
-  abandon (status: number): void
+  abandon(status: number): void
 }
 
 /** The state of a client's connection. */
@@ -53,7 +53,7 @@ export interface Connection {
    * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last changed. A slow reader of a
    * stream with equal pages has the same number of unread bytes at each check.
    */
-  unreadAnswers: { readonly sizeBytes: number, readonly writtenBytes: number, readonly sinceMs: number } | undefined
+  unreadAnswers: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
   /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
@@ -78,7 +78,7 @@ const TCP_KEEPALIVE_DELAY_MS = 120_000
  * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on every new connection, because
  * they cost five system calls, and some clients open a connection for each request.
  */
-export function keepOpen (connection: Connection): void {
+export function keepOpen(connection: Connection): void {
   if (connection.isKept) return
   connection.isKept = true
   // `setNoDelay` turns off Nagle's algorithm, so that no answer waits for the TCP acknowledgement of the previous one.
@@ -95,12 +95,12 @@ export class Connections {
   /** The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been idle longest is at the end. */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
-  constructor (limits = new Limits()) {
+  constructor(limits = new Limits()) {
     this.#limits = limits
   }
 
   /** Registers a new connection until it closes. @param lastWords what its client is sent if it has to make room while it is anonymous */
-  open (socket: Socket, lastWords?: string): Connection {
+  open(socket: Socket, lastWords?: string): Connection {
     const caller = callerOf(socket)
     const slot = new Slot(this.#limits, caller, () => {
       if (lastWords !== undefined && socket.writable && socket.writableLength === 0) writeDirectly(socket, lastWords)
@@ -108,12 +108,32 @@ export class Connections {
       socket.destroy()
     })
     const connection: Connection = {
-      socket, caller, slot, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
+      socket,
+      caller,
+      slot,
+      requestCount: 0,
+      unansweredCount: 0,
+      newestRequest: undefined,
+      afterAnswer: undefined,
+      isKept: false,
+      closing: false,
+      isIdle: () => false,
+      bytesAnswered: 0,
+      bytesSeen: 0,
+      quietSinceMs: 0,
+      activeAtMs: performance.now(),
+      unreadAnswers: undefined,
+      largeAnswers: new Set(),
+      order: new RequestOrder(),
+      onClose: new Set(),
+      onEnd: new Set()
     }
     this.#bySocket.set(socket, connection)
     // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.
     socket.on('error', () => {})
-    socket.on('end', () => { for (const listener of connection.onEnd) listener() })
+    socket.on('end', () => {
+      for (const listener of connection.onEnd) listener()
+    })
     socket.on('close', () => {
       this.forget(connection)
       for (const listener of connection.onClose) listener()
@@ -122,30 +142,32 @@ export class Connections {
   }
 
   /** Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its handshake is overdue. */
-  openAtGate (socket: Socket): Connection {
+  openAtGate(socket: Socket): Connection {
     const connection = this.open(socket)
-    connection.isIdle = () => this.of(socket) === connection && (socket.bytesRead === 0 || performance.now() - connection.activeAtMs > FIRST_REQUEST_MS)
+    connection.isIdle = () =>
+      this.of(socket) === connection &&
+      (socket.bytesRead === 0 || performance.now() - connection.activeAtMs > FIRST_REQUEST_MS)
     return connection
   }
 
   /** The connection is closed, or belongs to another protocol from now on. */
-  forget (connection: Connection): void {
+  forget(connection: Connection): void {
     connection.slot.release()
     this.#bySocket.delete(connection.socket)
     this.#ending.delete(connection)
   }
 
-  get count (): number {
+  get count(): number {
     return this.#bySocket.size - this.#ending.size
   }
 
   /** The connection of a socket, or undefined once it is closed. */
-  of (socket: Duplex): Connection | undefined {
+  of(socket: Duplex): Connection | undefined {
     return this.#bySocket.get(socket)
   }
 
   /** Closes the connections that have been idle longest, until fewer than `count` are left or none is idle. Returns how many were closed. */
-  makeRoom (count: number): number {
+  makeRoom(count: number): number {
     let ended = 0
     for (; this.count >= count; ended++) {
       const longest = this.#longestIdle()
@@ -156,40 +178,41 @@ export class Connections {
   }
 
   /** Closes all idle connections. */
-  endAllIdle (): void {
+  endAllIdle(): void {
     for (const connection of this.#bySocket.values()) if (connection.isIdle()) this.endIdle(connection)
   }
 
   /** Whether new requests are ignored, because the server stops. */
-  get hasGivenUp (): boolean {
+  get hasGivenUp(): boolean {
     return this.#hasGivenUp
   }
 
   /** Closes all connections immediately, including those that node:http no longer manages after a CONNECT. */
-  destroyAll (): void {
+  destroyAll(): void {
     for (const { socket } of this.#bySocket.values()) socket.destroy()
   }
 
   /** Answers all pending requests with an error, because the server stops. */
-  giveUp (): void {
+  giveUp(): void {
     this.#hasGivenUp = true
     for (const { order } of this.#bySocket.values()) order.giveUp()
   }
 
   /** Closes an idle connection, unless the kernel holds a request that this process was too busy to read. */
-  endIdle (connection: Connection): void {
+  endIdle(connection: Connection): void {
     if (this.#ending.has(connection)) return
     const { socket } = connection
     const { bytesRead } = socket
     this.#ending.add(connection)
-    setImmediate(() => { // by then the event loop has read all input that had arrived
+    setImmediate(() => {
+      // by then the event loop has read all input that had arrived
       this.#ending.delete(connection)
       if (connection.isIdle() && socket.bytesRead === bytesRead) socket.destroy()
     })
   }
 
   /** Closes the connections of clients that have not read anything of their answers for `limitMs`. */
-  closeStalled (nowMs: number, limitMs: number): void {
+  closeStalled(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
       const { socket, unreadAnswers } = connection
       const sizeBytes = socket.writableLength
@@ -205,7 +228,7 @@ export class Connections {
    * bytes can be a line break, or the body of a refused request. Bytes count as stray after `limitMs` of silence, because the headers of a real
    * request would have timed out by then.
    */
-  forgetStrayBytes (nowMs: number, limitMs: number): void {
+  forgetStrayBytes(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
       const { bytesRead } = connection.socket
       if (connection.requestCount === 0 || connection.unansweredCount > 0 || bytesRead !== connection.bytesSeen) {
@@ -216,20 +239,30 @@ export class Connections {
   }
 
   /** Finds the connection that has been idle longest, or undefined if none is idle. */
-  #longestIdle (): Connection | undefined {
+  #longestIdle(): Connection | undefined {
     for (const isFresh of [false, true]) {
       if (isFresh) this.#findCandidates()
       for (let candidate = this.#candidates.pop(); candidate !== undefined; candidate = this.#candidates.pop()) {
         const [connection, activeAtMs] = candidate
-        if (connection.activeAtMs === activeAtMs && !connection.socket.destroyed && !this.#ending.has(connection) && connection.isIdle()) return connection
+        if (
+          connection.activeAtMs === activeAtMs &&
+          !connection.socket.destroyed &&
+          !this.#ending.has(connection) &&
+          connection.isIdle()
+        )
+          return connection
       }
     }
     return undefined
   }
 
-  #findCandidates (): void {
+  #findCandidates(): void {
     const beforeMs = performance.now() - FIRST_REQUEST_MS
-    const idle = [...this.#bySocket.values()].filter((connection) => connection.isIdle() && (connection.socket.bytesRead > 0 || connection.activeAtMs < beforeMs))
-    this.#candidates = idle.map((connection) => [connection, connection.activeAtMs] as const).sort(([, a], [, b]) => b - a)
+    const idle = [...this.#bySocket.values()].filter(
+      (connection) => connection.isIdle() && (connection.socket.bytesRead > 0 || connection.activeAtMs < beforeMs)
+    )
+    this.#candidates = idle
+      .map((connection) => [connection, connection.activeAtMs] as const)
+      .sort(([, a], [, b]) => b - a)
   }
 }

@@ -18,7 +18,7 @@ export interface GetRequest {
 }
 
 /** Parses the query of `/get`. */
-export function parseGet (query: Buffer, timeoutMsDefault: number): GetRequest | Refusal {
+export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | Refusal {
   const fields = parseForm(query, getQueryFields)
   if (fields instanceof Refusal) return fields
   const key = checkKey(fields[0])
@@ -38,7 +38,7 @@ export interface SetQuery {
 const EMPTY_SET_QUERY: SetQuery = {}
 
 /** Parses the query of `/set`. An empty one costs no allocation. */
-export function parseSetQuery (query: Buffer, timeoutMsDefault: number): SetQuery | Refusal {
+export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery | Refusal {
   if (query.length === 0) return EMPTY_SET_QUERY
   const fields = parseForm(query, setQueryFields)
   if (fields instanceof Refusal) return fields
@@ -49,16 +49,16 @@ export function parseSetQuery (query: Buffer, timeoutMsDefault: number): SetQuer
 }
 
 /** Parses the body of `/set`. */
-export function parseSet (body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | Refusal {
+export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | Refusal {
   return format === 'form' ? parseFormSet(body) : parseJsonSet(body)
 }
 
-function parseFormSet (body: Buffer): SetRequest | Refusal {
+function parseFormSet(body: Buffer): SetRequest | Refusal {
   return checkSet(parseForm(body, setFields))
 }
 
 /** Checks the fields of a request to `/set`, which must be in the order of `setFields`. */
-export function checkSet (fields: ReadonlyArray<Buffer | undefined> | Refusal): SetRequest | Refusal {
+export function checkSet(fields: ReadonlyArray<Buffer | undefined> | Refusal): SetRequest | Refusal {
   if (fields instanceof Refusal) return fields
   const key = checkKey(fields[0])
   if (key instanceof Refusal) return key

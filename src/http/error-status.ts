@@ -40,38 +40,43 @@ export const statusByCode = {
 } as const satisfies Record<KvErrorCode, number>
 
 /** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
-export function retryAfterSeconds (detail: KvErrorDetail): number | undefined {
+export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
   switch (detail.code) {
     case 'client_limited':
-    case 'overloaded': return Math.max(1, Math.ceil(detail.retryAfterSeconds))
+    case 'overloaded':
+      return Math.max(1, Math.ceil(detail.retryAfterSeconds))
     // An election takes a second or two (README.md, "Figures"), and so does a start or restart of a process.
     case 'no_quorum':
     case 'not_ready':
-    case 'stopping': return 1
+    case 'stopping':
+      return 1
     // An operator has to repair the disk first.
-    case 'storage_failed': return 10
-    default: return undefined
+    case 'storage_failed':
+      return 10
+    default:
+      return undefined
   }
 }
 
 const keyMissingText = text({ code: 'key_missing' })
 /** A flood of requests is refused with the same error again and again. */
-let last: { readonly detail: KvErrorDetail, readonly text: string } | undefined
+let last: { readonly detail: KvErrorDetail; readonly text: string } | undefined
 
 /** The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is unknown). */
-export function errorText (detail: KvErrorDetail): string {
+export function errorText(detail: KvErrorDetail): string {
   if (detail.code === 'key_missing') return keyMissingText
   if (detail !== last?.detail) last = { detail, text: text(detail) }
   return last.text
 }
 
 /** The object under `error` in the body of an error. */
-export function errorObject (detail: KvErrorDetail): { code: KvErrorCode, message: string, outcome: string } {
+export function errorObject(detail: KvErrorDetail): { code: KvErrorCode; message: string; outcome: string } {
   return { code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code] }
 }
 
-function text (detail: KvErrorDetail): string {
+function text(detail: KvErrorDetail): string {
   const error = errorObject(detail)
-  if (detail.code === 'condition_failed') return JSON.stringify({ error, check: detail.check, revision: detail.revision })
+  if (detail.code === 'condition_failed')
+    return JSON.stringify({ error, check: detail.check, revision: detail.revision })
   return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
 }

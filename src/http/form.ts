@@ -34,7 +34,7 @@ export interface FormFields {
   readonly nameBytes: readonly Buffer[]
 }
 
-export function formFields (...names: string[]): FormFields {
+export function formFields(...names: string[]): FormFields {
   return { names, nameBytes: names.map((name) => Buffer.from(name)) }
 }
 
@@ -43,9 +43,14 @@ export function formFields (...names: string[]): FormFields {
  * time is linear in the size of `form`.
  * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come again
  */
-export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (name: string, value: Buffer) => boolean): Array<Buffer | undefined> | Refusal {
+export function parseForm(
+  form: Buffer,
+  fields: FormFields,
+  takeRepeatable?: (name: string, value: Buffer) => boolean
+): Array<Buffer | undefined> | Refusal {
   // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid form.
-  if (form[0] === OPENING_BRACE) return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
+  if (form[0] === OPENING_BRACE)
+    return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
   const values: Array<Buffer | undefined> = []
   for (let index = 0; index < fields.names.length; index++) values.push(undefined)
   let end = 0
@@ -56,12 +61,13 @@ export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (n
     if (end < 0) end = form.length
     if (end === start) continue
     const equals = indexOf(form, EQUALS, start)
-    if (equals < 0 || equals >= end) return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
+    if (equals < 0 || equals >= end)
+      return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
     const index = findField(form, start, equals, fields)
     if (index instanceof Refusal) return index
     const name = fields.names[index] as string
     if (values[index] !== undefined) return badRequest(name, 'comes twice')
-    const raw = viewOf(memory ??= form.buffer, form.byteOffset + equals + 1, end - equals - 1)
+    const raw = viewOf((memory ??= form.buffer), form.byteOffset + equals + 1, end - equals - 1)
     const value = plainEnd === end ? raw : unescapeForm(raw, name)
     if (value instanceof Refusal) return value
     if (takeRepeatable?.(name, value) !== true) values[index] = value
@@ -70,14 +76,14 @@ export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (n
 }
 
 /** A position up to which there is no `&`, `%` or `+`. For most short fields, that is their end. */
-function endOfPlain (form: Buffer, start: number): number {
+function endOfPlain(form: Buffer, start: number): number {
   const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
   let at = start
   while (at < end && (form[at] as number) > PLUS) at++ // the highest of the three
   return at
 }
 
-function findField (form: Buffer, start: number, end: number, fields: FormFields): number | Refusal {
+function findField(form: Buffer, start: number, end: number, fields: FormFields): number | Refusal {
   const plain = indexOfName(form, start, end, fields)
   if (plain >= 0) return plain
   const decoded = unescapeForm(form.subarray(start, end), 'field name')
@@ -86,19 +92,19 @@ function findField (form: Buffer, start: number, end: number, fields: FormFields
 }
 
 /** The position of the field with this name. */
-export function fieldIndex (name: string, { names }: FormFields): number | Refusal {
+export function fieldIndex(name: string, { names }: FormFields): number | Refusal {
   const index = names.indexOf(name)
   return index >= 0 ? index : badRequest(name, `is not a field of this request; known here: ${names.join(', ')}`)
 }
 
-function indexOfName (bytes: Buffer, start: number, end: number, fields: FormFields): number {
+function indexOfName(bytes: Buffer, start: number, end: number, fields: FormFields): number {
   for (let index = 0; index < fields.nameBytes.length; index++) {
     if (isAt(bytes, start, end, fields.nameBytes[index] as Buffer)) return index
   }
   return -1
 }
 
-function isAt (bytes: Buffer, start: number, end: number, name: Buffer): boolean {
+function isAt(bytes: Buffer, start: number, end: number, name: Buffer): boolean {
   if (end - start !== name.length) return false
   for (let at = 0; at < name.length; at++) if (bytes[start + at] !== name[at]) return false
   return true
@@ -108,7 +114,7 @@ function isAt (bytes: Buffer, start: number, end: number, name: Buffer): boolean
  * Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer.
  * @param plus the byte that `+` stands for
  */
-export function unescapeForm (raw: Buffer, field: string, plus = SPACE): Buffer | Refusal {
+export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | Refusal {
   const firstPercent = indexOf(raw, PERCENT, 0)
   if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
   const size = raw.length
@@ -120,8 +126,8 @@ export function unescapeForm (raw: Buffer, field: string, plus = SPACE): Buffer 
   for (let at = 0; at < size; at++) {
     const byte = raw[at] as number
     if (byte === PERCENT) {
-      const high = at + 2 < size ? hexDigits[raw[at + 1] as number] as number : NO_DIGIT
-      const low = at + 2 < size ? hexDigits[raw[at + 2] as number] as number : NO_DIGIT
+      const high = at + 2 < size ? (hexDigits[raw[at + 1] as number] as number) : NO_DIGIT
+      const low = at + 2 < size ? (hexDigits[raw[at + 2] as number] as number) : NO_DIGIT
       if (high === NO_DIGIT || low === NO_DIGIT) {
         return badRequest(field, `malformed escape "${raw.toString('latin1', at, at + 3)}" at byte ${at}`)
       }
@@ -138,7 +144,7 @@ export function unescapeForm (raw: Buffer, field: string, plus = SPACE): Buffer 
 export const unescapePath = (raw: Buffer, field: string): Buffer | Refusal => unescapeForm(raw, field, PLUS)
 
 /** Like `Buffer.indexOf`, but quicker if the byte is near or the buffer is short, as with names and keys. */
-function indexOf (bytes: Buffer, byte: number, start: number): number {
+function indexOf(bytes: Buffer, byte: number, start: number): number {
   const end = Math.min(bytes.length, start + SEARCHED_BYTES_MAX)
   for (let at = start; at < end; at++) if (bytes[at] === byte) return at
   return end === bytes.length ? -1 : bytes.indexOf(byte, end)

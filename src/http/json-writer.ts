@@ -8,7 +8,8 @@ const NOT_ASCII = 0xff
 
 /** For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape. */
 const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
-for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
+for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
+  escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
 
 /** Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker than the call that copies. */
 const LOOPED_BYTES_MAX = 32
@@ -24,10 +25,11 @@ const LITERAL_BYTES_MAX = 16
 const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
 
 /** Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last words may overlap. */
-function isPlain (view: DataView, start: number, size: number): boolean {
+function isPlain(view: DataView, start: number, size: number): boolean {
   const last = start + size - 8
   let found = specialsOf(view.getInt32(last, true)) | specialsOf(view.getInt32(last + 4, true))
-  for (let at = start; at < last; at += 8) found |= specialsOf(view.getInt32(at, true)) | specialsOf(view.getInt32(at + 4, true))
+  for (let at = start; at < last; at += 8)
+    found |= specialsOf(view.getInt32(at, true)) | specialsOf(view.getInt32(at + 4, true))
   return (found & 0x80808080) === 0
 }
 
@@ -39,7 +41,7 @@ export class Literal {
   readonly third: number
   readonly fourth: number
 
-  constructor (text: string) {
+  constructor(text: string) {
     const bytes = Buffer.alloc(LITERAL_BYTES_MAX)
     this.length = bytes.write(text, 'latin1')
     assert(this.length === text.length, 'a literal is too long')
@@ -60,35 +62,35 @@ export class JsonWriter {
   #size = 0
 
   /** @param sizeBytes the expected size; the buffer grows if that is too little */
-  constructor (sizeBytes = 256) {
+  constructor(sizeBytes = 256) {
     this.#buffer = Buffer.allocUnsafe(sizeBytes)
   }
 
   /** What was written. */
-  get bytes (): Buffer {
+  get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#size)
   }
 
   /** How many bytes were written. */
-  get size (): number {
+  get size(): number {
     return this.#size
   }
 
   /** Takes back the last bytes. */
-  back (sizeBytes: number): this {
+  back(sizeBytes: number): this {
     this.#size -= sizeBytes
     return this
   }
 
   /** Appends JSON that was written earlier. */
-  copy (bytes: Uint8Array): this {
+  copy(bytes: Uint8Array): this {
     this.#room(bytes.length).set(bytes, this.#size)
     this.#size += bytes.length
     return this
   }
 
   /** Appends short ASCII text as it is. */
-  ascii (text: string): this {
+  ascii(text: string): this {
     const buffer = this.#room(text.length)
     const start = this.#size
     for (let at = 0; at < text.length; at++) buffer[start + at] = text.charCodeAt(at)
@@ -97,7 +99,7 @@ export class JsonWriter {
   }
 
   /** Like `ascii`, for text that is repeated many times in a large answer. */
-  literal ({ length, first, second, third, fourth }: Literal): this {
+  literal({ length, first, second, third, fourth }: Literal): this {
     this.#room(LITERAL_BYTES_MAX)
     const view = this.#view ?? this.#newView()
     const start = this.#size
@@ -110,14 +112,14 @@ export class JsonWriter {
   }
 
   /** Appends any text as it is. */
-  text (text: string): this {
+  text(text: string): this {
     const written = this.#room(Buffer.byteLength(text)).write(text, this.#size)
     this.#size += written
     return this
   }
 
   /** Appends a whole number from 0 to 2^53. */
-  whole (number: number): this {
+  whole(number: number): this {
     let digitCount = 1
     for (let limit = 10; limit <= number; limit *= 10) digitCount++
     const buffer = this.#room(digitCount)
@@ -131,22 +133,22 @@ export class JsonWriter {
   }
 
   /** Appends `"key":…`, and `keyEncoding` if the key is not UTF-8. */
-  key (key: Uint8Array): this {
+  key(key: Uint8Array): this {
     return this.ascii('"key":').string(key, 'keyEncoding')
   }
 
   /** Appends `"value":…`, and `encoding` if the value is not UTF-8. */
-  value (value: Uint8Array): this {
+  value(value: Uint8Array): this {
     return this.ascii('"value":').string(value, 'encoding')
   }
 
   /** Appends `,"expiresAt":…` if there is such a time. */
-  expiresAt (expiresAtMs: number | undefined): this {
+  expiresAt(expiresAtMs: number | undefined): this {
     return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').whole(expiresAtMs)
   }
 
   /** Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field `encodingField`. */
-  string (bytes: Uint8Array, encodingField: string): this {
+  string(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
     const buffer = this.#room(length + 2)
     const start = this.#size + 1
@@ -155,7 +157,7 @@ export class JsonWriter {
       buffer.set(bytes, start)
       needsCare = isPlain(this.#view ?? this.#newView(), start, length) ? 0 : 1
     } else {
-      for (let at = 0; at < length; at++) needsCare |= escapes[buffer[start + at] = bytes[at] as number] as number
+      for (let at = 0; at < length; at++) needsCare |= escapes[(buffer[start + at] = bytes[at] as number)] as number
     }
     if (needsCare !== 0) return this.#escaped(bytes, encodingField)
     buffer[start - 1] = QUOTE
@@ -165,7 +167,7 @@ export class JsonWriter {
   }
 
   /** `string` for bytes that are not all plain. There is room for them, and for the quotes. */
-  #escaped (bytes: Uint8Array, encodingField: string): this {
+  #escaped(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
     let buffer = this.#buffer
     let size = this.#size
@@ -188,21 +190,23 @@ export class JsonWriter {
     return this
   }
 
-  #newView (): DataView {
+  #newView(): DataView {
     const buffer = this.#buffer
-    return this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length)
+    return (this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length))
   }
 
-  #base64 (bytes: Uint8Array, encodingField: string): this {
-    return this.text(`"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}","${encodingField}":"base64"`)
+  #base64(bytes: Uint8Array, encodingField: string): this {
+    return this.text(
+      `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}","${encodingField}":"base64"`
+    )
   }
 
   /** Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents. */
-  #room (sizeBytes: number): Buffer {
+  #room(sizeBytes: number): Buffer {
     return this.#size + sizeBytes <= this.#buffer.length ? this.#buffer : this.#grow(sizeBytes)
   }
 
-  #grow (sizeBytes: number): Buffer {
+  #grow(sizeBytes: number): Buffer {
     const grown = Buffer.allocUnsafe(Math.ceil((this.#size + sizeBytes) * 1.5))
     this.#buffer.copy(grown)
     this.#buffer = grown
@@ -212,7 +216,7 @@ export class JsonWriter {
 }
 
 /** Writes the four hex digits of a control character, and returns their end. */
-function writeCodePoint (buffer: Buffer, at: number, byte: number): number {
+function writeCodePoint(buffer: Buffer, at: number, byte: number): number {
   buffer[at] = ZERO
   buffer[at + 1] = ZERO
   buffer[at + 2] = ZERO + (byte >> 4)

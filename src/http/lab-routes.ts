@@ -14,17 +14,29 @@ const FAULT_MS_MAX = 3_600_000
 const faultFields = formFields('kind', 'node', 'seconds')
 const repairFields = formFields('node')
 const noFields = formFields()
-const scenarioHeaders = new CommonHeaders('Content-Type', 'application/yaml', 'Content-Disposition', 'attachment; filename="lab.yaml"', 'Cache-Control', 'no-store')
+const scenarioHeaders = new CommonHeaders(
+  'Content-Type',
+  'application/yaml',
+  'Content-Disposition',
+  'attachment; filename="lab.yaml"',
+  'Cache-Control',
+  'no-store'
+)
 
 /** `GET /v1/lab`: the nodes, the faults and the check. Other clients than administrators only learn whether there is a lab. */
-export function labReport (exchange: Exchange): void {
-  const reason = exchange.shared.options.lab?.isAvailable !== true ? 'not_local' : exchange.principal.isAdmin ? undefined : 'needs_admin'
+export function labReport(exchange: Exchange): void {
+  const reason =
+    exchange.shared.options.lab?.isAvailable !== true
+      ? 'not_local'
+      : exchange.principal.isAdmin
+        ? undefined
+        : 'needs_admin'
   if (reason === undefined) relay(exchange, { do: 'report' })
   else exchange.succeed(JSON.stringify({ available: false, reason } satisfies LabStatus), readJsonHeaders)
 }
 
 /** `POST /v1/lab/faults?kind=kill|freeze|cut&node=NAME`, optionally with `seconds`. */
-export function causeFault (exchange: Exchange, query: string): void {
+export function causeFault(exchange: Exchange, query: string): void {
   readFields(exchange, query, faultFields, ([given, node, seconds]) => {
     const kind = FAULT_KINDS.find((each) => each === String(given))
     if (kind === undefined) return exchange.fail(badRequest('kind', `must be one of ${FAULT_KINDS.join(', ')}`).detail)
@@ -36,11 +48,19 @@ export function causeFault (exchange: Exchange, query: string): void {
 }
 
 /** `POST /v1/lab/repair?node=NAME`: restarts, thaws or reconnects that node. Without a name, it ends all faults. */
-export function repair (exchange: Exchange, query: string): void {
-  readFields(exchange, query, repairFields, ([node]) => { relay(exchange, { do: 'repair', node: node?.toString() }) })
+export function repair(exchange: Exchange, query: string): void {
+  readFields(exchange, query, repairFields, ([node]) => {
+    relay(exchange, { do: 'repair', node: node?.toString() })
+  })
 }
 
-const withoutFields = (call: LabCall): Route => (exchange, query) => { readFields(exchange, query, noFields, () => { relay(exchange, call) }) }
+const withoutFields =
+  (call: LabCall): Route =>
+  (exchange, query) => {
+    readFields(exchange, query, noFields, () => {
+      relay(exchange, call)
+    })
+  }
 
 /** `DELETE /v1/lab/faults`: forgets the faults that have ended. */
 export const clearFaults = withoutFields({ do: 'clear' })
@@ -50,16 +70,23 @@ export const startCheck = withoutFields({ do: 'start-check' })
 export const stopCheck = withoutFields({ do: 'stop-check' })
 
 /** `GET /v1/lab/scenario`: the faults as a file for `gokeydb sim --scenario`. */
-export function scenario (exchange: Exchange): void {
+export function scenario(exchange: Exchange): void {
   relay(exchange, { do: 'scenario', partitions: exchange.api.map()?.partitions.length })
 }
 
-function relay (exchange: Exchange, call: LabCall): void {
+function relay(exchange: Exchange, call: LabCall): void {
   const { lab } = exchange.shared.options
-  if (lab?.isAvailable !== true) return exchange.fail({ code: 'change_refused', reason: 'only nodes that "gokeydb local" has started have a fault lab' })
-  lab.call(call, exchange.awaitAnswer((answer: LabAnswer) => {
-    if (answer.kind === 'failed') exchange.fail(answer.detail)
-    else if (answer.kind === 'scenario') exchange.succeed(answer.yaml, scenarioHeaders)
-    else exchange.succeed(JSON.stringify(answer.report), readJsonHeaders)
-  }))
+  if (lab?.isAvailable !== true)
+    return exchange.fail({
+      code: 'change_refused',
+      reason: 'only nodes that "gokeydb local" has started have a fault lab'
+    })
+  lab.call(
+    call,
+    exchange.awaitAnswer((answer: LabAnswer) => {
+      if (answer.kind === 'failed') exchange.fail(answer.detail)
+      else if (answer.kind === 'scenario') exchange.succeed(answer.yaml, scenarioHeaders)
+      else exchange.succeed(JSON.stringify(answer.report), readJsonHeaders)
+    })
+  )
 }

@@ -22,13 +22,20 @@ export interface LargeAnswer {
  * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This timeout restarts whenever the client
  * finishes reading an earlier large answer on the same connection.
  */
-export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection, client: Client, sizeBytes: number, { answers, options }: Pick<HttpShared, 'answers' | 'options'>): LargeAnswer {
+export function awaitLargeAnswer(
+  { largeAnswers, onClose, socket }: Connection,
+  client: Client,
+  sizeBytes: number,
+  { answers, options }: Pick<HttpShared, 'answers' | 'options'>
+): LargeAnswer {
   let timer: NodeJS.Timeout | undefined
-  function onWriteStart (): void {
-    timer = setTimeout(() => { socket.destroy() }, options.answerTimeoutMs)
+  function onWriteStart(): void {
+    timer = setTimeout(() => {
+      socket.destroy()
+    }, options.answerTimeoutMs)
     largeAnswers.add(timer)
   }
-  function onFlushed (): void {
+  function onFlushed(): void {
     if (!onClose.delete(onFlushed)) return
     answers.release(client, sizeBytes)
     if (timer === undefined) return

@@ -10,9 +10,9 @@ interface LastingRequest {
   readonly settled: boolean
   readonly principal: Principal
   readonly client: Client
-  releaseRequest (): void
-  fail (detail: KvErrorDetail): void
-  whenSettled (cleanUp: () => void): void
+  releaseRequest(): void
+  fail(detail: KvErrorDetail): void
+  whenSettled(cleanUp: () => void): void
 }
 
 /** The requests that keep their connection busy for long: watches, scans as streams, and waits for a key or the map. They end if their token lapses. */
@@ -21,7 +21,7 @@ export class LastingRequests {
   readonly #gate: Gate
   readonly #finishers = new Map<LastingRequest, () => void>()
 
-  constructor (connectionsMax: number, gate: Gate) {
+  constructor(connectionsMax: number, gate: Gate) {
     this.#gate = gate
     this.#budget = gate.limits.newBudget(RESOURCES.lastingRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
   }
@@ -31,10 +31,14 @@ export class LastingRequests {
    * @param finish called, perhaps more than once, when the server stops. It should bring the request to an orderly end
    * @returns false if the request is settled, for example because there are too many and it was refused
    */
-  enter (request: LastingRequest, finish: () => void): boolean {
+  enter(request: LastingRequest, finish: () => void): boolean {
     const { client } = request
     if (!this.#budget.hasRoom(client, 1)) {
-      request.fail({ code: 'overloaded', reason: `it has ${this.#budget.held} watches, streams and waiting reads`, retryAfterSeconds: 1 })
+      request.fail({
+        code: 'overloaded',
+        reason: `it has ${this.#budget.held} watches, streams and waiting reads`,
+        retryAfterSeconds: 1
+      })
     }
     if (request.settled) return false
     request.releaseRequest()
@@ -44,11 +48,15 @@ export class LastingRequests {
       this.#budget.release(client, 1)
       this.#finishers.delete(request)
     })
-    request.whenSettled(this.#gate.whenLapsed(request.principal, (detail) => { request.fail(detail) }))
+    request.whenSettled(
+      this.#gate.whenLapsed(request.principal, (detail) => {
+        request.fail(detail)
+      })
+    )
     return true
   }
 
-  finishAll (): void {
+  finishAll(): void {
     for (const finish of this.#finishers.values()) finish()
   }
 }

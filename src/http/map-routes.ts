@@ -17,14 +17,19 @@ const HALF_CLOSED_MS_MAX = 1000
 const mapFields = formFields('after', 'timeout')
 
 const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed' }>) =>
-  jsonBytes(answer.kind === 'changes' ? { epoch: answer.epoch, changes: answer.changes, map: undefined } : { epoch: answer.map.epoch, changes: undefined, map: answer.map }))
+  jsonBytes(
+    answer.kind === 'changes'
+      ? { epoch: answer.epoch, changes: answer.changes, map: undefined }
+      : { epoch: answer.map.epoch, changes: undefined, map: answer.map }
+  )
+)
 
 /**
  * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch (version of the map), and then
  * answers with all of them: `{"epoch","changes","map"}`. The client should send `epoch` as the next `after`. `changes` is empty after a timeout. If
  * the node no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
-export function map (exchange: Exchange, query: string): void {
+export function map(exchange: Exchange, query: string): void {
   const fields = parseQuery(query, mapFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
@@ -36,17 +41,22 @@ export function map (exchange: Exchange, query: string): void {
     if (answer.kind === 'failed') exchange.fail(answer.detail)
     else exchange.succeed(answerJson(answer), readJsonHeaders)
   })
-  const watch = (forMs: number): () => void => exchange.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
+  const watch = (forMs: number): (() => void) => exchange.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
   if (!exchange.shared.lasting.enter(exchange, () => {})) return // a stopping node ends the wait itself
   let cancel = watch(timeoutMs)
-  exchange.whenSettled(() => { cancel() })
-  exchange.whenDisconnected(() => {}, () => {
+  exchange.whenSettled(() => {
     cancel()
-    cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))
   })
+  exchange.whenDisconnected(
+    () => {},
+    () => {
+      cancel()
+      cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))
+    }
+  )
 }
 
-function wholeMap (exchange: Exchange): void {
+function wholeMap(exchange: Exchange): void {
   exchange.report('map', () => {
     const found = exchange.api.map()
     return found === undefined ? { code: 'not_ready', reason: 'it belongs to no cluster yet' } : jsonBytes(found)

@@ -15,17 +15,21 @@ const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*'
  * The format that the headers announce. Without a `Content-Type` it is a form, which is what `curl -d` sends. Charsets are checked together with
  * the body, by `charsetProblem`.
  */
-export function bodyFormat (contentType: string | undefined, contentEncoding: string | undefined): BodyFormat | Refusal {
+export function bodyFormat(contentType: string | undefined, contentEncoding: string | undefined): BodyFormat | Refusal {
   const problem = encodingProblem(contentEncoding)
   if (problem !== undefined) return problem
   if (contentType === undefined || contentType === FORM) return 'form'
   if (contentType === JSON_TYPE) return 'json'
   switch (contentType.split(';', 1)[0]?.trim().toLowerCase()) {
     case '':
-    case FORM: return 'form'
-    case JSON_TYPE: return 'json'
-    case MULTIPART: return 'multipart'
-    default: return unsupported(contentType, EXPECTED)
+    case FORM:
+      return 'form'
+    case JSON_TYPE:
+      return 'json'
+    case MULTIPART:
+      return 'multipart'
+    default:
+      return unsupported(contentType, EXPECTED)
   }
 }
 
@@ -33,17 +37,22 @@ export function bodyFormat (contentType: string | undefined, contentEncoding: st
 const DEFAULT_TYPES = ['', FORM, 'text/plain']
 
 /** Checks the headers for a route whose body has only one format. */
-export function onlyFormatProblem (format: 'form' | 'json', contentType: string | undefined, contentEncoding: string | undefined): Refusal | undefined {
+export function onlyFormatProblem(
+  format: 'form' | 'json',
+  contentType: string | undefined,
+  contentEncoding: string | undefined
+): Refusal | undefined {
   const expected = format === 'json' ? JSON_TYPE : FORM
   if (contentType !== undefined && contentType !== expected) {
     const type = contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
-    if (type !== expected && !DEFAULT_TYPES.includes(type)) return unsupported(contentType, `the header "Content-Type: ${expected}"`)
+    if (type !== expected && !DEFAULT_TYPES.includes(type))
+      return unsupported(contentType, `the header "Content-Type: ${expected}"`)
   }
   return encodingProblem(contentEncoding)
 }
 
 /** Refuses a compressed body. */
-export function encodingProblem (contentEncoding: string | undefined): Refusal | undefined {
+export function encodingProblem(contentEncoding: string | undefined): Refusal | undefined {
   if (contentEncoding === undefined || contentEncoding.trim().toLowerCase() === 'identity') return undefined
   return unsupported(`Content-Encoding: ${contentEncoding}`, 'the body without Content-Encoding')
 }
@@ -56,7 +65,7 @@ const ESCAPED_BYTE = /%[89a-f]/i
  * is accepted. A pure ASCII body is accepted with any charset, because it means the same in UTF-8. The client library REST-assured needs this: it
  * declares ISO-8859-1 for every form.
  */
-export function charsetProblem (contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
+export function charsetProblem(contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
   if (contentType === undefined || contentType === FORM || contentType === JSON_TYPE) return undefined
   if (format === 'multipart') return undefined // the charset has no meaning there (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1
   if (!hasOtherCharset(contentType.split(';').slice(1))) return undefined
@@ -65,7 +74,7 @@ export function charsetProblem (contentType: string | undefined, format: BodyFor
 }
 
 /** Whether the parameters of a `Content-Type` name a charset whose bytes may differ from UTF-8. */
-export function hasOtherCharset (parameters: readonly string[]): boolean {
+export function hasOtherCharset(parameters: readonly string[]): boolean {
   return parameters.some((parameter) => {
     // One pattern for the quotes and the spaces around them would take cubic time.
     const charset = /^\s*charset\s*=(.*)/i.exec(parameter)?.[1]?.trim().replaceAll('"', '').toLowerCase()
@@ -76,7 +85,7 @@ export function hasOtherCharset (parameters: readonly string[]): boolean {
 /** For routes that only accept a form or JSON. */
 export const refuseMultipart = (): Refusal => unsupported(MULTIPART, EXPECTED)
 
-function unsupported (mediaType: string, expected: string): Refusal {
+function unsupported(mediaType: string, expected: string): Refusal {
   return new Refusal({ code: 'unsupported_media_type', mediaType: mediaType.slice(0, 128), expected })
 }
 
@@ -84,7 +93,7 @@ function unsupported (mediaType: string, expected: string): Refusal {
  * Whether an `Accept` header gives `application/json` a higher weight than every range in `RAW_RANGES` (RFC 9110 section 12.5.1). The
  * order within the header is ignored: axios lists JSON first, but expects the raw value.
  */
-export function wantsJson (accept: string | undefined): boolean {
+export function wantsJson(accept: string | undefined): boolean {
   if (accept === undefined || accept === '*/*') return false
   if (accept === JSON_TYPE) return true
   let jsonWeight = 0
@@ -98,7 +107,7 @@ export function wantsJson (accept: string | undefined): boolean {
   return jsonWeight > rawWeight
 }
 
-function weight (parameters: readonly string[]): number {
+function weight(parameters: readonly string[]): number {
   for (const parameter of parameters) {
     const digits = /^\s*q\s*=\s*([01](?:\.\d{0,3})?)\s*$/i.exec(parameter)?.[1]
     if (digits !== undefined) return Number(digits)
@@ -110,4 +119,5 @@ function weight (parameters: readonly string[]): number {
  * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's `HttpURLConnection` also begins so, and is told
  * apart by its `image/gif`, because health checks are made with it.
  */
-export const wantsPage = (request: { header: (name: 'accept') => string | undefined }): boolean => /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')
+export const wantsPage = (request: { header: (name: 'accept') => string | undefined }): boolean =>
+  /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

@@ -23,31 +23,49 @@ const FILE_NAME = /;\s*filename\*?\s*=/i
  * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged. Browsers send such bodies for
  * forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at once, so any parse error is caught here, as a `Refusal`.
  */
-export function readMultipart (contentType: string, body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+export function readMultipart(
+  contentType: string,
+  body: Buffer,
+  known: FormFields
+): Array<Buffer | undefined> | Refusal {
   try {
     return readParts(contentType, body, known, (bytes) => bytes)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error
     // The library reads the headers of a part only as UTF-8, but clients send file names in other charsets too (RFC 7578 section 4.2). Any bytes are
     // valid Latin-1, so it gets the body converted from that, and the values are converted back.
-    return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) => Buffer.from(bytes.toString(), 'latin1'))
+    return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) =>
+      Buffer.from(bytes.toString(), 'latin1')
+    )
   }
 }
 
 /** @param asSent returns the bytes that the client has sent for those of a part */
-function readParts (contentType: string, body: Buffer, known: FormFields, asSent: (bytes: Buffer) => Buffer): Array<Buffer | undefined> | Refusal {
+function readParts(
+  contentType: string,
+  body: Buffer,
+  known: FormFields,
+  asSent: (bytes: Buffer) => Buffer
+): Array<Buffer | undefined> | Refusal {
   const values: Array<Buffer | undefined> = known.names.map(() => undefined)
   const boundary = getMultipartBoundary(contentType)
   if (boundary === null) return broken('its Content-Type has no boundary')
   try {
     let count = 0
-    for (const part of parseMultipart(body, { boundary, maxHeaderSize: HEAD_BYTES_MAX, maxFileSize: body.length, maxTotalSize: body.length, maxParts: PARTS_MAX })) {
+    for (const part of parseMultipart(body, {
+      boundary,
+      maxHeaderSize: HEAD_BYTES_MAX,
+      maxFileSize: body.length,
+      maxTotalSize: body.length,
+      maxParts: PARTS_MAX
+    })) {
       count++
       if (part.name === undefined) return broken('a part has no name')
       const index = fieldIndex(part.name, known)
       if (typeof index !== 'number') return index
       if (values[index] !== undefined) return badRequest(part.name, 'comes twice')
-      if (ENCODED.test(part.headers['content-transfer-encoding'] ?? '')) return badRequest(part.name, 'has a Content-Transfer-Encoding; send its bytes as they are')
+      if (ENCODED.test(part.headers['content-transfer-encoding'] ?? ''))
+        return badRequest(part.name, 'has a Content-Transfer-Encoding; send its bytes as they are')
       const value = asSent(Buffer.from(part.arrayBuffer))
       const isFile = FILE_NAME.test(part.headers['content-disposition'] ?? '')
       // The charset only matters for fields that are text, not for files. Apache's HttpClient sends text in ISO-8859-1 by default.

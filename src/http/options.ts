@@ -103,10 +103,23 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions ({ timeMs: _clock, tls: _tls, surroundings: _surroundings, newInvite: _newInvite, lab: _lab, ...options }: HttpOptions): void {
+export function assertHttpOptions({
+  timeMs: _clock,
+  tls: _tls,
+  surroundings: _surroundings,
+  newInvite: _newInvite,
+  lab: _lab,
+  ...options
+}: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }
-  assert(options.headersTimeoutMs <= options.requestTimeoutMs, 'headersTimeoutMs must not exceed requestTimeoutMs, which includes the headers')
-  assert(options.checkIntervalMs <= options.headersTimeoutMs, 'checkIntervalMs must not exceed headersTimeoutMs, or that timeout fires too late')
+  assert(
+    options.headersTimeoutMs <= options.requestTimeoutMs,
+    'headersTimeoutMs must not exceed requestTimeoutMs, which includes the headers'
+  )
+  assert(
+    options.checkIntervalMs <= options.headersTimeoutMs,
+    'checkIntervalMs must not exceed headersTimeoutMs, or that timeout fires too late'
+  )
 }

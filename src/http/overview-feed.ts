@@ -1,5 +1,13 @@
 import type { Logger } from '../base/index.js'
-import { Elections, type Facts, HeardMasters, type Overview, informants, isPlanActive, overviewOf } from '../overview/index.js'
+import {
+  Elections,
+  type Facts,
+  HeardMasters,
+  type Overview,
+  informants,
+  isPlanActive,
+  overviewOf
+} from '../overview/index.js'
 import type { ClusterState, NodeApi } from '../ports/index.js'
 import { toJson } from './to-json.js'
 
@@ -42,16 +50,18 @@ export class OverviewFeed {
   readonly #readers = new Set<OverviewReader>()
   #observer: Observer | undefined
 
-  constructor (api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
+  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
     this.#api = api
     this.#certificate = certificate
     this.#log = log
   }
 
   /** The reader is first called within one poll, and never before this method returns. @returns a function that ends the subscription */
-  subscribe (reader: OverviewReader): () => void {
+  subscribe(reader: OverviewReader): () => void {
     this.#readers.add(reader)
-    this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => { for (const each of this.#readers) each(edition, isSettled) })
+    this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => {
+      for (const each of this.#readers) each(edition, isSettled)
+    })
     this.#observer.judgeSoon()
     return () => {
       this.#readers.delete(reader)
@@ -67,12 +77,12 @@ class Repeated {
   #isOpen = false
   #answeredMs = -Infinity
 
-  get isAnswered (): boolean {
+  get isAnswered(): boolean {
     return this.#answeredMs > -Infinity
   }
 
   /** @param ask has to call `done` when it has the answer */
-  askIfOlder (ageMs: number, ask: (done: () => void) => void): void {
+  askIfOlder(ageMs: number, ask: (done: () => void) => void): void {
     if (this.#isOpen || performance.now() - this.#answeredMs < ageMs) return
     this.#isOpen = true
     ask(() => {
@@ -107,7 +117,7 @@ class Observer {
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
 
-  constructor (api: NodeApi, certificate: () => Facts['certificate'], log: Logger, publish: OverviewReader) {
+  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger, publish: OverviewReader) {
     this.#api = api
     this.#certificate = certificate
     this.#log = log
@@ -115,46 +125,67 @@ class Observer {
     this.#pollIn(0)
   }
 
-  judgeSoon (): void {
+  judgeSoon(): void {
     this.#judgeAtMs = 0
   }
 
-  stop (): void {
+  stop(): void {
     this.#isStopped = true
     clearTimeout(this.#timer)
   }
 
-  #pollIn (delayMs: number): void {
+  #pollIn(delayMs: number): void {
     clearTimeout(this.#timer)
-    if (!this.#isStopped) this.#timer = setTimeout(() => { this.#poll() }, delayMs).unref()
+    if (!this.#isStopped)
+      this.#timer = setTimeout(() => {
+        this.#poll()
+      }, delayMs).unref()
   }
 
-  #poll (): void {
+  #poll(): void {
     const beganMs = performance.now()
     try {
       const state = this.#api.clusterState()
       const partitionCount = state?.partitions.length ?? 0
       if (state !== this.#state || beganMs >= this.#judgeAtMs) {
         this.#judge(state, beganMs)
-        this.#judgeAtMs = beganMs + (this.#isElecting ? ELECTION_CHECK_MS : Math.max(JUDGE_EVERY_MS, JUDGE_MS_PER_PARTITION * partitionCount))
+        this.#judgeAtMs =
+          beganMs +
+          (this.#isElecting ? ELECTION_CHECK_MS : Math.max(JUDGE_EVERY_MS, JUDGE_MS_PER_PARTITION * partitionCount))
       }
       this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
       this.#ask(state)
     } catch (error) {
       // A fault in a report must not stop a node that serves its keys.
-      this.#log.error('the overview cannot be computed', { error: error instanceof Error ? error.stack : String(error) })
+      this.#log.error('the overview cannot be computed', {
+        error: error instanceof Error ? error.stack : String(error)
+      })
       this.#pollIn(JUDGE_EVERY_MS)
       this.#publish(undefined, true)
     }
   }
 
-  #ask (state: ClusterState | undefined): void {
-    this.#survey.askIfOlder(Math.max(SURVEY_EVERY_MS, SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0), SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)), (done) => {
-      this.#api.surveyMembers((members) => {
-        this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({ name, answer, version, ready, room, cannotReach }))
-        this.#answered(done)
-      })
-    })
+  #ask(state: ClusterState | undefined): void {
+    this.#survey.askIfOlder(
+      Math.max(
+        SURVEY_EVERY_MS,
+        SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0),
+        SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
+      ),
+      (done) => {
+        this.#api.surveyMembers((members) => {
+          this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({
+            name,
+            answer,
+            version,
+            ready,
+            room,
+            cannotReach
+          }))
+          this.#answered(done)
+        })
+      }
+    )
     if (state !== undefined && this.#informants.length > 0) {
       this.#masters.askIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
         this.#api.surveyMasters(this.#informants, (news) => {
@@ -180,13 +211,13 @@ class Observer {
   }
 
   /** Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits for a timer. */
-  #answered (done: () => void): void {
+  #answered(done: () => void): void {
     done()
     this.judgeSoon()
     this.#pollIn(0)
   }
 
-  #judge (known: ClusterState | undefined, nowMs: number): void {
+  #judge(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
     // News of a partition that the earlier state lacked was dropped, so it has to be heard again.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
@@ -202,7 +233,11 @@ class Observer {
     const { name, version, clusterName, ready, reasons, failureTolerance, level } = status
     const facts: Facts = {
       status: { name, version, clusterName, ready, reasons, failureTolerance, level },
-      state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate()
+      state,
+      overdue,
+      surveyed: this.#surveyed,
+      planWaitsFor: this.#planWaitsFor,
+      certificate: this.#certificate()
     }
     const factsJson = JSON.stringify({ ...facts, state: undefined, overdue: [...overdue] })
     if (factsJson !== this.#factsJson) {
@@ -211,6 +246,9 @@ class Observer {
       if (json !== this.#edition?.json) this.#edition = { overview, json }
       this.#factsJson = factsJson
     }
-    this.#publish(this.#edition, this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan)))
+    this.#publish(
+      this.#edition,
+      this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan))
+    )
   }
 }

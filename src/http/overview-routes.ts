@@ -17,31 +17,38 @@ const KEEP_ALIVE_EVERY_MS = 1000
 const KEEP_ALIVE = ': alive\n\n'
 
 /** `GET /v1/health`: 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of another. */
-export function health (exchange: Exchange): void {
+export function health(exchange: Exchange): void {
   answerOnce(exchange, ({ overview }) => toJson(overview.health))
 }
 
 /** `GET /v1/overview`: as JSON, or as server-sent events. */
-export function overview (exchange: Exchange): void {
-  if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? '')) new OverviewStream(exchange).start()
+export function overview(exchange: Exchange): void {
+  if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
+    new OverviewStream(exchange).start()
   else answerOnce(exchange, ({ json }) => json)
 }
 
-function answerOnce (exchange: Exchange, textOf: (edition: Edition) => string): void {
+function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): void {
   const dueMs = performance.now() + SETTLE_MS_MAX
-  exchange.whenDisconnected(() => {}, () => {})
-  exchange.whenSettled(exchange.shared.overviews.subscribe((edition, isSettled) => {
-    exchange.run(() => {
-      if (edition === undefined) exchange.fail(STARTING)
-      else if (isSettled || exchange.shared.stopping || performance.now() >= dueMs) exchange.succeedJson(textOf(edition))
+  exchange.whenDisconnected(
+    () => {},
+    () => {}
+  )
+  exchange.whenSettled(
+    exchange.shared.overviews.subscribe((edition, isSettled) => {
+      exchange.run(() => {
+        if (edition === undefined) exchange.fail(STARTING)
+        else if (isSettled || exchange.shared.stopping || performance.now() >= dueMs)
+          exchange.succeedJson(textOf(edition))
+      })
     })
-  }))
+  )
 }
 
 const events = new WeakMap<Edition, Piece>()
 
 /** An edition as an event, encoded once for all streams. */
-function eventOf (edition: Edition): Piece {
+function eventOf(edition: Edition): Piece {
   const event = events.get(edition) ?? new Piece(Buffer.from(`data: ${edition.json}\n\n`))
   events.set(edition, event)
   return event
@@ -55,21 +62,35 @@ class OverviewStream implements StreamOwner {
   #newest: Edition | undefined
   #sent: Edition | undefined
 
-  constructor (exchange: Exchange) {
+  constructor(exchange: Exchange) {
     this.#exchange = exchange
   }
 
-  start (): void {
+  start(): void {
     const exchange = this.#exchange
-    if (!exchange.shared.lasting.enter(exchange, () => { exchange.fail({ code: 'stopping' }) })) return
+    if (
+      !exchange.shared.lasting.enter(exchange, () => {
+        exchange.fail({ code: 'stopping' })
+      })
+    )
+      return
     // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
-    exchange.whenDisconnected(() => {}, () => { exchange.request.socket.destroy() })
+    exchange.whenDisconnected(
+      () => {},
+      () => {
+        exchange.request.socket.destroy()
+      }
+    )
     let isDue = false
     const first = setTimeout(() => {
       isDue = true
-      exchange.run(() => { this.#send() })
+      exchange.run(() => {
+        this.#send()
+      })
     }, FIRST_EVENT_MS_MAX)
-    const keepAlive = setInterval(() => { this.#stream?.writeIfIdle(KEEP_ALIVE) }, KEEP_ALIVE_EVERY_MS)
+    const keepAlive = setInterval(() => {
+      this.#stream?.writeIfIdle(KEEP_ALIVE)
+    }, KEEP_ALIVE_EVERY_MS)
     const unsubscribe = exchange.shared.overviews.subscribe((edition, isSettled) => {
       this.#newest = edition
       isDue ||= isSettled
@@ -85,19 +106,21 @@ class OverviewStream implements StreamOwner {
     })
   }
 
-  onRoom (): void {
+  onRoom(): void {
     this.#send()
   }
 
-  onFail (detail: KvErrorDetail): void {
-    this.#stream?.writeText(`event: ended\ndata: ${Buffer.from(JSON.stringify({ error: errorObject(detail) })).toString('latin1')}\n\n`)
+  onFail(detail: KvErrorDetail): void {
+    this.#stream?.writeText(
+      `event: ended\ndata: ${Buffer.from(JSON.stringify({ error: errorObject(detail) })).toString('latin1')}\n\n`
+    )
     this.#stream?.end('complete')
   }
 
-  #send (): void {
+  #send(): void {
     const edition = this.#newest
     if (edition === undefined || edition === this.#sent || this.#exchange.settled) return
-    const stream = this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this)
+    const stream = (this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this))
     if (!stream.hasRoom()) return
     this.#sent = edition
     if (!stream.write(eventOf(edition))) this.#exchange.fail(answersOverloaded)

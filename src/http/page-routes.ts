@@ -12,8 +12,16 @@ type FileName = keyof typeof TYPES
 
 /** The page shows keys and values that others have written, and holds a token. So no text can become code or markup, and nothing can be sent elsewhere. */
 const POLICY = [
-  "default-src 'none'", "script-src 'self'", "style-src 'self'", "connect-src 'self'", 'img-src data:', "base-uri 'none'", "form-action 'none'",
-  "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'"
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "connect-src 'self'",
+  'img-src data:',
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+  "trusted-types 'none'"
 ].join('; ')
 
 interface PageFile {
@@ -27,31 +35,51 @@ interface PageFile {
 /** Read together at the first request, so that they fit each other even if the package is replaced under the running node. */
 let files: Readonly<Record<FileName, PageFile>> | undefined
 
-function read (name: FileName): PageFile {
+function read(name: FileName): PageFile {
   // This module's own address does not tell where the package is, because it is another one inside the bundled program.
   const root = dirname(createRequire(import.meta.url).resolve('gokeydb/package.json'))
   const plain = readFileSync(join(root, 'dist/page', name))
   const headers = new CommonHeaders(
-    'Content-Type', `${TYPES[name]}; charset=utf-8`, 'Content-Security-Policy', POLICY, 'X-Content-Type-Options', 'nosniff', 'Referrer-Policy', 'no-referrer'
+    'Content-Type',
+    `${TYPES[name]}; charset=utf-8`,
+    'Content-Security-Policy',
+    POLICY,
+    'X-Content-Type-Options',
+    'nosniff',
+    'Referrer-Policy',
+    'no-referrer'
   )
-  return { plain, zipped: gzipSync(plain), tag: `W/"${createHash('sha256').update(plain).digest('base64url').slice(0, 22)}"`, headers }
+  return {
+    plain,
+    zipped: gzipSync(plain),
+    tag: `W/"${createHash('sha256').update(plain).digest('base64url').slice(0, 22)}"`,
+    headers
+  }
 }
 
 /** Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade shows with the next reload. */
-export function servePage (exchange: Exchange, name: FileName): void {
+export function servePage(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }
   } catch (error) {
     exchange.shared.log.warn('the files of the web page cannot be read', { error: String(error) })
-    return exchange.fail({ code: 'internal', reason: 'the files of the web page cannot be read; "npm run build" makes them' })
+    return exchange.fail({
+      code: 'internal',
+      reason: 'the files of the web page cannot be read; "npm run build" makes them'
+    })
   }
   const { plain, zipped, tag, headers } = files[name]
   const caching = ['ETag', tag, 'Cache-Control', 'no-cache', 'Vary', 'Accept-Encoding']
   const { 'if-none-match': known, 'accept-encoding': encodings } = exchange.request.headers
   if (known?.includes(tag.slice('W/'.length)) === true) exchange.succeedEmpty(caching, 304)
-  else if (/\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(String(encodings))) exchange.succeedForAnyone(zipped, headers, [...caching, 'Content-Encoding', 'gzip'])
+  else if (/\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(String(encodings)))
+    exchange.succeedForAnyone(zipped, headers, [...caching, 'Content-Encoding', 'gzip'])
   else exchange.succeedForAnyone(plain, headers, caching)
 }
 
 /** `GET /page.js` and `GET /page.css` */
-export const pageFile = (name: FileName): Route => (exchange) => { servePage(exchange, name) }
+export const pageFile =
+  (name: FileName): Route =>
+  (exchange) => {
+    servePage(exchange, name)
+  }

@@ -13,7 +13,7 @@ const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
  * Gives a connection to node:http, but goes on reading it, and passes the input on only while the connection has room for requests and clients have time.
  * @param toNodeHttp gives node:http the socket as if it had just been accepted
  */
-export function feedNodeHttp (connection: Connection, unread: Buffer, { slice }: Limits, toNodeHttp: () => void): void {
+export function feedNodeHttp(connection: Connection, unread: Buffer, { slice }: Limits, toNodeHttp: () => void): void {
   const { socket, slot } = connection
   keepFromHttpParser(socket)
   socket.pause()
@@ -21,7 +21,9 @@ export function feedNodeHttp (connection: Connection, unread: Buffer, { slice }:
   toNodeHttp()
   const [parse] = socket.listeners('data') as [(piece: Buffer) => void]
   const isFull = (): boolean => connection.unansweredCount >= PIPELINED_REQUESTS_MAX
-  const resume = (): void => { if (!socket.resume().isPaused()) socket.read() } // `read` emits 'data' at once
+  const resume = (): void => {
+    if (!socket.resume().isPaused()) socket.read()
+  } // `read` emits 'data' at once
   socket.off('data', parse).on('data', (chunk: Buffer) => {
     let at = 0
     // After a CONNECT, node:http has no parser for the socket any more.
@@ -30,9 +32,17 @@ export function feedNodeHttp (connection: Connection, unread: Buffer, { slice }:
       if (slice.isOver || isFull() || socket.isPaused()) return socket.pause().unshift(chunk.subarray(at))
       const isInBody = connection.newestRequest?.isComplete === false
       if (connection.closing && !isInBody) return // no further request is answered
-      const sizeBytes = connection.closing ? PIECE_BYTES.admitted : slot.isAnonymous ? PIECE_BYTES.anonymous : isInBody ? chunk.length : PIECE_BYTES.admitted
+      const sizeBytes = connection.closing
+        ? PIECE_BYTES.admitted
+        : slot.isAnonymous
+          ? PIECE_BYTES.anonymous
+          : isInBody
+            ? chunk.length
+            : PIECE_BYTES.admitted
       const piece = at === 0 && sizeBytes >= chunk.length ? chunk : chunk.subarray(at, at + sizeBytes)
-      slice.run(() => { parse(piece) })
+      slice.run(() => {
+        parse(piece)
+      })
       at += sizeBytes
     }
   })

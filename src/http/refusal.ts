@@ -6,7 +6,7 @@ import type { KvErrorDetail } from '../base/index.js'
 export class Refusal {
   readonly detail: KvErrorDetail
 
-  constructor (detail: KvErrorDetail) {
+  constructor(detail: KvErrorDetail) {
     this.detail = detail
   }
 }
@@ -15,10 +15,10 @@ export class Refusal {
 const QUOTED_LENGTH_MAX = 64
 
 /** Shortens a client's text for a message. */
-export function quote (text: string): string {
+export function quote(text: string): string {
   return text.length <= QUOTED_LENGTH_MAX ? text : `${text.slice(0, QUOTED_LENGTH_MAX)}…`
 }
 
-export function badRequest (field: string, reason: string): Refusal {
+export function badRequest(field: string, reason: string): Refusal {
   return new Refusal({ code: 'bad_request', field: quote(field), reason })
 }

@@ -7,7 +7,7 @@ import { quote } from './refusal.js'
 export type Header = string | number
 
 /** The header lines of HTTP/1.1. */
-export function headerLines (headers: readonly Header[]): string {
+export function headerLines(headers: readonly Header[]): string {
   let text = ''
   for (let at = 0; at < headers.length; at += 2) text += `${headers[at]}: ${headers[at + 1]}\r\n`
   return text
@@ -24,7 +24,7 @@ export class CommonHeaders {
   readonly pairs: readonly Header[]
   readonly lines: string
 
-  constructor (...pairs: Header[]) {
+  constructor(...pairs: Header[]) {
     this.pairs = pairs
     this.lines = flatten(headerLines(pairs))
   }
@@ -48,18 +48,25 @@ export interface FailOptions {
 /** Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later calls do nothing. */
 export interface Reply {
   /** Answers with a body, by default with status 200. `common` has the content type. */
-  succeed (body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
+  succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
   /** Answers without a body, by default with status 204. */
-  succeedEmpty (headers: Header[], status?: number): void
+  succeedEmpty(headers: Header[], status?: number): void
   /** Answers 200 with JSON. */
-  succeedJson (text: string): void
+  succeedJson(text: string): void
   /** Answers with an error. */
-  fail (detail: KvErrorDetail, options?: FailOptions): void
+  fail(detail: KvErrorDetail, options?: FailOptions): void
 }
 
 /** The headers of an error whose body is `text`. */
-export function errorHeaders (detail: KvErrorDetail, text: string, more: readonly Header[] = []): Header[] {
-  const headers: Header[] = ['Content-Type', 'application/json', 'Content-Length', Buffer.byteLength(text), 'Cache-Control', 'no-store']
+export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly Header[] = []): Header[] {
+  const headers: Header[] = [
+    'Content-Type',
+    'application/json',
+    'Content-Length',
+    Buffer.byteLength(text),
+    'Cache-Control',
+    'no-store'
+  ]
   const seconds = retryAfterSeconds(detail)
   if (seconds !== undefined) headers.push('Retry-After', seconds)
   headers.push(...more)
@@ -73,19 +80,35 @@ export function errorHeaders (detail: KvErrorDetail, text: string, more: readonl
 export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
 
 /** The error for when too many requests on keys have no answer yet. */
-export const requestsOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many requests are waiting', retryAfterSeconds: 1 }
+export const requestsOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many requests are waiting',
+  retryAfterSeconds: 1
+}
 
 /** The error for when too many requests for reports have no answer yet. */
-export const reportsOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many reports are being asked for', retryAfterSeconds: 1 }
+export const reportsOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many reports are being asked for',
+  retryAfterSeconds: 1
+}
 
 /** The error for when the server already holds too many bytes of request bodies. */
-export const bodiesOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of request bodies at once', retryAfterSeconds: 1 }
+export const bodiesOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many bytes of request bodies at once',
+  retryAfterSeconds: 1
+}
 
 /** The error for when the server already holds too many bytes of large answers. */
-export const answersOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of answers at once', retryAfterSeconds: 1 }
+export const answersOverloaded: KvErrorDetail = {
+  code: 'overloaded',
+  reason: 'too many bytes of answers at once',
+  retryAfterSeconds: 1
+}
 
 /** Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault. */
-export function logUnexpected (log: Logger, thrown: unknown, method: string, url: string): void {
-  const error = thrown instanceof Error ? thrown.stack ?? thrown.message : String(thrown)
+export function logUnexpected(log: Logger, thrown: unknown, method: string, url: string): void {
+  const error = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown)
   log.error('an http request failed', { method, url: quote(withoutSecrets(url)), error })
 }

@@ -19,8 +19,8 @@ export interface OrderedRequest {
   /** Whether the request is answered, or its client has disconnected. */
   readonly settled: boolean
   /** Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not affected. */
-  run (step: () => void): void
-  fail (detail: KvErrorDetail): void
+  run(step: () => void): void
+  fail(detail: KvErrorDetail): void
 }
 
 /**
@@ -38,12 +38,12 @@ export class RequestOrder {
   #waitingCount = 0
 
   /** Adds a request that has arrived. */
-  enter (request: OrderedRequest): void {
+  enter(request: OrderedRequest): void {
     this.#unanswered.push(request)
   }
 
   /** Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately. */
-  begin (request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
+  begin(request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
     request.key = key
     if (this.#mayBegin(request)) {
       request.isBegun = true
@@ -57,7 +57,7 @@ export class RequestOrder {
   }
 
   /** Removes a request that is settled, and begins those that waited for it. */
-  leave (request: OrderedRequest): void {
+  leave(request: OrderedRequest): void {
     if (this.#unanswered.at(-1) === request) this.#unanswered.pop()
     else {
       const index = this.#unanswered.indexOf(request)
@@ -74,11 +74,11 @@ export class RequestOrder {
    * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest, because failing an older request
    * first would let the requests that wait for it begin.
    */
-  giveUp (): void {
+  giveUp(): void {
     for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
   }
 
-  #beginOthers (): void {
+  #beginOthers(): void {
     for (const request of this.#unanswered.slice(0, CONCURRENT_MAX)) {
       const { waiting } = request
       if (waiting === undefined || !this.#mayBegin(request)) continue
@@ -89,7 +89,7 @@ export class RequestOrder {
     }
   }
 
-  #mayBegin (request: OrderedRequest): boolean {
+  #mayBegin(request: OrderedRequest): boolean {
     const { blocker } = request
     // As long as the blocker found by the last check still blocks this request, no other requests need to be compared.
     if (blocker !== undefined && !blocker.settled && mustWait(request, blocker)) return false
@@ -109,22 +109,31 @@ export class RequestOrder {
 }
 
 /** The error for a request that a stopping node has not answered. */
-function errorAtStop ({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
+function errorAtStop({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
   if (!isBegun || isSafe) return { code: 'stopping' }
-  return { code: key === undefined ? 'change_unknown' : 'write_unknown', reason: 'this node stopped before the request was answered' }
+  return {
+    code: key === undefined ? 'change_unknown' : 'write_unknown',
+    reason: 'this node stopped before the request was answered'
+  }
 }
 
 /** Whether a request has to wait until `earlier` is settled. */
-function mustWait ({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boolean {
+function mustWait({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boolean {
   if (isSafe && earlier.isSafe) return false
   const earlierKey = earlier.key
-  return key === undefined || earlierKey === undefined || key === MANY_KEYS || earlierKey === MANY_KEYS || isSame(key, earlierKey)
+  return (
+    key === undefined ||
+    earlierKey === undefined ||
+    key === MANY_KEYS ||
+    earlierKey === MANY_KEYS ||
+    isSame(key, earlierKey)
+  )
 }
 
 /** Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper than `Buffer.compare`. */
 const END_BYTES = 16
 
-function isSame (a: Uint8Array, b: Uint8Array): boolean {
+function isSame(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false
   const rest = Math.max(0, a.length - END_BYTES)
   for (let at = a.length - 1; at >= rest; at--) if (a[at] !== b[at]) return false

@@ -25,25 +25,37 @@ import { holdSnapshot, readSnapshot, releaseSnapshot } from './store/snapshot-ro
 import { watch, watchByForm } from './store/watch-route.js'
 import { createToken, listTokens, ownRights, revokeToken } from './token-routes.js'
 
-const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
-/** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
-const oneKeyOr = (manyKeys: Route): Route => (exchange, query) => { (namesKey(query) ? oneKey : manyKeys)(exchange, query) }
-/** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
-const withoutBody = (deleting: Route): Route => (exchange, query) => {
-  const { headers } = exchange.request
-  const proceed = (sizeBytes: number): void => {
-    if (sizeBytes === 0) deleting(exchange, query)
-    else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
-  }
-  // Only reading tells whether a chunked body is empty.
-  if (headers['transfer-encoding'] === undefined) proceed(Number(headers['content-length'] ?? 0))
-  else exchange.withBody(keyBodyBytesMax('form'), (body) => { proceed(body.length) })
+const oneKey: Route = (exchange, query) => {
+  keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query))
 }
+/** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
+const oneKeyOr =
+  (manyKeys: Route): Route =>
+  (exchange, query) => {
+    ;(namesKey(query) ? oneKey : manyKeys)(exchange, query)
+  }
+/** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
+const withoutBody =
+  (deleting: Route): Route =>
+  (exchange, query) => {
+    const { headers } = exchange.request
+    const proceed = (sizeBytes: number): void => {
+      if (sizeBytes === 0) deleting(exchange, query)
+      else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
+    }
+    // Only reading tells whether a chunked body is empty.
+    if (headers['transfer-encoding'] === undefined) proceed(Number(headers['content-length'] ?? 0))
+    else
+      exchange.withBody(keyBodyBytesMax('form'), (body) => {
+        proceed(body.length)
+      })
+  }
 
 /** A route cannot be listed without saying what a client needs for it. */
 type Entry = readonly [need: Need, route: Route]
 
-const methods = (byMethod: Readonly<Record<string, Entry>>): ReadonlyMap<string, Entry> => new Map(Object.entries(byMethod))
+const methods = (byMethod: Readonly<Record<string, Entry>>): ReadonlyMap<string, Entry> =>
+  new Map(Object.entries(byMethod))
 const getting = (need: Need, route: Route): Record<string, Entry> => ({ GET: [need, route], HEAD: [need, route] })
 
 /** The routes, by path and method. Every token has `read` for something, so every token may see the reports. */
@@ -54,12 +66,36 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/set', methods({ POST: ['write', set] })],
   ['/get', methods(getting('read', get))],
   ['/delete', methods({ POST: ['write', deleteByBody], DELETE: ['write', deleteByQuery] })],
-  ['/v1/kv', methods({ ...getting('read', oneKeyOr(scan)), PUT: ['write', oneKey], DELETE: ['read', withoutBody(oneKeyOr(clear))] })],
+  [
+    '/v1/kv',
+    methods({
+      ...getting('read', oneKeyOr(scan)),
+      PUT: ['write', oneKey],
+      DELETE: ['read', withoutBody(oneKeyOr(clear))]
+    })
+  ],
   [KEY_PATH, methods({ ...getting('read', oneKey), PUT: ['write', oneKey], DELETE: ['write', withoutBody(oneKey)] })],
-  ['/v1/batch', methods({ POST: ['read', (exchange, query) => { batch(exchange, queryBytes(query)) }] })],
+  [
+    '/v1/batch',
+    methods({
+      POST: [
+        'read',
+        (exchange, query) => {
+          batch(exchange, queryBytes(query))
+        }
+      ]
+    })
+  ],
   [WATCH_PATH, methods({ GET: ['read', watch], POST: ['read', watchByForm] })],
   [DATABASE_PATH, methods(getting('read', count))],
-  ['/v1/snapshots', methods({ ...getting('admin', readSnapshot), POST: ['admin', holdSnapshot], DELETE: ['admin', withoutBody(releaseSnapshot)] })],
+  [
+    '/v1/snapshots',
+    methods({
+      ...getting('admin', readSnapshot),
+      POST: ['admin', holdSnapshot],
+      DELETE: ['admin', withoutBody(releaseSnapshot)]
+    })
+  ],
   ['/status', methods(getting('read', status))],
   ['/metrics', methods(getting('read', metrics))],
   ['/v1/health', methods(getting('read', health))],
@@ -77,8 +113,18 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/v1/cluster/config', methods(getting('read', config))],
   ['/v1/cluster/map', methods(getting('read', map))],
   ['/v1/rights', methods(getting('read', ownRights))],
-  ['/v1/tokens', methods({ ...getting('admin', listTokens), POST: ['admin', createToken], DELETE: ['admin', withoutBody(revokeToken)] })],
-  ['/v1/invites', methods({ ...getting('admin', listInvites), POST: ['admin', createInvite], DELETE: ['admin', cancelInvites] })],
+  [
+    '/v1/tokens',
+    methods({
+      ...getting('admin', listTokens),
+      POST: ['admin', createToken],
+      DELETE: ['admin', withoutBody(revokeToken)]
+    })
+  ],
+  [
+    '/v1/invites',
+    methods({ ...getting('admin', listInvites), POST: ['admin', createInvite], DELETE: ['admin', cancelInvites] })
+  ],
   ['/v1/lab', methods(getting('read', labReport))],
   ['/v1/lab/faults', methods({ POST: ['admin', causeFault], DELETE: ['admin', clearFaults] })],
   ['/v1/lab/repair', methods({ POST: ['admin', repair] })],
@@ -93,13 +139,14 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
 export const paths = (): Iterable<string> => routes.keys()
 
 /** `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown route needs a token. */
-export const needOf = (method: string, path: string): Need => method === 'OPTIONS' ? 'nothing' : routes.get(path)?.get(method)?.[0] ?? 'read'
+export const needOf = (method: string, path: string): Need =>
+  method === 'OPTIONS' ? 'nothing' : (routes.get(path)?.get(method)?.[0] ?? 'read')
 
 /** Paths of the HTTP contract that are not implemented yet. These paths, and all paths below them, get 501. */
 const notImplementedPaths = ['/v1/cluster/transfer']
 
 /** Sends a request to its route. */
-export function route (exchange: Exchange): void {
+export function route(exchange: Exchange): void {
   const { method, path, query, request } = exchange
   const problem = hostProblem(request) ?? writeProblem(exchange)
   if (problem !== undefined) {
@@ -128,11 +175,12 @@ const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
 const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$/i
 
 /** Why the `Host` header is refused (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the header is valid. */
-function hostProblem ({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
+function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
   if (host === undefined) return httpVersion === '1.1' ? badHost('HTTP/1.1 requires this header') : undefined
   if (!HOST.test(host)) return badHost('must be a host name or an IP address, optionally followed by a port')
   let count = 0
-  for (let at = 0; at < rawHeaders.length; at += 2) if (rawHeaders[at]?.length === 4 && rawHeaders[at]?.toLowerCase() === 'host') count++
+  for (let at = 0; at < rawHeaders.length; at += 2)
+    if (rawHeaders[at]?.length === 4 && rawHeaders[at]?.toLowerCase() === 'host') count++
   return count > 1 ? badHost('comes twice') : undefined
 }
 
@@ -143,9 +191,12 @@ const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field
  * sent in pieces would replace the whole value (RFC 9110 section 14.5). If a condition were ignored, the write would succeed whatever it says
  * (section 13.1).
  */
-function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
+function writeProblem({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
   if (isSafe) return undefined
-  const unknown = path.startsWith('/v1/cluster/') || path.startsWith('/v1/lab/') || path === '/v1/tokens' || path === '/v1/invites' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
+  const unknown =
+    path.startsWith('/v1/cluster/') || path.startsWith('/v1/lab/') || path === '/v1/tokens' || path === '/v1/invites'
+      ? ['Content-Range', 'If-Match', 'If-None-Match']
+      : ['Content-Range']
   const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
   return feature === undefined ? undefined : { code: 'not_implemented', feature }
 }
@@ -153,7 +204,7 @@ function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErro
 /** Paths that stand for the server itself. HAProxy and others send `OPTIONS` to them for health checks by default. */
 const serverPaths = ['/', '*']
 
-function routeOther (exchange: Exchange): void {
+function routeOther(exchange: Exchange): void {
   const { method, path, query } = exchange
   if (method === 'OPTIONS' && serverPaths.includes(path)) return answerHealthCheck(exchange)
   const byMethod = routes.get(path)
@@ -169,7 +220,7 @@ function routeOther (exchange: Exchange): void {
 }
 
 /** A health check by `OPTIONS` gets the same result as `/readyz`, because the load balancer sends requests to this node if the check succeeds. */
-function answerHealthCheck (exchange: Exchange): void {
+function answerHealthCheck(exchange: Exchange): void {
   if (exchange.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
   else readyz(exchange, '')
 }
@@ -177,14 +228,15 @@ function answerHealthCheck (exchange: Exchange): void {
 let openApiBytes: Buffer | undefined
 
 /** `GET /openapi.json` */
-function openApi (exchange: Exchange): void {
-  exchange.succeedForAnyone(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
+function openApi(exchange: Exchange): void {
+  exchange.succeedForAnyone((openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument()))), readJsonHeaders)
 }
 
 /** `GET /`: the page for browsers, and JSON for all others, such as cloud load balancers, which send their health checks here by default. */
-function home (exchange: Exchange): void {
+function home(exchange: Exchange): void {
   exchange.addHeaders('Vary', 'Accept')
   if (wantsPage(exchange)) servePage(exchange, 'index.html')
-  else if (exchange.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
+  else if (exchange.api.readiness().ready)
+    exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
   else readyz(exchange, '')
 }

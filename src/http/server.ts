@@ -43,7 +43,14 @@ export class HttpServer {
   /** How many connections were closed because there were too many. */
   #closedCount = 0
 
-  constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[], other: OtherProtocol | undefined, gate: Gate) {
+  constructor(
+    api: NodeApi,
+    options: HttpOptions,
+    log: Logger,
+    middleware: readonly Middleware[],
+    other: OtherProtocol | undefined,
+    gate: Gate
+  ) {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
@@ -82,7 +89,9 @@ export class HttpServer {
       const connection = shared.connections.of(request.socket)
       if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
       const exchange = new Exchange(request, response, connection, shared)
-      exchange.beginInTurn(() => { route(exchange) })
+      exchange.beginInTurn(() => {
+        route(exchange)
+      })
     }
     // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when `FastFront` hands it over.
     const listeners = server.listeners('connection')
@@ -91,10 +100,14 @@ export class HttpServer {
       for (const listener of listeners) Reflect.apply(listener, server, [socket])
     })
     const destination: Destination = {
-      open: (socket, unread) => { this.#front.open(shared.connections.open(socket, EVICTED), unread) },
+      open: (socket, unread) => {
+        this.#front.open(shared.connections.open(socket, EVICTED), unread)
+      },
       plainRefusal: (bytes) => plainRefusal(bytes, other)
     }
-    server.on('connection', (socket) => { this.admit(socket, destination) })
+    server.on('connection', (socket) => {
+      this.admit(socket, destination)
+    })
     server.on('request', handle)
     server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
     server.on('checkExpectation', (request) => {
@@ -103,16 +116,20 @@ export class HttpServer {
     server.on('connect', (_request, socket) => {
       endWithError(socket, { status: 405, field: 'request', reason: 'CONNECT is for proxies' }, shared)
     })
-    server.on('clientError', (error, socket) => { answerSocketError(error, socket, shared) })
+    server.on('clientError', (error, socket) => {
+      answerSocketError(error, socket, shared)
+    })
     // A connection has been idle for too long. Without this listener, node:http would close it even if a request has arrived but is not read yet.
     server.on('timeout', (socket: Socket) => {
       const { bytesRead } = socket
-      setImmediate(() => { if (socket.bytesRead === bytesRead) socket.destroy() })
+      setImmediate(() => {
+        if (socket.bytesRead === bytesRead) socket.destroy()
+      })
     })
   }
 
   /** Resolves when the server accepts connections. @throws {ListenError} */
-  listen (host: string, port: number): Promise<ListenAddress> {
+  listen(host: string, port: number): Promise<ListenAddress> {
     return listen(this.#server, 'HTTP', { host, port }, this.#shared.log)
   }
 
@@ -121,7 +138,7 @@ export class HttpServer {
    * connections thus move to other nodes before this server stops, and do not send requests on closing connections. Watches end with their
    * position, and requests that wait for a change of a key are answered.
    */
-  drain (): void {
+  drain(): void {
     clearTimeout(this.#drainTimer)
     this.#shared.stopping = true
     this.#shared.lasting.finishAll()
@@ -131,23 +148,27 @@ export class HttpServer {
    * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs` has no other node to switch
    * to. If draining went on, that client would reconnect for each request, and could fail to connect just as the port closes.
    */
-  drainFor (forMs: number): void {
+  drainFor(forMs: number): void {
     this.drain()
-    this.#drainTimer = setTimeout(() => { this.#shared.stopping = false }, forMs).unref()
+    this.#drainTimer = setTimeout(() => {
+      this.#shared.stopping = false
+    }, forMs).unref()
   }
 
   /**
    * Accepts no new connections, and answers the requests that have arrived. Closes idle connections after `idleMs`, and all others after `graceMs`,
    * with an error for each unanswered request. Resolves when no connection is left. A second call returns the same promise.
    */
-  stop (graceMs: number, idleMs = IDLE_CHECK_INTERVAL_MS): Promise<void> {
+  stop(graceMs: number, idleMs = IDLE_CHECK_INTERVAL_MS): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
       this.drain()
       const server = this.#server
       const { connections } = this.#shared
       let end = setTimeout(() => {
         connections.giveUp()
-        end = setTimeout(() => { connections.destroyAll() }, LAST_ANSWERS_MS)
+        end = setTimeout(() => {
+          connections.destroyAll()
+        }, LAST_ANSWERS_MS)
       }, graceMs)
       const idleFromMs = performance.now() + idleMs
       const idle = setInterval(() => {
@@ -174,8 +195,11 @@ export class HttpServer {
    * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a TLS handshake it counts as
    * one of this server's connections, so it is closed like them to make room, or when the server stops.
    */
-  admit (socket: Socket, destination: Destination): void {
-    const { connections, options: { tls } } = this.#shared
+  admit(socket: Socket, destination: Destination): void {
+    const {
+      connections,
+      options: { tls }
+    } = this.#shared
     if (!this.#makeRoom()) return void socket.destroy()
     if (tls === undefined) return destination.open(socket, NOTHING)
     const arriving = connections.openAtGate(socket)
@@ -192,8 +216,12 @@ export class HttpServer {
    * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of the reserve any anonymous one.
    * @returns false if the new one has to be closed instead
    */
-  #makeRoom (): boolean {
-    const { connections, gate: { limits }, options: { connectionsMax } } = this.#shared
+  #makeRoom(): boolean {
+    const {
+      connections,
+      gate: { limits },
+      options: { connectionsMax }
+    } = this.#shared
     const countMax = connectionsMax - (this.#front.other?.connectionCount ?? 0)
     const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
     if (connections.count < countMax) return true
@@ -203,13 +231,21 @@ export class HttpServer {
       if (connections.count < countMax + reserveCount) return true
     }
     const hasRoom = limits.evictAnonymous()
-    this.#logClosedConnections(hasRoom ? 'too many connections; those without an admitted client are closed for new ones' : 'too many busy http connections; new ones are closed', 1)
+    this.#logClosedConnections(
+      hasRoom
+        ? 'too many connections; those without an admitted client are closed for new ones'
+        : 'too many busy http connections; new ones are closed',
+      1
+    )
     return hasRoom
   }
 
-  #logClosedConnections (text: string, closed: number): void {
+  #logClosedConnections(text: string, closed: number): void {
     this.#closedCount += closed
-    this.#shared.log.warn(text, { connectionsMax: this.#shared.options.connectionsMax, closedSinceStart: this.#closedCount })
+    this.#shared.log.warn(text, {
+      connectionsMax: this.#shared.options.connectionsMax,
+      closedSinceStart: this.#closedCount
+    })
   }
 }
 
@@ -219,8 +255,12 @@ export class HttpServer {
  * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
  * @param gate says who a client is
  */
-export function createHttpServer (
-  api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol,
+export function createHttpServer(
+  api: NodeApi,
+  options: HttpOptions,
+  log: Logger,
+  middleware: readonly Middleware[] = [new WebPages([], [])],
+  other?: OtherProtocol,
   gate = new Gate(api, log, { limits: new Limits({ connectionsMax: options.connectionsMax }) })
 ): HttpServer {
   return new HttpServer(api, options, log, middleware, other, gate)

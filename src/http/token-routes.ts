@@ -20,30 +20,47 @@ const revokeFields = formFields('name', 'timeout')
 
 type Asked = Omit<MapToken, 'hash' | 'createdAtMs' | 'expiresAtMs'> & { readonly ttlMs: number | undefined }
 
-const rightsOf = ({ isAdmin, read, write, databases }: Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>): object => ({ admin: isAdmin, read, write, db: databases })
+const rightsOf = ({
+  isAdmin,
+  read,
+  write,
+  databases
+}: Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>): object => ({
+  admin: isAdmin,
+  read,
+  write,
+  db: databases
+})
 
-const described = (token: MapToken, nowMs: number): object =>
-  ({ name: token.name, ...rightsOf(token), createdAt: token.createdAtMs, expiresAt: token.expiresAtMs, expired: (token.expiresAtMs ?? Infinity) <= nowMs })
+const described = (token: MapToken, nowMs: number): object => ({
+  name: token.name,
+  ...rightsOf(token),
+  createdAt: token.createdAtMs,
+  expiresAt: token.expiresAtMs,
+  expired: (token.expiresAtMs ?? Infinity) <= nowMs
+})
 
 /** The cluster's time, in ms since 1970. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
 /** `GET /v1/rights`: who the asking client is, and what it may do. No listing is filtered, so a client with a limited token needs this to find its keys. */
-export function ownRights (exchange: Exchange): void {
+export function ownRights(exchange: Exchange): void {
   const { name, rights } = exchange.principal
   exchange.succeedJson(toJson({ name, ...rightsOf(rights) }))
 }
 
 /** `GET /v1/tokens`: all tokens as this node knows them, without their secrets. */
-export function listTokens (exchange: Exchange): void {
+export function listTokens(exchange: Exchange): void {
   const list = exchange.api.accessList()
   if (list === undefined) return exchange.fail({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
   exchange.succeedJson(toJson({ tokens: (list.tokens ?? []).map((token) => described(token, timeMsOf(exchange))) }))
 }
 
 /** `POST /v1/tokens`: makes a token. Only this answer has its secret. The body is JSON, as for a batch. */
-export function createToken (exchange: Exchange, query: string): void {
-  const fields = onlyFormatProblem('json', exchange.header('content-type'), exchange.header('content-encoding')) ?? parseQuery(query, createFields)
+export function createToken(exchange: Exchange, query: string): void {
+  const fields =
+    onlyFormatProblem('json', exchange.header('content-type'), exchange.header('content-encoding')) ??
+    parseQuery(query, createFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
@@ -53,26 +70,42 @@ export function createToken (exchange: Exchange, query: string): void {
     const { ttlMs, ...rest } = asked
     const { secret, hash } = newSecret()
     const createdAtMs = timeMsOf(exchange)
-    const token: MapToken = { ...rest, hash, createdAtMs, expiresAtMs: ttlMs === undefined ? undefined : createdAtMs + ttlMs }
+    const token: MapToken = {
+      ...rest,
+      hash,
+      createdAtMs,
+      expiresAtMs: ttlMs === undefined ? undefined : createdAtMs + ttlMs
+    }
     exchange.act = `create the token ${quote(token.name)} ${JSON.stringify({ ...rightsOf(token), ttlMs })}`
     exchange.runInOrder(undefined, () => {
-      exchange.api.changeTokens({ kind: 'add', token }, { timeoutMs }, exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
-        if (failure === undefined) exchange.succeed(toJson({ token: secret, ...described(token, createdAtMs) }), readJsonHeaders, [], 201)
-        else if (failure.code !== 'change_unknown') exchange.fail(failure)
-        else exchange.fail({ ...failure, reason: `${failure.reason}; if the token appears in the list, nobody has its secret, so revoke it` })
-      }))
+      exchange.api.changeTokens(
+        { kind: 'add', token },
+        { timeoutMs },
+        exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+          if (failure === undefined)
+            exchange.succeed(toJson({ token: secret, ...described(token, createdAtMs) }), readJsonHeaders, [], 201)
+          else if (failure.code !== 'change_unknown') exchange.fail(failure)
+          else
+            exchange.fail({
+              ...failure,
+              reason: `${failure.reason}; if the token appears in the list, nobody has its secret, so revoke it`
+            })
+        })
+      )
     })
   })
 }
 
 /** The node checks the name and the rights. Only the types are checked here. */
-function parseToken (body: Buffer): Asked | Refusal {
+function parseToken(body: Buffer): Asked | Refusal {
   const parsed = parseJson(body)
-  const fields = parsed instanceof Refusal ? parsed : checkObject('body', parsed, ['name', 'read', 'write', 'admin', 'db', 'ttl'])
+  const fields =
+    parsed instanceof Refusal ? parsed : checkObject('body', parsed, ['name', 'read', 'write', 'admin', 'db', 'ttl'])
   if (fields instanceof Refusal) return fields
   const { name, admin: isAdmin = false, ttl } = fields
   if (typeof name !== 'string') return badValue('name', 'a string', name)
-  if (isOwnSecret(name)) return badRequest('name', 'looks like a secret, but names are stored and shown; choose another, such as "web"')
+  if (isOwnSecret(name))
+    return badRequest('name', 'looks like a secret, but names are stored and shown; choose another, such as "web"')
   if (typeof isAdmin !== 'boolean') return badValue('admin', 'true or false', isAdmin)
   const read = listOf('read', fields['read'], patternIn)
   if (read instanceof Refusal) return read
@@ -81,23 +114,30 @@ function parseToken (body: Buffer): Asked | Refusal {
   const databases = listOf('db', fields['db'], (_field, each) => checkDatabase(each))
   if (databases instanceof Refusal) return databases
   // A list that a program has computed may be empty by mistake, and must not give the token all databases.
-  if (fields['db'] !== undefined && databases.length === 0) return badRequest('db', 'is empty; leave it out for all databases')
+  if (fields['db'] !== undefined && databases.length === 0)
+    return badRequest('db', 'is empty; leave it out for all databases')
   const ttlMs = ttl === undefined ? undefined : checkSeconds('ttl', ttl, TTL_MS_MAX)
   return ttlMs instanceof Refusal ? ttlMs : { name, isAdmin, read, write, databases, ttlMs }
 }
 
 /** A lone surrogate would be another key after it was encoded. */
 const patternIn = (field: string, given: unknown): string | Refusal =>
-  typeof given === 'string' && Buffer.from(given).toString() === given ? given : badValue(field, 'a list of strings', given)
+  typeof given === 'string' && Buffer.from(given).toString() === given
+    ? given
+    : badValue(field, 'a list of strings', given)
 
-function listOf<Item> (field: string, given: unknown = [], check: (field: string, each: unknown) => Item | Refusal): Item[] | Refusal {
+function listOf<Item>(
+  field: string,
+  given: unknown = [],
+  check: (field: string, each: unknown) => Item | Refusal
+): Item[] | Refusal {
   if (!Array.isArray(given)) return badValue(field, 'a list', given)
   const items = given.map((each: unknown) => check(field, each))
-  return items.find((each) => each instanceof Refusal) ?? items as Item[]
+  return items.find((each) => each instanceof Refusal) ?? (items as Item[])
 }
 
 /** `DELETE /v1/tokens?name=NAME` */
-export function revokeToken (exchange: Exchange, query: string): void {
+export function revokeToken(exchange: Exchange, query: string): void {
   const fields = parseQuery(query, revokeFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const name = fields[0]?.toString()
@@ -106,9 +146,13 @@ export function revokeToken (exchange: Exchange, query: string): void {
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
   exchange.act = `revoke the token ${quote(name)}`
   exchange.runInOrder(undefined, () => {
-    exchange.api.changeTokens({ kind: 'revoke', name }, { timeoutMs }, exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
-      if (failure === undefined) exchange.succeedJson(JSON.stringify({ name, revoked: true }))
-      else exchange.fail(failure)
-    }))
+    exchange.api.changeTokens(
+      { kind: 'revoke', name },
+      { timeoutMs },
+      exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+        if (failure === undefined) exchange.succeedJson(JSON.stringify({ name, revoked: true }))
+        else exchange.fail(failure)
+      })
+    )
   })
 }

@@ -1,7 +1,22 @@
 import { toRevision } from '../base/index.js'
 import type { Bucket, Revision } from '../base/index.js'
-import { INTEGER_MAX, INTEGER_MIN, integerOf, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../protocols/kv/index.js'
-import type { Check, Expiry, InvalidReason, Operation, OperationResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
+import {
+  INTEGER_MAX,
+  INTEGER_MIN,
+  integerOf,
+  TIME_MS_MAX,
+  TRANSACTION_SIZE_BYTES_MAX,
+  withExpiry
+} from '../../protocols/kv/index.js'
+import type {
+  Check,
+  Expiry,
+  InvalidReason,
+  Operation,
+  OperationResult,
+  Transaction,
+  TransactionResult
+} from '../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
 import { hasEnded, placeOf, UnloadedValue, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
@@ -46,18 +61,18 @@ export class Evaluation {
   #rewrittenBytes = 0
 
   /** @throws what `situation.read` throws */
-  constructor (transaction: Transaction, situation: Situation) {
+  constructor(transaction: Transaction, situation: Situation) {
     this.#situation = situation
     this.#database = transaction.database
     this.result = this.#evaluate(transaction)
   }
 
   /** In the order in which they were first named. */
-  get keys (): Iterable<TouchedKey> {
+  get keys(): Iterable<TouchedKey> {
     return this.#keys.values()
   }
 
-  #evaluate ({ checks, operations, onFailure }: Transaction): TransactionResult {
+  #evaluate({ checks, operations, onFailure }: Transaction): TransactionResult {
     for (const [at, check] of checks.entries()) {
       const found = this.#visible(this.#touch(check.key))
       if (!holds(check, found)) return { kind: 'conflict', check: at, revision: found?.revision ?? toRevision(0) }
@@ -65,7 +80,8 @@ export class Evaluation {
     const results: OperationResult[] = []
     for (const operation of operations) {
       const result = this.#run(operation, this.#touch(operation.key))
-      if (result.kind === 'invalid' && onFailure === 'abort') return { kind: 'invalid', operation: results.length, reason: result.reason }
+      if (result.kind === 'invalid' && onFailure === 'abort')
+        return { kind: 'invalid', operation: results.length, reason: result.reason }
       results.push(result)
     }
     let { revision } = this.#situation
@@ -73,11 +89,11 @@ export class Evaluation {
     return { kind: 'committed', revision, results }
   }
 
-  get #nextRevision (): Revision {
+  get #nextRevision(): Revision {
     return (this.#situation.revision + 1) as Revision
   }
 
-  #touch (key: Uint8Array): TouchedKey {
+  #touch(key: Uint8Array): TouchedKey {
     const { counts, bucket, read } = this.#situation
     const place = placeOf(counts, bucket, this.#database, key)
     let touched = this.#keys.get(place.text)
@@ -85,18 +101,19 @@ export class Evaluation {
       let stored = read(bucket, place.record, place.text)
       // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of every replica at once.
       this.#touchedBytes += valueBytesOf(stored)
-      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX) stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
+      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX)
+        stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
       touched = { place, stored, now: stored, written: undefined }
       this.#keys.set(place.text, touched)
     }
     return touched
   }
 
-  #visible ({ now }: TouchedKey): StoredValue | undefined {
+  #visible({ now }: TouchedKey): StoredValue | undefined {
     return now === undefined || hasEnded(now, this.#situation.timeMs) ? undefined : now
   }
 
-  #run (operation: Operation, touched: TouchedKey): OperationResult {
+  #run(operation: Operation, touched: TouchedKey): OperationResult {
     const found = this.#visible(touched)
     switch (operation.op) {
       case 'get':
@@ -113,23 +130,35 @@ export class Evaluation {
         touched.now = undefined
         touched.written = 'value'
         return { kind: 'delete', deleted: found !== undefined }
-      case 'add': return this.#add(operation, touched, found)
+      case 'add':
+        return this.#add(operation, touched, found)
       case 'expire':
-      case 'persist': return found === undefined ? MISSING : this.#setExpiry(touched, found, operation.op === 'expire' ? this.#endOf(operation.expiry) : undefined)
+      case 'persist':
+        return found === undefined
+          ? MISSING
+          : this.#setExpiry(touched, found, operation.op === 'expire' ? this.#endOf(operation.expiry) : undefined)
     }
   }
 
-  #setExpiry (touched: TouchedKey, found: StoredValue, expiresAtMs: number | undefined): OperationResult {
+  #setExpiry(touched: TouchedKey, found: StoredValue, expiresAtMs: number | undefined): OperationResult {
     if (touched.written === undefined && expiresAtMs !== found.expiresAtMs) {
       if (this.#rewrittenBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
       this.#rewrittenBytes += valueBytesOf(found)
       touched.written = 'expiry'
     }
-    if (expiresAtMs !== found.expiresAtMs) touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
-    return withExpiry({ kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined }, expiresAtMs)
+    if (expiresAtMs !== found.expiresAtMs)
+      touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
+    return withExpiry(
+      { kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined },
+      expiresAtMs
+    )
   }
 
-  #add ({ by, expiry }: Operation & { op: 'add' }, touched: TouchedKey, found: StoredValue | undefined): OperationResult {
+  #add(
+    { by, expiry }: Operation & { op: 'add' },
+    touched: TouchedKey,
+    found: StoredValue | undefined
+  ): OperationResult {
     const before = found === undefined ? 0n : integerOf(found.value)
     if (before === undefined) return invalid('not_an_integer')
     const sum = before + by
@@ -139,13 +168,13 @@ export class Evaluation {
     return withExpiry({ kind: 'add', sum }, expiresAtMs)
   }
 
-  #put (touched: TouchedKey, value: Uint8Array, expiresAtMs: number | undefined): void {
+  #put(touched: TouchedKey, value: Uint8Array, expiresAtMs: number | undefined): void {
     touched.now = withExpiry({ value, revision: this.#nextRevision }, expiresAtMs)
     touched.written = 'value'
   }
 
   /** A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the order by expiry. */
-  #endOf (expiry: Expiry | undefined): number | undefined {
+  #endOf(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
     const { timeMs, aheadMs } = this.#situation
     return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
@@ -153,16 +182,24 @@ export class Evaluation {
 }
 
 /** Whether the key needs a new revision. It does not if it had no record before the transaction, and has none afterwards. */
-export const isChanged = ({ written, stored, now }: TouchedKey): boolean => written === 'value' && (stored !== undefined || now !== undefined)
+export const isChanged = ({ written, stored, now }: TouchedKey): boolean =>
+  written === 'value' && (stored !== undefined || now !== undefined)
 
 const invalid = (reason: InvalidReason): OperationResult => ({ kind: 'invalid', reason })
 
-function holds (check: Check, found: StoredValue | undefined): boolean {
+function holds(check: Check, found: StoredValue | undefined): boolean {
   if (found === undefined) return check.kind === 'absent'
   switch (check.kind) {
-    case 'absent': return false
-    case 'present': return true
-    case 'revision': return found.revision === check.revision && (check.expiresAtMs === undefined || check.expiresAtMs === (found.expiresAtMs ?? 'never'))
-    case 'value': return Buffer.compare(found.value, check.value) === 0
+    case 'absent':
+      return false
+    case 'present':
+      return true
+    case 'revision':
+      return (
+        found.revision === check.revision &&
+        (check.expiresAtMs === undefined || check.expiresAtMs === (found.expiresAtMs ?? 'never'))
+      )
+    case 'value':
+      return Buffer.compare(found.value, check.value) === 0
   }
 }

@@ -11,7 +11,7 @@ export const KEPT_VALUE_BYTES_MAX = 64 * 1024
 const FINGERPRINT_BYTES = 8
 
 /** Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights share keys (`src/access`). */
-export function fingerprintOf (transaction: Transaction): Buffer {
+export function fingerprintOf(transaction: Transaction): Buffer {
   const encoded = encodeTransaction(transaction)
   const fingerprint = Buffer.allocUnsafe(FINGERPRINT_BYTES)
   fingerprint.writeUInt32BE(encoded.length, 0)
@@ -20,14 +20,19 @@ export function fingerprintOf (transaction: Transaction): Buffer {
 }
 
 /** The result without the results of its operations, which is all that can make it large. */
-export const withoutResults = (result: StoreResult): StoreResult => result.kind === 'committed' ? { ...result, results: undefined } : result
+export const withoutResults = (result: StoreResult): StoreResult =>
+  result.kind === 'committed' ? { ...result, results: undefined } : result
 
 export const encodeFirstResult = (fingerprint: Uint8Array, result: StoreResult): Buffer =>
-  Buffer.concat([fingerprint, encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)])
+  Buffer.concat([
+    fingerprint,
+    encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
+  ])
 
 /** The answer to a transaction whose idempotency key has this record. @throws {DecodeError} */
-export function repeatedResult (fingerprint: Uint8Array, value: Uint8Array): StoreResult {
+export function repeatedResult(fingerprint: Uint8Array, value: Uint8Array): StoreResult {
   if (value.length < FINGERPRINT_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
-  if (Buffer.compare(fingerprint, value.subarray(0, FINGERPRINT_BYTES)) !== 0) return { kind: 'refused', reason: 'idempotency_key_reused' }
+  if (Buffer.compare(fingerprint, value.subarray(0, FINGERPRINT_BYTES)) !== 0)
+    return { kind: 'refused', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(FINGERPRINT_BYTES))
 }

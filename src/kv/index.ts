@@ -8,15 +8,31 @@ export { fingerprintOf, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, repeatedResult } f
 export { ValueOverlay, type OverlayObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {
-  EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
-  valueRecordRange, VALUE_RECORDS_END, type RecordRange
+  EXPIRY_ORDER_END,
+  expiryRecordKey,
+  generationRange,
+  idempotencyRecordKey,
+  isValueRecord,
+  parseRecordKey,
+  recordText,
+  valueRecordKey,
+  valueRecordRange,
+  VALUE_RECORDS_END,
+  type RecordRange
 } from './record-keys.js'
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { IDEMPOTENCY_BYTES_MAX, KvState, type KvBoot } from './state.js'
 export {
-  SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type KvChange, type KvWrite, type SessionLimits, type StoredValue,
+  SESSION_LIMITS,
+  type AppliedCommand,
+  type AppliedCommands,
+  type AppliedResult,
+  type KvChange,
+  type KvWrite,
+  type SessionLimits,
+  type StoredValue,
   type ValueReader
 } from './types.js'
 export { transactionBucket, writeBucket } from './write-bucket.js'

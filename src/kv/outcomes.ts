@@ -37,7 +37,7 @@ export class Outcomes {
   /** The bytes of the answers that have results. */
   #resultBytes = 0
 
-  clone (): Outcomes {
+  clone(): Outcomes {
     const copy = new Outcomes()
     copy.#sequences.push(...this.#sequences)
     copy.#revisions.push(...this.#revisions)
@@ -46,24 +46,24 @@ export class Outcomes {
     return copy
   }
 
-  get count (): number {
+  get count(): number {
     return this.#sequences.length
   }
 
   /** This method and the next two read the result at a position from 0 to count - 1. They are used to encode the session. */
-  sequenceAt (position: number): number {
+  sequenceAt(position: number): number {
     return this.#sequences[position] as number
   }
 
-  revisionAt (position: number): number {
+  revisionAt(position: number): number {
     return this.#revisions[position] as number
   }
 
-  kindAt (position: number): OutcomeKind {
+  kindAt(position: number): OutcomeKind {
     return this.#kinds[position] as OutcomeKind
   }
 
-  get (sequence: number): KeptResult | undefined {
+  get(sequence: number): KeptResult | undefined {
     if (this.#isNewest(sequence)) return undefined
     const position = this.#positionOf(sequence)
     if (this.#sequences[position] !== sequence) return undefined
@@ -74,16 +74,16 @@ export class Outcomes {
     return kind === 0 ? { kind: 'set', revision } : { kind: 'delete', deleted: kind === 1, revision }
   }
 
-  answer (sequence: number): Answer | undefined {
+  answer(sequence: number): Answer | undefined {
     return this.#answers.size === 0 ? undefined : this.#answers.get(sequence)
   }
 
-  get answerCount (): number {
+  get answerCount(): number {
     return this.#answers.size
   }
 
   /** Sets or removes the answer of a command that was added. */
-  setAnswer (sequence: number, answer: Answer | undefined): void {
+  setAnswer(sequence: number, answer: Answer | undefined): void {
     const before = this.answer(sequence)
     if (before?.hasResults === true) this.#resultBytes -= before.bytes.length
     if (answer?.hasResults === true) this.#resultBytes += answer.bytes.length
@@ -92,16 +92,17 @@ export class Outcomes {
   }
 
   /** Drops the results of the oldest committed transactions until the others fit into `RESULT_BYTES_MAX`. */
-  trimAnswers (): void {
+  trimAnswers(): void {
     for (let position = 0; this.#resultBytes > RESULT_BYTES_MAX; position++) {
       const sequence = this.sequenceAt(position)
       const answer = this.answer(sequence)
-      if (answer?.hasResults === true) this.setAnswer(sequence, answerOf(encodeStoreResult(withoutResults(decodeStoreResult(answer.bytes)))))
+      if (answer?.hasResults === true)
+        this.setAnswer(sequence, answerOf(encodeStoreResult(withoutResults(decodeStoreResult(answer.bytes)))))
     }
   }
 
   /** @param sequence must not have a result yet */
-  record (sequence: number, result: KeptResult): void {
+  record(sequence: number, result: KeptResult): void {
     if (result.kind === 'set' || result.kind === 'delete') {
       this.add(sequence, result.kind === 'set' ? 0 : result.deleted ? 1 : 2, result.revision)
       return
@@ -112,7 +113,7 @@ export class Outcomes {
   }
 
   /** @param sequence must not have a result yet */
-  add (sequence: number, kind: OutcomeKind, revision: number): void {
+  add(sequence: number, kind: OutcomeKind, revision: number): void {
     if (this.#isNewest(sequence)) {
       this.#sequences.push(sequence)
       this.#revisions.push(revision)
@@ -127,25 +128,26 @@ export class Outcomes {
   }
 
   /** Removes every sequence number below `floor`. */
-  dropBelow (floor: number): void {
+  dropBelow(floor: number): void {
     this.dropLowest(this.#positionOf(floor))
   }
 
   /** Removes the `count` lowest sequence numbers. */
-  dropLowest (count: number): void {
+  dropLowest(count: number): void {
     if (count === 0) return
-    for (let position = 0; position < count && this.#answers.size > 0; position++) this.setAnswer(this.sequenceAt(position), undefined)
+    for (let position = 0; position < count && this.#answers.size > 0; position++)
+      this.setAnswer(this.sequenceAt(position), undefined)
     this.#sequences.splice(0, count)
     this.#revisions.splice(0, count)
     this.#kinds.splice(0, count)
   }
 
-  #isNewest (sequence: number): boolean {
+  #isNewest(sequence: number): boolean {
     return this.count === 0 || sequence > this.sequenceAt(this.count - 1)
   }
 
   /** The position of the first sequence number that is not lower than `sequence`. */
-  #positionOf (sequence: number): number {
+  #positionOf(sequence: number): number {
     let low = 0
     let high = this.#sequences.length
     while (low < high) {

@@ -17,9 +17,9 @@ interface StoredWrites {
 
 /** Another cache of the applied state, which has to follow every change of it. */
 export interface OverlayObserver {
-  written (write: KvWrite): void
+  written(write: KvWrite): void
   /** The state has changed in another way than by writes. */
-  forget (): void
+  forget(): void
 }
 
 /**
@@ -41,23 +41,23 @@ export class ValueOverlay {
   #writtenBytes = 0
 
   /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
-  constructor (cacheBytesMax = 0, observer?: OverlayObserver) {
+  constructor(cacheBytesMax = 0, observer?: OverlayObserver) {
     this.#observer = observer
     this.#cache = new ValueCache(cacheBytesMax)
     this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
   }
 
   /** Bytes of the keys and values that are not in the database yet, or still wait for `releaseMore`. */
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#sizeBytes
   }
 
   /** Bytes of all values that were ever `put`, including overwritten ones. */
-  get writtenBytes (): number {
+  get writtenBytes(): number {
     return this.#writtenBytes
   }
 
-  get count (): number {
+  get count(): number {
     return this.#writes.size
   }
 
@@ -65,7 +65,7 @@ export class ValueOverlay {
    * Adds a write.
    * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is still waiting for a batch
    */
-  put (given: KvWrite): UnflushedWrite | undefined {
+  put(given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
     this.#writtenBytes += value?.value.length ?? 0
     this.#observer?.written(given)
@@ -86,7 +86,7 @@ export class ValueOverlay {
   }
 
   /** Records that `batch` contains the current values of these writes. Batch numbers never decrease. */
-  store (writes: readonly UnflushedWrite[], batch: BatchNumber): void {
+  store(writes: readonly UnflushedWrite[], batch: BatchNumber): void {
     const newest = this.#batches.at(-1)?.batch
     assert(newest === undefined || newest <= batch, `batch ${batch} comes after batch ${newest}`)
     if (newest !== batch) this.#batches.push({ batch, writes: [] })
@@ -101,36 +101,36 @@ export class ValueOverlay {
    * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call `forget` before these keys are
    * read again, because the cache may have older values of them.
    */
-  drop (writes: readonly UnflushedWrite[]): void {
+  drop(writes: readonly UnflushedWrite[]): void {
     for (const write of writes) this.#remove(write)
     this.#sizes.clear()
   }
 
   /** Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the database has been replaced. */
-  replaceBuckets ({ first, last }: BucketRange): void {
+  replaceBuckets({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
     this.forget()
   }
 
   /** Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such key. */
-  get (key: Uint8Array, text = keyText(key)): CachedValue | undefined {
+  get(key: Uint8Array, text = keyText(key)): CachedValue | undefined {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
   /** All writes that are not in the database yet, and some that just arrived there, in no order. A later write of a key changes its object. */
-  get unflushed (): Iterable<KvWrite> {
+  get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()
   }
 
   /** Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer write. */
-  found (key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
+  found(key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
     this.#cache.put(text, value)
   }
 
   /** Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
-  forget (): void {
+  forget(): void {
     this.releaseMore(Infinity)
     this.#cache.clear()
     this.#sizes.clear()
@@ -138,7 +138,7 @@ export class ValueOverlay {
   }
 
   /** To be called when every write up to `batch` is in the database. Begins to move these writes to the cache; `releaseMore` continues. */
-  release (batch: BatchNumber): void {
+  release(batch: BatchNumber): void {
     while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
       this.releaseMore(Infinity) // so that no backlog can grow
       this.#releasing = this.#batches.shift()
@@ -148,7 +148,7 @@ export class ValueOverlay {
   }
 
   /** To be called in every turn. Moves some more of the writes that are in the database to the cache. */
-  releaseMore (countMax = RELEASE_STEP_COUNT): void {
+  releaseMore(countMax = RELEASE_STEP_COUNT): void {
     if (this.#releasing === undefined) return
     const { batch, writes } = this.#releasing
     for (const end = Math.min(writes.length, this.#releasedCount + countMax); this.#releasedCount < end;) {
@@ -160,7 +160,7 @@ export class ValueOverlay {
     if (this.#releasedCount === writes.length) this.#releasing = undefined
   }
 
-  #remove (write: UnflushedWrite): void {
+  #remove(write: UnflushedWrite): void {
     this.#writes.delete(write.text)
     this.#sizeBytes -= write.sizeBytes
     write.batch = undefined

@@ -15,27 +15,36 @@ const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisi
  *
  * Equal sessions give equal bytes.
  */
-export function encodeSession (session: Session): Buffer {
+export function encodeSession(session: Session): Buffer {
   const { outcomes } = session
   const writer = new Writer(64 + 4 * outcomes.count)
   writer.uint(FIELD.generation, session.generation).uint(FIELD.floor, session.floor).uint(FIELD.stamp, session.stamp)
   if (outcomes.count === 0) return writer.finish()
   writer
-    .message(FIELD.runs, (runs) => { writeRuns(runs, outcomes) })
-    .message(FIELD.sequences, (sequences) => { writeSequences(sequences, outcomes, session.floor) })
-    .message(FIELD.revisions, (revisions) => { writeRevisions(revisions, outcomes) })
-  if (outcomes.answerCount > 0) writer.message(FIELD.answers, (answers) => { writeAnswers(answers, outcomes) })
+    .message(FIELD.runs, (runs) => {
+      writeRuns(runs, outcomes)
+    })
+    .message(FIELD.sequences, (sequences) => {
+      writeSequences(sequences, outcomes, session.floor)
+    })
+    .message(FIELD.revisions, (revisions) => {
+      writeRevisions(revisions, outcomes)
+    })
+  if (outcomes.answerCount > 0)
+    writer.message(FIELD.answers, (answers) => {
+      writeAnswers(answers, outcomes)
+    })
   return writer.finish()
 }
 
-function writeAnswers (writer: Writer, outcomes: Outcomes): void {
+function writeAnswers(writer: Writer, outcomes: Outcomes): void {
   for (let at = 0; at < outcomes.count; at++) {
     const answer = outcomes.answer(outcomes.sequenceAt(at))
     if (answer !== undefined) writer.bytes(at + 1, answer.bytes)
   }
 }
 
-function readAnswers (reader: Reader, outcomes: Outcomes): void {
+function readAnswers(reader: Reader, outcomes: Outcomes): void {
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field > outcomes.count) throw new DecodeError('an answer to a command that the session does not have')
     outcomes.setAnswer(outcomes.sequenceAt(field - 1), answerOf(reader.bytes()))
@@ -48,7 +57,7 @@ function readAnswers (reader: Reader, outcomes: Outcomes): void {
  */
 const SYMBOL_COUNT = 6
 
-function writeRuns (writer: Writer, outcomes: Outcomes): void {
+function writeRuns(writer: Writer, outcomes: Outcomes): void {
   let symbol = outcomes.kindAt(0) as number
   let length = 1
   for (let at = 1; at < outcomes.count; at++) {
@@ -63,7 +72,7 @@ function writeRuns (writer: Writer, outcomes: Outcomes): void {
   writer.varint(length * SYMBOL_COUNT + symbol)
 }
 
-function writeSequences (writer: Writer, outcomes: Outcomes, floor: number): void {
+function writeSequences(writer: Writer, outcomes: Outcomes, floor: number): void {
   let lowest = floor
   for (let at = 0; at < outcomes.count; at++) {
     const sequence = outcomes.sequenceAt(at)
@@ -72,7 +81,7 @@ function writeSequences (writer: Writer, outcomes: Outcomes, floor: number): voi
   }
 }
 
-function writeRevisions (writer: Writer, outcomes: Outcomes): void {
+function writeRevisions(writer: Writer, outcomes: Outcomes): void {
   let before = 0
   for (let at = 0; at < outcomes.count; at++) {
     const revision = outcomes.revisionAt(at)
@@ -82,7 +91,7 @@ function writeRevisions (writer: Writer, outcomes: Outcomes): void {
 }
 
 /** Uses memory only in proportion to the payload's size. @throws {DecodeError} if the payload is not a session */
-export function decodeSession (peer: PeerId, payload: Uint8Array): Session {
+export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
   const reader = new Reader(payload)
   let generation: Generation | undefined
   let floor: number | undefined
@@ -93,17 +102,33 @@ export function decodeSession (peer: PeerId, payload: Uint8Array): Session {
   let answers = EMPTY
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case FIELD.generation: generation = toGeneration(reader.uint()); break
-      case FIELD.floor: floor = reader.uint(); break
-      case FIELD.stamp: stamp = reader.uint(); break
-      case FIELD.runs: runs = reader.message(); break
-      case FIELD.sequences: sequences = reader.message(); break
-      case FIELD.revisions: revisions = reader.message(); break
-      case FIELD.answers: answers = reader.message(); break
-      default: reader.skip()
+      case FIELD.generation:
+        generation = toGeneration(reader.uint())
+        break
+      case FIELD.floor:
+        floor = reader.uint()
+        break
+      case FIELD.stamp:
+        stamp = reader.uint()
+        break
+      case FIELD.runs:
+        runs = reader.message()
+        break
+      case FIELD.sequences:
+        sequences = reader.message()
+        break
+      case FIELD.revisions:
+        revisions = reader.message()
+        break
+      case FIELD.answers:
+        answers = reader.message()
+        break
+      default:
+        reader.skip()
     }
   }
-  if (generation === undefined || floor === undefined || stamp === undefined) throw new DecodeError('a session lacks generation, floor or stamp')
+  if (generation === undefined || floor === undefined || stamp === undefined)
+    throw new DecodeError('a session lacks generation, floor or stamp')
   if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
   const outcomes = readOutcomes(floor, runs, sequences, revisions)
   readAnswers(answers, outcomes)
@@ -112,7 +137,7 @@ export function decodeSession (peer: PeerId, payload: Uint8Array): Session {
 
 const EMPTY = new Reader(new Uint8Array(0))
 
-function readOutcomes (floor: number, runs: Reader, sequences: Reader, revisions: Reader): Outcomes {
+function readOutcomes(floor: number, runs: Reader, sequences: Reader, revisions: Reader): Outcomes {
   const outcomes = new Outcomes()
   let lowest = floor
   let revision = 0
@@ -134,6 +159,7 @@ function readOutcomes (floor: number, runs: Reader, sequences: Reader, revisions
     outcomes.add(sequence, (symbol % 3) as OutcomeKind, revision)
     lowest = sequence + 1
   }
-  if (runLength !== 0 || runs.remaining > 0 || revisions.remaining > 0) throw new DecodeError('the columns of a session differ in length')
+  if (runLength !== 0 || runs.remaining > 0 || revisions.remaining > 0)
+    throw new DecodeError('the columns of a session differ in length')
   return outcomes
 }

@@ -17,8 +17,11 @@ export class SessionTable {
   #activeCount = 0
 
   /** @throws {DecodeError} if the sessions, read from a disk or a snapshot, cannot be those of one partition */
-  constructor (sessions: Iterable<Session>, limits: SessionLimits) {
-    assert(limits.resultsPerSessionMax >= 1 && limits.activeSessionsMax >= 1 && limits.sessionsMax >= 1, 'session limits must be at least 1')
+  constructor(sessions: Iterable<Session>, limits: SessionLimits) {
+    assert(
+      limits.resultsPerSessionMax >= 1 && limits.activeSessionsMax >= 1 && limits.sessionsMax >= 1,
+      'session limits must be at least 1'
+    )
     this.#limits = limits
     for (const session of sessions) {
       if (this.#sessions.has(session.peer)) throw new DecodeError(`two sessions of ${session.peer}`)
@@ -28,11 +31,11 @@ export class SessionTable {
     }
   }
 
-  get (peer: PeerId): Session | undefined {
+  get(peer: PeerId): Session | undefined {
     return this.#sessions.get(peer)
   }
 
-  values (): IterableIterator<Session> {
+  values(): IterableIterator<Session> {
     return this.#sessions.values()
   }
 
@@ -41,8 +44,8 @@ export class SessionTable {
    * the commands come from an earlier process (generation) of the node, or if the table is full. In that case, none of the commands may take effect.
    * @param changedSessions the peers of changed sessions are added to this set
    */
-  enter (
-    origin: { readonly peer: PeerId, readonly generation: Generation, readonly floor: number },
+  enter(
+    origin: { readonly peer: PeerId; readonly generation: Generation; readonly floor: number },
     changedSessions: Set<PeerId>,
     run: (session: Session | undefined) => void
   ): void {
@@ -77,7 +80,7 @@ export class SessionTable {
    * be removed.
    * @param changedSessions the peers of changed sessions are added to this set
    */
-  absorb (other: SessionTable, changedSessions: Set<PeerId>): void {
+  absorb(other: SessionTable, changedSessions: Set<PeerId>): void {
     for (const session of other.#sessions.values()) {
       const own = this.#sessions.get(session.peer)
       if (own !== undefined && own.generation > session.generation) continue
@@ -100,7 +103,7 @@ export class SessionTable {
    * Drops the results of the sessions that changed longest ago. Also raises their floors (lowest valid sequence numbers), so that no command whose
    * result was dropped is applied again.
    */
-  #evict (changedSessions: Set<PeerId>): void {
+  #evict(changedSessions: Set<PeerId>): void {
     const kept = this.#limits.activeSessionsMax - Math.floor(this.#limits.activeSessionsMax / EVICTED_FRACTION)
     const active = [...this.#sessions.values()].filter((session) => session.outcomes.count > 0)
     active.sort((left, right) => left.stamp - right.stamp || (left.peer < right.peer ? -1 : 1))

@@ -20,7 +20,13 @@ export class Session {
   /** The logical time of this session's last change, from a counter in the session table. Results of sessions with low stamps are evicted first. */
   stamp: number
 
-  constructor (init: { readonly peer: PeerId, readonly generation: Generation, readonly floor: number, readonly stamp: number, readonly outcomes?: Outcomes }) {
+  constructor(init: {
+    readonly peer: PeerId
+    readonly generation: Generation
+    readonly floor: number
+    readonly stamp: number
+    readonly outcomes?: Outcomes
+  }) {
     this.peer = init.peer
     this.#generation = init.generation
     this.#floor = init.floor
@@ -29,40 +35,53 @@ export class Session {
   }
 
   /** The newest generation (process) of the origin whose commands were applied here; never decreases. */
-  get generation (): Generation {
+  get generation(): Generation {
     return this.#generation
   }
 
   /** From this sequence number upwards, the session knows which commands were applied. The floor never decreases within a generation. */
-  get floor (): number {
+  get floor(): number {
     return this.#floor
   }
 
   /** The results of all applied commands at or above the floor. */
-  get outcomes (): Outcomes {
+  get outcomes(): Outcomes {
     return this.#outcomes
   }
 
-  result (sequence: number): KeptResult | undefined {
+  result(sequence: number): KeptResult | undefined {
     return this.#outcomes.get(sequence)
   }
 
   /** Whether this session no longer knows if the command with this number was applied. */
-  isExpired (generation: Generation, sequence: number): boolean {
-    return generation < this.#generation || (generation === this.#generation && sequence < this.#floor) || sequence > SEQUENCE_MAX
+  isExpired(generation: Generation, sequence: number): boolean {
+    return (
+      generation < this.#generation ||
+      (generation === this.#generation && sequence < this.#floor) ||
+      sequence > SEQUENCE_MAX
+    )
   }
 
   /** A copy that can be changed independently. */
-  clone (): Session {
-    return new Session({ peer: this.peer, generation: this.#generation, floor: this.#floor, stamp: this.stamp, outcomes: this.#outcomes.clone() })
+  clone(): Session {
+    return new Session({
+      peer: this.peer,
+      generation: this.#generation,
+      floor: this.#floor,
+      stamp: this.stamp,
+      outcomes: this.#outcomes.clone()
+    })
   }
 
   /**
    * Merges another partition's session, which has the same origin and generation, into this one. The merged session applies a command only if both
    * sessions would have applied it. If both have a result for a command, it is the same result, from before the partitions were split.
    */
-  unite (other: Session): void {
-    assert(other.peer === this.peer && other.#generation === this.#generation, 'only sessions of one process can be merged')
+  unite(other: Session): void {
+    assert(
+      other.peer === this.peer && other.#generation === this.#generation,
+      'only sessions of one process can be merged'
+    )
     if (other.#floor > this.#floor) this.raiseFloor(other.#floor)
     const { outcomes } = other
     for (let at = 0; at < outcomes.count; at++) {
@@ -75,26 +94,29 @@ export class Session {
   }
 
   /** Called when the origin has restarted. The new process never repeats commands of earlier ones, so their results are dropped. */
-  startGeneration (generation: Generation, floor: number): void {
+  startGeneration(generation: Generation, floor: number): void {
     assert(generation > this.#generation, `generation ${generation} does not follow ${this.#generation}`)
     this.#generation = generation
     this.#floor = floor
     this.#outcomes = new Outcomes()
   }
 
-  raiseFloor (floor: number): void {
+  raiseFloor(floor: number): void {
     assert(floor > this.#floor, 'the floor of a session only rises')
     this.#floor = floor
     this.#outcomes.dropBelow(floor)
   }
 
-  record (sequence: number, result: KeptResult): void {
-    assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, 'a result is recorded only for a sequence number inside the session')
+  record(sequence: number, result: KeptResult): void {
+    assert(
+      sequence >= this.#floor && sequence <= SEQUENCE_MAX,
+      'a result is recorded only for a sequence number inside the session'
+    )
     this.#outcomes.record(sequence, result)
   }
 
   /** Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits their bytes. */
-  keepHighest (count: number): void {
+  keepHighest(count: number): void {
     this.#outcomes.trimAnswers()
     const excess = this.#outcomes.count - count
     if (excess <= 0) return

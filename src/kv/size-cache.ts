@@ -27,41 +27,41 @@ export class SizeCache {
   #count = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
-  constructor (sizeBytesMax: number) {
+  constructor(sizeBytesMax: number) {
     this.#slotCountMax = Math.floor(sizeBytesMax / (SLOT_BYTES + ENTRY_BYTES_PER_SLOT))
   }
 
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#index.byteLength + this.#entries.byteLength
   }
 
   /** The size that was last given to `put`, or undefined if it is not known. @param text the key, with one character for each byte */
-  get (text: string): number | undefined {
+  get(text: string): number | undefined {
     const address = this.#addressAt(this.#slotOf(textHash(text), text))
     const size = address === 0 ? UNKNOWN : this.#entries.getInt32(address, true)
     return size === UNKNOWN ? undefined : size
   }
 
   /** @param size in bytes. Undefined forgets the key's size */
-  put (text: string, size: number | undefined): void {
+  put(text: string, size: number | undefined): void {
     const hash = textHash(text)
     const address = this.#addressAt(this.#slotOf(hash, text))
     if (address !== 0) this.#entries.setInt32(address, size ?? UNKNOWN, true)
     else if (size !== undefined) this.#add(hash, text, size)
   }
 
-  clear (): void {
+  clear(): void {
     if (this.#count > 0) this.#index.fill(0)
     this.#end = FIRST_ADDRESS
     this.#count = 0
   }
 
-  #addressAt (slot: number): number {
-    return slot < 0 ? 0 : this.#index[slot + 1] as number
+  #addressAt(slot: number): number {
+    return slot < 0 ? 0 : (this.#index[slot + 1] as number)
   }
 
   /** The key's slot, or else the free one that it would get, or -1. @param text undefined for a key that has no slot */
-  #slotOf (hash: number, text: string | undefined): number {
+  #slotOf(hash: number, text: string | undefined): number {
     const index = this.#index
     if (index.length === 0) return -1
     let slot = 2 * (hash % (index.length >> 1))
@@ -73,14 +73,15 @@ export class SizeCache {
     return -1
   }
 
-  #hasKey (address: number, text: string): boolean {
+  #hasKey(address: number, text: string): boolean {
     const entries = this.#entries
     if (entries.getUint16(address + KEY_LENGTH, true) !== text.length) return false
-    for (let at = 0; at < text.length; at++) if (entries.getUint8(address + KEY + at) !== text.charCodeAt(at)) return false
+    for (let at = 0; at < text.length; at++)
+      if (entries.getUint8(address + KEY + at) !== text.charCodeAt(at)) return false
     return true
   }
 
-  #add (hash: number, text: string, size: number): void {
+  #add(hash: number, text: string, size: number): void {
     if (!this.#hasRoom(text)) this.#makeRoom()
     const address = this.#end
     if (!this.#hasRoom(text) || !this.#enter(hash, address)) return
@@ -93,7 +94,7 @@ export class SizeCache {
   }
 
   /** @returns false if there is no free slot for the entry */
-  #enter (hash: number, address: number): boolean {
+  #enter(hash: number, address: number): boolean {
     const slot = this.#slotOf(hash, undefined)
     if (slot < 0) return false
     this.#index[slot] = hash
@@ -101,11 +102,11 @@ export class SizeCache {
     return true
   }
 
-  #hasRoom (text: string): boolean {
+  #hasRoom(text: string): boolean {
     return 2 * this.#count < LOAD_MAX * this.#index.length && this.#end + KEY + text.length <= this.#entries.byteLength
   }
 
-  #makeRoom (): void {
+  #makeRoom(): void {
     const old = this.#index
     const oldCount = old.length / 2
     if (oldCount === this.#slotCountMax) return this.clear()
@@ -114,6 +115,7 @@ export class SizeCache {
     entries.set(new Uint8Array(this.#entries.buffer))
     this.#entries = new DataView(entries.buffer)
     this.#index = new Int32Array(2 * slotCount)
-    for (let slot = 0; slot < old.length; slot += 2) if (old[slot + 1] !== 0) this.#enter(old[slot] as number, old[slot + 1] as number)
+    for (let slot = 0; slot < old.length; slot += 2)
+      if (old[slot + 1] !== 0) this.#enter(old[slot] as number, old[slot + 1] as number)
   }
 }

@@ -97,4 +97,8 @@ export interface SessionLimits {
   readonly sessionsMax: number
 }
 
-export const SESSION_LIMITS: SessionLimits = { resultsPerSessionMax: 16_384, activeSessionsMax: 10_000, sessionsMax: 100_000 }
+export const SESSION_LIMITS: SessionLimits = {
+  resultsPerSessionMax: 16_384,
+  activeSessionsMax: 10_000,
+  sessionsMax: 100_000
+}

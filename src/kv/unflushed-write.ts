@@ -20,7 +20,7 @@ export class UnflushedWrite implements KvWrite {
   #revision: Revision = toRevision(0)
   #expiresAtMs: number | undefined
 
-  constructor ({ bucket, key, text, value }: KvWrite) {
+  constructor({ bucket, key, text, value }: KvWrite) {
     this.bucket = bucket
     this.text = text
     this.#keyMemory = key.buffer
@@ -30,21 +30,23 @@ export class UnflushedWrite implements KvWrite {
   }
 
   /** Bytes of the key and the value. */
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.text.length + this.#valueBytes
   }
 
-  get key (): Uint8Array {
+  get key(): Uint8Array {
     return viewOf(this.#keyMemory, this.#keyOffset, this.#keyBytes)
   }
 
-  get value (): StoredValue | undefined {
+  get value(): StoredValue | undefined {
     if (this.#valueMemory === undefined) return undefined
     const value = viewOf(this.#valueMemory, this.#valueOffset, this.#valueBytes)
-    return this.#expiresAtMs === undefined ? { value, revision: this.#revision } : { value, revision: this.#revision, expiresAtMs: this.#expiresAtMs }
+    return this.#expiresAtMs === undefined
+      ? { value, revision: this.#revision }
+      : { value, revision: this.#revision, expiresAtMs: this.#expiresAtMs }
   }
 
-  set value (stored: StoredValue | undefined) {
+  set value(stored: StoredValue | undefined) {
     if (stored === undefined) {
       this.#valueMemory = undefined
       this.#valueBytes = 0

@@ -68,19 +68,22 @@ export class ValueCache {
   #replacedBytes = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
-  constructor (sizeBytesMax: number) {
+  constructor(sizeBytesMax: number) {
     this.#bytesMax = sizeBytesMax
-    this.#slabBytes = Math.max(1, Math.min(SLAB_BYTES_MAX, Math.floor(sizeBytesMax * (1 - INDEX_SHARE) / SLAB_COUNT_MIN)))
-    this.#setCountMax = sizeBytesMax * INDEX_SHARE / SET_BYTES
+    this.#slabBytes = Math.max(
+      1,
+      Math.min(SLAB_BYTES_MAX, Math.floor((sizeBytesMax * (1 - INDEX_SHARE)) / SLAB_COUNT_MIN))
+    )
+    this.#setCountMax = (sizeBytesMax * INDEX_SHARE) / SET_BYTES
     this.#start = this.#end = this.#slabBytes
   }
 
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#slabs.length * this.#slabBytes + this.#index.byteLength
   }
 
   /** Returns undefined if nothing is cached for the key. @param text the key, with one character for each byte */
-  get (text: string): CachedValue | undefined {
+  get(text: string): CachedValue | undefined {
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return undefined
     const offset = (this.#index[slot + 1] as number) - this.#start
@@ -97,7 +100,7 @@ export class ValueCache {
   }
 
   /** Caches the key's current value. An undefined `value` records that there is no such key. */
-  put (text: string, value: StoredValue | undefined): void {
+  put(text: string, value: StoredValue | undefined): void {
     const hash = textHash(text)
     const known = this.#slotOf(hash)
     if (known >= 0) this.#markReplaced(this.#index[known + 1] as number)
@@ -109,11 +112,13 @@ export class ValueCache {
     const slot = known >= 0 ? known : this.#newSlot(hash)
     this.#index[slot] = hash
     this.#index[slot + 1] = this.#append(text, value)
-    if (this.#renewalCount < RENEWAL_COUNT_MAX && this.sizeBytes + this.#slabBytes > this.#bytesMax) this.#renewalCount++
-    if (this.#slabs.length > SLAB_COUNT_MIN && this.#replacedBytes > REPLACED_SHARE_MAX * (this.#end - this.#start)) this.#emptyOldest()
+    if (this.#renewalCount < RENEWAL_COUNT_MAX && this.sizeBytes + this.#slabBytes > this.#bytesMax)
+      this.#renewalCount++
+    if (this.#slabs.length > SLAB_COUNT_MIN && this.#replacedBytes > REPLACED_SHARE_MAX * (this.#end - this.#start))
+      this.#emptyOldest()
   }
 
-  clear (): void {
+  clear(): void {
     this.#slabs = []
     this.#start = this.#end = this.#slabBytes
     this.#index = new Float64Array(SET_LENGTH)
@@ -121,7 +126,7 @@ export class ValueCache {
     this.#replacedBytes = 0
   }
 
-  #markReplaced (address: number): void {
+  #markReplaced(address: number): void {
     const offset = address - this.#start
     const slab = this.#slabs[Math.floor(offset / this.#slabBytes)] as Slab
     const start = offset % this.#slabBytes
@@ -132,7 +137,7 @@ export class ValueCache {
   }
 
   /** Drops the oldest slab, and appends those of its entries anew that the index still refers to. */
-  #emptyOldest (): void {
+  #emptyOldest(): void {
     const slab = this.#slabs[0] as Slab
     const address = this.#start
     this.#dropOldest()
@@ -145,44 +150,51 @@ export class ValueCache {
     }
   }
 
-  #dropOldest (): void {
+  #dropOldest(): void {
     this.#replacedBytes -= (this.#slabs.shift() as Slab).replacedBytes
     this.#start += this.#slabBytes
   }
 
-  #setOf (hash: number): number {
+  #setOf(hash: number): number {
     return (hash & (this.#index.length / SET_LENGTH - 1)) * SET_LENGTH
   }
 
   /** Where the hash is in the index, or -1. */
-  #slotOf (hash: number): number {
+  #slotOf(hash: number): number {
     const index = this.#index
-    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2) if (index[slot] === hash && (index[slot + 1] as number) >= this.#start) return slot
+    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2)
+      if (index[slot] === hash && (index[slot + 1] as number) >= this.#start) return slot
     return -1
   }
 
   /** The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter full. */
-  #newSlot (hash: number): number {
+  #newSlot(hash: number): number {
     const index = this.#index
     let oldest = this.#setOf(hash)
-    for (let slot = oldest + 2, end = oldest + SET_LENGTH; slot < end; slot += 2) if ((index[slot + 1] as number) < (index[oldest + 1] as number)) oldest = slot
+    for (let slot = oldest + 2, end = oldest + SET_LENGTH; slot < end; slot += 2)
+      if ((index[slot + 1] as number) < (index[oldest + 1] as number)) oldest = slot
     const setCount = index.length / SET_LENGTH
-    if (++this.#addedCount <= setCount || (index[oldest + 1] as number) < this.#start || 2 * setCount > this.#setCountMax) return oldest
+    if (
+      ++this.#addedCount <= setCount ||
+      (index[oldest + 1] as number) < this.#start ||
+      2 * setCount > this.#setCountMax
+    )
+      return oldest
     this.#resize(setCount)
     return this.#newSlot(hash)
   }
 
   /** Doubles the index, unless most of its entries have been dropped. */
-  #resize (setCount: number): void {
+  #resize(setCount: number): void {
     const old = this.#index
     let liveCount = 0
     for (let slot = 0; slot < old.length; slot += 2) if ((old[slot + 1] as number) >= this.#start) liveCount++
     this.#addedCount = liveCount < setCount ? 0 : liveCount
     if (liveCount < setCount) return
-    const index = this.#index = new Float64Array(2 * old.length)
+    const index = (this.#index = new Float64Array(2 * old.length))
     for (let slot = 0; slot < old.length; slot += 2) {
       if ((old[slot + 1] as number) < this.#start) continue
-      const to = this.#setOf(old[slot] as number) + slot % SET_LENGTH // a new set gets the slots of one old set only
+      const to = this.#setOf(old[slot] as number) + (slot % SET_LENGTH) // a new set gets the slots of one old set only
       index[to] = old[slot] as number
       index[to + 1] = old[slot + 1] as number
     }
@@ -190,7 +202,7 @@ export class ValueCache {
   }
 
   /** @returns the entry's address */
-  #append (text: string, stored: StoredValue | undefined): number {
+  #append(text: string, stored: StoredValue | undefined): number {
     const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()
     const address = this.#end
@@ -201,30 +213,30 @@ export class ValueCache {
     return address
   }
 
-  #addSlab (): void {
+  #addSlab(): void {
     this.#end = this.#start + this.#slabs.length * this.#slabBytes
     const bytes = Buffer.allocUnsafeSlow(this.#slabBytes)
     this.#slabs.push({ memory: bytes.buffer, bytes, view: new DataView(bytes.buffer), usedBytes: 0, replacedBytes: 0 })
     this.#trim()
   }
 
-  #trim (): void {
+  #trim(): void {
     while (this.sizeBytes > this.#bytesMax && this.#slabs.length > 1) this.#dropOldest()
   }
 }
 
-function entryBytesAt ({ view }: Slab, start: number): number {
+function entryBytesAt({ view }: Slab, start: number): number {
   const valueBytes = view.getUint16(start + VALUE_LENGTH, true)
   return KEY + view.getUint16(start, true) + (valueBytes === MISSING ? 0 : valueBytes)
 }
 
-function hasKey ({ view }: Slab, start: number, text: string): boolean {
+function hasKey({ view }: Slab, start: number, text: string): boolean {
   if (view.getUint16(start, true) !== text.length) return false
   for (let at = 0; at < text.length; at++) if (view.getUint8(start + KEY + at) !== text.charCodeAt(at)) return false
   return true
 }
 
-function encode ({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
+function encode({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
   view.setUint16(start, text.length, true)
   bytes[start + IS_REPLACED] = 0
   view.setUint16(start + VALUE_LENGTH, stored?.value.length ?? MISSING, true)
@@ -238,7 +250,7 @@ function encode ({ bytes, view }: Slab, start: number, text: string, stored: Sto
   else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at] as number
 }
 
-function decode ({ memory, view }: Slab, start: number): StoredValue | undefined {
+function decode({ memory, view }: Slab, start: number): StoredValue | undefined {
   const length = view.getUint16(start + VALUE_LENGTH, true)
   if (length === MISSING) return undefined
   const valueStart = start + KEY + view.getUint16(start, true)

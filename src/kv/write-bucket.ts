@@ -5,7 +5,10 @@ import type { LoggedWrite, Transaction } from '../../protocols/kv/index.js'
 export type BucketOf = (key: Uint8Array, database?: number) => Bucket
 
 /** The bucket of a transaction's keys, or undefined if they have several or there are none. */
-export function transactionBucket ({ database, checks, operations }: Transaction, bucketOf: BucketOf): Bucket | undefined {
+export function transactionBucket(
+  { database, checks, operations }: Transaction,
+  bucketOf: BucketOf
+): Bucket | undefined {
   const first = checks[0] ?? operations[0]
   if (first === undefined) return undefined
   const bucket = bucketOf(first.key, database)
@@ -16,12 +19,16 @@ export function transactionBucket ({ database, checks, operations }: Transaction
 }
 
 /** The bucket whose partition carries out a write, or undefined for a transaction whose keys have several. */
-export function writeBucket (write: LoggedWrite, bucketOf: BucketOf): Bucket | undefined {
+export function writeBucket(write: LoggedWrite, bucketOf: BucketOf): Bucket | undefined {
   switch (write.op) {
     case 'set':
-    case 'delete': return bucketOf(write.key)
-    case 'transaction': return transactionBucket(write.transaction, bucketOf)
-    case 'clear': return write.buckets.first
-    case 'time': return write.bucket
+    case 'delete':
+      return bucketOf(write.key)
+    case 'transaction':
+      return transactionBucket(write.transaction, bucketOf)
+    case 'clear':
+      return write.buckets.first
+    case 'time':
+      return write.bucket
   }
 }

@@ -23,7 +23,7 @@ export const FINISH_MS_MAX = 10_000
 
 export interface CheckWorld extends Clock {
   readonly client: ClusterClient
-  readonly nodes: () => ReadonlyArray<{ readonly name: string, readonly state: LabNodeState }>
+  readonly nodes: () => ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
   /** A write that began at `sinceMs` has been acknowledged now, or is still being tried. */
   readonly waited: (sinceMs: number) => void
 }
@@ -53,19 +53,19 @@ export class Check {
   #finishByMs = Infinity
 
   /** Starts at once. @param prefix of all keys; no key may begin with it yet, and it has no braces */
-  constructor (world: CheckWorld, prefix: string) {
+  constructor(world: CheckWorld, prefix: string) {
     this.#world = world
     this.#prefix = prefix
     this.#tick()
     void this.#audit()
   }
 
-  report (): CheckReport {
+  report(): CheckReport {
     return { state: this.#state, prefix: this.#prefix, ...this.#ledger.counts() }
   }
 
   /** Stops writing, reads the last writes again, and deletes them. */
-  finish (): void {
+  finish(): void {
     if (this.#state !== 'running') return
     this.#state = 'finishing'
     this.#timer?.cancel()
@@ -73,7 +73,7 @@ export class Check {
   }
 
   /** Stops at once. The keys are left to expire. */
-  abort (): void {
+  abort(): void {
     this.#state = 'stopped'
     this.#timer?.cancel()
     for (const entry of this.#unaudited) this.#ledger.gaveUp(entry)
@@ -81,8 +81,10 @@ export class Check {
     this.#world.client.close()
   }
 
-  #tick (): void {
-    this.#timer = this.#world.after(TICK_MS, () => { this.#tick() })
+  #tick(): void {
+    this.#timer = this.#world.after(TICK_MS, () => {
+      this.#tick()
+    })
     const count = ++this.#tickCount
     const nodes = this.#world.nodes()
     for (const { name, state } of nodes) if (state !== 'running') this.#troubledAtMs.set(name, this.#world.nowMs())
@@ -96,7 +98,7 @@ export class Check {
   }
 
   /** Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same partition. */
-  async #writeUntilAcknowledged (node: string, tagged: string): Promise<void> {
+  async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
     const wasSound = this.#soundNodes().includes(node)
     let isDone = await this.#write(node, tagged)
@@ -114,7 +116,7 @@ export class Check {
   }
 
   /** @returns whether the write was acknowledged */
-  async #write (node: string, key: string): Promise<boolean> {
+  async #write(node: string, key: string): Promise<boolean> {
     const sentAtMs = this.#world.nowMs()
     const value = `written by the fault lab through ${node}`
     this.#writingCount++
@@ -128,14 +130,15 @@ export class Check {
     return outcome === 'acknowledged'
   }
 
-  async #readLatest (node: string): Promise<void> {
+  async #readLatest(node: string): Promise<void> {
     const entry = this.#latest
     if (entry === undefined || entry.isRetired) return
     const found = await this.#world.client.get(node, entry.key)
-    if (found !== undefined && !entry.isRetired && !this.#mayHaveExpired(entry)) this.#ledger.read(entry, node, found.value)
+    if (found !== undefined && !entry.isRetired && !this.#mayHaveExpired(entry))
+      this.#ledger.read(entry, node, found.value)
   }
 
-  async #audit (): Promise<void> {
+  async #audit(): Promise<void> {
     while (this.#state !== 'stopped') {
       const due = this.#takeDue()
       const judgedCount = due.length === 0 ? 0 : await this.#readAgain(due)
@@ -145,12 +148,13 @@ export class Check {
         await this.#world.client.deletePrefix(this.#nextSoundNode(), this.#prefix)
         return this.abort()
       }
-      if (judgedCount < AUDIT_KEYS_MAX / 2) await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
+      if (judgedCount < AUDIT_KEYS_MAX / 2)
+        await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
     }
   }
 
   /** The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not hold up the others. */
-  #takeDue (): Entry[] {
+  #takeDue(): Entry[] {
     const nowMs = this.#world.nowMs()
     const due: Entry[] = []
     for (const entry of this.#unaudited) {
@@ -158,7 +162,10 @@ export class Check {
       if (this.#mayHaveExpired(entry)) {
         this.#unaudited.delete(entry)
         this.#ledger.gaveUp(entry)
-      } else if (due.length < AUDIT_KEYS_MAX && (isSettled || this.#state === 'finishing' || nowMs - entry.sentAtMs > TTL_MS / 2)) {
+      } else if (
+        due.length < AUDIT_KEYS_MAX &&
+        (isSettled || this.#state === 'finishing' || nowMs - entry.sentAtMs > TTL_MS / 2)
+      ) {
         due.push(entry)
       }
     }
@@ -170,9 +177,12 @@ export class Check {
   }
 
   /** Judges the keys that can be read, and deletes them. @returns how many that were */
-  async #readAgain (entries: readonly Entry[]): Promise<number> {
+  async #readAgain(entries: readonly Entry[]): Promise<number> {
     const node = this.#nextSoundNode()
-    const answers = await this.#world.client.getMany(node, entries.map(({ key }) => key))
+    const answers = await this.#world.client.getMany(
+      node,
+      entries.map(({ key }) => key)
+    )
     const present: string[] = []
     let judgedCount = 0
     for (const [index, entry] of entries.entries()) {
@@ -187,24 +197,28 @@ export class Check {
     return judgedCount
   }
 
-  #mayHaveExpired ({ sentAtMs }: Entry): boolean {
+  #mayHaveExpired({ sentAtMs }: Entry): boolean {
     return this.#world.nowMs() - sentAtMs > JUDGED_MS_MAX
   }
 
   /** The nodes that have had no fault for a while, or else the best that there are. One that is just back may need seconds to find the others. */
-  #soundNodes (): string[] {
+  #soundNodes(): string[] {
     const nodes = this.#world.nodes()
     const running = nodes.filter(({ state }) => state === 'running')
-    const settled = running.filter(({ name }) => this.#world.nowMs() - (this.#troubledAtMs.get(name) ?? -Infinity) >= SETTLE_MS)
+    const settled = running.filter(
+      ({ name }) => this.#world.nowMs() - (this.#troubledAtMs.get(name) ?? -Infinity) >= SETTLE_MS
+    )
     return ([settled, running].find(({ length }) => length > 0) ?? nodes).map(({ name }) => name)
   }
 
-  #nextSoundNode (): string {
+  #nextSoundNode(): string {
     const names = this.#soundNodes()
     return names[this.#turn++ % names.length] ?? ''
   }
 
-  #sleep (ms: number): Promise<void> {
-    return new Promise((resolve) => { this.#world.after(ms, resolve) })
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#world.after(ms, resolve)
+    })
   }
 }

@@ -12,18 +12,24 @@ export class Freezer {
   readonly #child: ChildProcess
   #guard: ChildProcess | undefined
 
-  constructor (child: ChildProcess) {
+  constructor(child: ChildProcess) {
     this.#child = child
-    child.on('exit', () => { this.#dismissGuard() })
+    child.on('exit', () => {
+      this.#dismissGuard()
+    })
   }
 
-  set (isFrozen: boolean): void {
-    if (isFrozen) this.#guard ??= spawn(process.execPath, ['-e', GUARD, String(this.#child.pid)], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
+  set(isFrozen: boolean): void {
+    if (isFrozen)
+      this.#guard ??= spawn(process.execPath, ['-e', GUARD, String(this.#child.pid)], {
+        detached: true,
+        stdio: ['pipe', 'ignore', 'ignore']
+      }).on('error', () => {})
     this.#child.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT')
     if (!isFrozen) this.#dismissGuard()
   }
 
-  #dismissGuard (): void {
+  #dismissGuard(): void {
     this.#guard?.kill('SIGKILL')
     this.#guard = undefined
   }

@@ -28,12 +28,12 @@ const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnec
 /** The nodes' processes, by name. */
 export interface Processes {
   /** `running`: its ports listen. */
-  stateOf (name: string): 'starting' | 'running' | 'stopped'
-  kill (name: string): void
+  stateOf(name: string): 'starting' | 'running' | 'stopped'
+  kill(name: string): void
   /** Starts a node that has stopped or was killed, as soon as its old process is gone. */
-  restart (name: string): void
-  freeze (name: string, isFrozen: boolean): void
-  send (name: string, message: ToNode): void
+  restart(name: string): void
+  freeze(name: string, isFrozen: boolean): void
+  send(name: string, message: ToNode): void
 }
 
 export interface LabWorld extends Clock {
@@ -67,16 +67,20 @@ export class Lab {
   #unwatched: Timer | undefined
   #isStopping = false
 
-  constructor (world: LabWorld) {
+  constructor(world: LabWorld) {
     this.#world = world
     this.#startMs = world.nowMs()
   }
 
   /** Takes a message from the ipc channel of the node `from`. */
-  receive (from: string, message: unknown): void {
+  receive(from: string, message: unknown): void {
     if (!isLabMessage<ToSupervisor>(message)) return
     if (message.lab === 'call') {
-      this.#world.processes.send(from, { lab: 'answer', id: message.id, answer: this.#answer(from, message.id, message.call) })
+      this.#world.processes.send(from, {
+        lab: 'answer',
+        id: message.id,
+        answer: this.#answer(from, message.id, message.call)
+      })
     } else {
       const lasting = this.#lasting.get(from)
       if (lasting?.awaitedId === message.id) this.#strike(lasting)
@@ -84,7 +88,7 @@ export class Lab {
   }
 
   /** To be called after a node's process has ended, for whatever reason. */
-  exited (name: string): void {
+  exited(name: string): void {
     if (this.#isStopping || this.#world.processes.stateOf(name) !== 'stopped') return
     const lasting = this.#lasting.get(name)
     if (lasting !== undefined && lasting.fault.kind !== 'kill') this.#forget(lasting)
@@ -93,7 +97,7 @@ export class Lab {
   }
 
   /** To be called before the nodes are stopped. Thaws and reconnects them, so that they can stop in order. */
-  stop (): void {
+  stop(): void {
     this.#isStopping = true
     this.#unwatched?.cancel()
     this.#check?.abort()
@@ -103,61 +107,91 @@ export class Lab {
     }
   }
 
-  #answer (from: string, id: number, call: LabCall): LabAnswer {
+  #answer(from: string, id: number, call: LabCall): LabAnswer {
     if (this.#isStopping) return { kind: 'failed', detail: { code: 'stopping' } }
     this.#unwatched?.cancel()
-    this.#unwatched = this.#world.after(UNWATCHED_MS_MAX, () => { this.#check?.finish() })
+    this.#unwatched = this.#world.after(UNWATCHED_MS_MAX, () => {
+      this.#check?.finish()
+    })
     if (call.do === 'scenario') return this.#scenario(call.partitions)
     const detail = this.#carryOut(from, id, call)
     return detail === undefined ? { kind: 'report', report: this.#report(from) } : { kind: 'failed', detail }
   }
 
-  #carryOut (from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
+  #carryOut(from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
     const { names } = this.#world.layout
     if ('node' in call && call.node !== undefined && !names.includes(call.node)) {
-      return { code: 'bad_request', field: 'node', reason: `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}` }
+      return {
+        code: 'bad_request',
+        field: 'node',
+        reason: `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}`
+      }
     }
     switch (call.do) {
-      case 'fault': return this.#cause(call, call.node === from ? id : undefined)
-      case 'start-check': return this.#startCheck()
+      case 'fault':
+        return this.#cause(call, call.node === from ? id : undefined)
+      case 'start-check':
+        return this.#startCheck()
       case 'repair':
         if (call.node === undefined) this.#repairAll()
         else this.#repairNode(call.node)
         break
-      case 'stop-check': this.#check?.finish(); break
-      case 'clear': this.#faults = this.#faults.filter(({ endedAtMs }) => endedAtMs === null); break
-      case 'report': break
-      default: unreachable(call)
+      case 'stop-check':
+        this.#check?.finish()
+        break
+      case 'clear':
+        this.#faults = this.#faults.filter(({ endedAtMs }) => endedAtMs === null)
+        break
+      case 'report':
+        break
+      default:
+        unreachable(call)
     }
     return undefined
   }
 
   /** @param ownId the id of the call, if it came through the node that it concerns */
-  #cause ({ kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>, ownId: number | undefined): KvErrorDetail | undefined {
+  #cause(
+    { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
+    ownId: number | undefined
+  ): KvErrorDetail | undefined {
     const problem = this.#problemWith(kind, node)
     if (problem !== undefined) return refused(problem)
-    const isLastDoor = ownId !== undefined || !this.#world.layout.names.some((name) => name !== node && this.#canRelay(name))
+    const isLastDoor =
+      ownId !== undefined || !this.#world.layout.names.some((name) => name !== node && this.#canRelay(name))
     const lastsMs = forMs ?? (kind !== 'cut' && isLastDoor ? OWN_FAULT_MS : undefined)
     const atMs = this.#nowMs()
-    const fault = { kind, node, atMs, endedAtMs: null, dueAtMs: lastsMs === undefined ? null : atMs + lastsMs, pauseMs: null }
+    const fault = {
+      kind,
+      node,
+      atMs,
+      endedAtMs: null,
+      dueAtMs: lastsMs === undefined ? null : atMs + lastsMs,
+      pauseMs: null
+    }
     const lasting: Lasting = { fault, timer: undefined, awaitedId: kind === 'cut' ? undefined : ownId }
     this.#lasting.set(node, lasting)
     this.#faults.push(fault)
     const oldest = this.#faults.findIndex(({ endedAtMs }) => endedAtMs !== null)
     if (this.#faults.length > FAULTS_MAX && oldest !== -1) this.#faults.splice(oldest, 1)
     if (lasting.awaitedId === undefined) this.#strike(lasting)
-    else lasting.timer = this.#world.after(DELIVERY_MS_MAX, () => { this.#strike(lasting) })
+    else
+      lasting.timer = this.#world.after(DELIVERY_MS_MAX, () => {
+        this.#strike(lasting)
+      })
     return undefined
   }
 
-  #problemWith (kind: FaultKind, node: string): string | undefined {
+  #problemWith(kind: FaultKind, node: string): string | undefined {
     const state = this.#stateOf(node)
     if (kind === 'freeze' && !this.#world.canFreeze) return 'this operating system cannot freeze a process'
     if (state === 'running' || (state === 'starting' && kind === 'kill')) return undefined
-    return state === 'starting' ? `${node} is still starting; try again in a moment` : `${node} is ${state === 'cut' ? 'cut off' : state}; repair it first`
+    return state === 'starting'
+      ? `${node} is still starting; try again in a moment`
+      : `${node} is ${state === 'cut' ? 'cut off' : state}; repair it first`
   }
 
-  #strike (lasting: Lasting): void {
+  #strike(lasting: Lasting): void {
     const { processes, say, after } = this.#world
     const { kind, node, atMs, dueAtMs } = lasting.fault
     lasting.timer?.cancel()
@@ -166,20 +200,25 @@ export class Lab {
     if (kind === 'kill') processes.kill(node)
     else if (kind === 'freeze') processes.freeze(node, true)
     else processes.send(node, { lab: 'cut', isCut: true })
-    lasting.timer = dueAtMs === null ? undefined : after(Math.max(0, dueAtMs - this.#nowMs()), () => { this.#repair(lasting) })
+    lasting.timer =
+      dueAtMs === null
+        ? undefined
+        : after(Math.max(0, dueAtMs - this.#nowMs()), () => {
+            this.#repair(lasting)
+          })
   }
 
-  #repairAll (): void {
+  #repairAll(): void {
     for (const lasting of this.#lasting.values()) this.#repair(lasting)
   }
 
-  #repairNode (node: string): void {
+  #repairNode(node: string): void {
     const lasting = this.#lasting.get(node)
     if (lasting !== undefined) this.#repair(lasting)
     else if (this.#stateOf(node) === 'stopped') this.#world.processes.restart(node)
   }
 
-  #repair (lasting: Lasting): void {
+  #repair(lasting: Lasting): void {
     const { processes, say } = this.#world
     const { kind, node } = lasting.fault
     this.#forget(lasting)
@@ -190,43 +229,57 @@ export class Lab {
     else processes.send(node, { lab: 'cut', isCut: false })
   }
 
-  #forget ({ fault, timer }: Lasting): void {
+  #forget({ fault, timer }: Lasting): void {
     timer?.cancel()
     fault.endedAtMs = this.#nowMs()
     this.#lasting.delete(fault.node)
   }
 
-  #startCheck (): KvErrorDetail | undefined {
+  #startCheck(): KvErrorDetail | undefined {
     const { nowMs, after, newClient } = this.#world
     const state = this.#check?.report().state
     if (state === 'finishing') return refused('the last check is still deleting its keys; try again in a few seconds')
     if (state === 'running') return undefined
-    const world = { nowMs, after, client: newClient(), nodes: () => this.#nodes(), waited: (sinceMs: number) => { this.#notePause(sinceMs) } }
+    const world = {
+      nowMs,
+      after,
+      client: newClient(),
+      nodes: () => this.#nodes(),
+      waited: (sinceMs: number) => {
+        this.#notePause(sinceMs)
+      }
+    }
     this.#check = new Check(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
     return undefined
   }
 
   /** A pause counts for the fault that began or ended last before it, among those that last, or that the check has seen and have just ended. */
-  #notePause (sinceMs: number): void {
+  #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs
     let cause: Entry | undefined
     let causeMs = -Infinity
     for (const fault of this.#faults) {
       const endedAtMs = fault.endedAtMs ?? Infinity
-      if (fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) || endedAtMs + (fault.pauseMs === null ? 0 : SETTLE_MS) < beganMs) continue
+      if (
+        fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) ||
+        endedAtMs + (fault.pauseMs === null ? 0 : SETTLE_MS) < beganMs
+      )
+        continue
       const changedMs = endedAtMs <= beganMs ? endedAtMs : fault.atMs
       if (changedMs >= causeMs) [cause, causeMs] = [fault, changedMs]
     }
     if (cause !== undefined) cause.pauseMs = Math.max(cause.pauseMs ?? 0, Math.round(this.#world.nowMs() - sinceMs))
   }
 
-  #scenario (partitions: number | undefined): LabAnswer {
+  #scenario(partitions: number | undefined): LabAnswer {
     const layout = { ...this.#world.layout, partitions: partitions ?? this.#world.layout.partitions }
     const problem = scenarioProblem(layout, this.#faults)
-    return problem === undefined ? { kind: 'scenario', yaml: scenarioYaml(layout, this.#faults, this.#nowMs()) } : { kind: 'failed', detail: refused(problem) }
+    return problem === undefined
+      ? { kind: 'scenario', yaml: scenarioYaml(layout, this.#faults, this.#nowMs()) }
+      : { kind: 'failed', detail: refused(problem) }
   }
 
-  #report (node: string): LabReport {
+  #report(node: string): LabReport {
     return {
       available: true,
       node,
@@ -239,22 +292,22 @@ export class Lab {
     }
   }
 
-  #nodes (): LabReport['nodes'] {
+  #nodes(): LabReport['nodes'] {
     return this.#world.layout.names.map((name) => ({ name, state: this.#stateOf(name) }))
   }
 
-  #stateOf (name: string): LabNodeState {
+  #stateOf(name: string): LabNodeState {
     const kind = this.#lasting.get(name)?.fault.kind
     return kind === undefined ? this.#world.processes.stateOf(name) : STATE_BY_KIND[kind]
   }
 
   /** Whether a client can reach the lab through this node, now or in a moment. */
-  #canRelay (name: string): boolean {
+  #canRelay(name: string): boolean {
     const state = this.#stateOf(name)
     return state === 'running' || state === 'starting' || state === 'cut'
   }
 
-  #nowMs (): number {
+  #nowMs(): number {
     return Math.round(this.#world.nowMs() - this.#startMs)
   }
 }

@@ -18,22 +18,34 @@ export interface Write {
  * must begin after its write has ended, and end before the key is deleted. `found` is the value that it got, or undefined for "no such key".
  */
 export class Ledger {
-  readonly #counts = { acknowledged: 0, refused: 0, unknown: 0, reads: 0, foundAgain: 0, stayedAbsent: 0, unverified: 0 }
+  readonly #counts = {
+    acknowledged: 0,
+    refused: 0,
+    unknown: 0,
+    reads: 0,
+    foundAgain: 0,
+    stayedAbsent: 0,
+    unverified: 0
+  }
   readonly #violations = { lost: 0, stale: 0, phantom: 0 }
   readonly #examples: string[] = []
 
-  wrote ({ outcome }: Write): void {
+  wrote({ outcome }: Write): void {
     this.#counts[outcome]++
   }
 
   /** A read through `node`, right after the write was acknowledged. */
-  read ({ key, value, node: writer }: Write, node: string, found: string | undefined): void {
+  read({ key, value, node: writer }: Write, node: string, found: string | undefined): void {
     this.#counts.reads++
-    if (found !== value) this.#violate('stale', `${node} answered that ${key} ${stateOf(found)}, after ${writer} had acknowledged its write`)
+    if (found !== value)
+      this.#violate(
+        'stale',
+        `${node} answered that ${key} ${stateOf(found)}, after ${writer} had acknowledged its write`
+      )
   }
 
   /** The last read of a key, when the faults around its write are over. A write with an unknown outcome may or may not be there. */
-  audited ({ key, value, node, outcome }: Write, found: string | undefined): void {
+  audited({ key, value, node, outcome }: Write, found: string | undefined): void {
     if (outcome === 'acknowledged') {
       if (found === value) this.#counts.foundAgain++
       else this.#violate('lost', `${key} ${stateOf(found)}, although ${node} acknowledged its write`)
@@ -44,18 +56,18 @@ export class Ledger {
   }
 
   /** The key will not be read again. */
-  gaveUp ({ outcome }: Write): void {
+  gaveUp({ outcome }: Write): void {
     if (outcome !== 'unknown') this.#counts.unverified++
   }
 
-  counts (): CheckCounts {
+  counts(): CheckCounts {
     return { ...this.#counts, violations: { ...this.#violations }, examples: [...this.#examples] }
   }
 
-  #violate (kind: ViolationKind, example: string): void {
+  #violate(kind: ViolationKind, example: string): void {
     this.#violations[kind]++
     if (this.#examples.length < EXAMPLES_MAX) this.#examples.push(example)
   }
 }
 
-const stateOf = (found: string | undefined): string => found === undefined ? 'is missing' : 'has another value'
+const stateOf = (found: string | undefined): string => (found === undefined ? 'is missing' : 'has another value')

@@ -5,13 +5,19 @@ import type { LabAnswer, LabCall, ToNode, ToSupervisor } from './messages.js'
 const CALLS_MAX = 64
 const ANSWER_MS_MAX = 5000
 
-const SILENT: LabAnswer = { kind: 'failed', detail: { code: 'change_unknown', reason: '"gokeydb local" does not answer; it may be suspended' } }
-const OVERLOADED: LabAnswer = { kind: 'failed', detail: { code: 'overloaded', reason: 'too many requests wait for "gokeydb local"', retryAfterSeconds: 1 } }
+const SILENT: LabAnswer = {
+  kind: 'failed',
+  detail: { code: 'change_unknown', reason: '"gokeydb local" does not answer; it may be suspended' }
+}
+const OVERLOADED: LabAnswer = {
+  kind: 'failed',
+  detail: { code: 'overloaded', reason: 'too many requests wait for "gokeydb local"', retryAfterSeconds: 1 }
+}
 
 /** A node's end of its ipc channel. */
 export interface Channel {
-  send (message: ToSupervisor): void
-  onMessage (listener: (message: unknown) => void): void
+  send(message: ToSupervisor): void
+  onMessage(listener: (message: unknown) => void): void
 }
 
 /** A node's side of the lab. It sends nothing until the supervisor has said hello, because other process managers open such a channel too. */
@@ -23,32 +29,39 @@ export class LabRelay {
   #lastId = 0
   #isAvailable = false
 
-  constructor (channel: Channel) {
+  constructor(channel: Channel) {
     this.#channel = channel
-    channel.onMessage((message) => { if (isLabMessage<ToNode>(message)) this.#receive(message) })
+    channel.onMessage((message) => {
+      if (isLabMessage<ToNode>(message)) this.#receive(message)
+    })
   }
 
   /** Whether `gokeydb local` has started this node. */
-  get isAvailable (): boolean {
+  get isAvailable(): boolean {
     return this.#isAvailable
   }
 
   /** Only if `isAvailable`. `give` is called once. */
-  call (call: LabCall, give: (answer: LabAnswer) => void): void {
+  call(call: LabCall, give: (answer: LabAnswer) => void): void {
     if (this.#waiting.size >= CALLS_MAX) return give(OVERLOADED)
     const id = ++this.#lastId
-    const timer = setTimeout(() => { this.#waiting.get(id)?.(SILENT) }, ANSWER_MS_MAX).unref()
+    const timer = setTimeout(() => {
+      this.#waiting.get(id)?.(SILENT)
+    }, ANSWER_MS_MAX).unref()
     this.#waiting.set(id, (answer) => {
       clearTimeout(timer)
       this.#waiting.delete(id)
       give(answer)
       // The answer is in the socket by the next turn of the event loop.
-      if (call.do === 'fault') setImmediate(() => { this.#channel.send({ lab: 'delivered', id }) })
+      if (call.do === 'fault')
+        setImmediate(() => {
+          this.#channel.send({ lab: 'delivered', id })
+        })
     })
     this.#channel.send({ lab: 'call', id, call })
   }
 
-  #receive (message: ToNode): void {
+  #receive(message: ToNode): void {
     if (message.lab === 'hello') this.#isAvailable = true
     else if (message.lab === 'answer') this.#waiting.get(message.id)?.(message.answer)
     else if (message.lab === 'cut' && this.#isAvailable) this.onCut(message.isCut)
@@ -56,11 +69,15 @@ export class LabRelay {
 }
 
 /** The relay of this process, or undefined if it has no ipc channel. */
-export function openRelay (): LabRelay | undefined {
+export function openRelay(): LabRelay | undefined {
   if (!process.connected) return undefined
   const relay = new LabRelay({
-    send: (message) => { process.send?.(message, () => {}) }, // if the channel has closed, this node is stopping
-    onMessage: (listener) => { process.on('message', listener) }
+    send: (message) => {
+      process.send?.(message, () => {})
+    }, // if the channel has closed, this node is stopping
+    onMessage: (listener) => {
+      process.on('message', listener)
+    }
   })
   process.channel?.unref()
   return relay

@@ -1,7 +1,7 @@
 /** The JSON of `/v1/lab`. Times are in ms since `gokeydb local` started. */
 
 export const FAULT_KINDS = ['kill', 'freeze', 'cut'] as const
-export type FaultKind = typeof FAULT_KINDS[number]
+export type FaultKind = (typeof FAULT_KINDS)[number]
 
 /** One fault of one node. A node has at most one at a time. */
 export interface Fault {
@@ -53,7 +53,7 @@ export interface LabReport {
   readonly nowMs: number
   /** How long a kill or a freeze of `node` lasts if no duration is given. */
   readonly ownFaultSeconds: number
-  readonly nodes: ReadonlyArray<{ readonly name: string, readonly state: LabNodeState }>
+  readonly nodes: ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
   /** The oldest first. */
   readonly faults: readonly Fault[]
   /** The running check or the last one. */
@@ -63,4 +63,4 @@ export interface LabReport {
 }
 
 /** `GET /v1/lab`. It is no error if there is no lab for this client, so that a page can ask. */
-export type LabStatus = LabReport | { readonly available: false, readonly reason: 'not_local' | 'needs_admin' }
+export type LabStatus = LabReport | { readonly available: false; readonly reason: 'not_local' | 'needs_admin' }

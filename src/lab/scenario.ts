@@ -18,8 +18,9 @@ export interface Layout {
 }
 
 /** Why there is no scenario, or undefined. */
-export function scenarioProblem ({ names }: Layout, faults: readonly Fault[]): string | undefined {
-  if (names.length > NODES_MAX) return `the simulator runs at most ${NODES_MAX} nodes, and this cluster has ${names.length}`
+export function scenarioProblem({ names }: Layout, faults: readonly Fault[]): string | undefined {
+  if (names.length > NODES_MAX)
+    return `the simulator runs at most ${NODES_MAX} nodes, and this cluster has ${names.length}`
   return faults.length === 0 ? 'no fault has been caused yet' : undefined
 }
 
@@ -30,7 +31,7 @@ interface Event {
 }
 
 /** The faults as a file for `gokeydb sim --scenario`. Those that still last end after the last step. Only if there is no `scenarioProblem`. */
-export function scenarioYaml (layout: Layout, faults: readonly Fault[], nowMs: number): string {
+export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: number): string {
   const { names, partitions, groups, replicas } = layout
   const simulated = (name: string): string => `node${names.indexOf(name) + 1}`
   const renamed = names.filter((name) => name !== simulated(name)).map((name) => `${name} is ${simulated(name)}`)
@@ -53,10 +54,12 @@ export function scenarioYaml (layout: Layout, faults: readonly Fault[], nowMs: n
   return [
     'about: |-',
     '  Saved from the fault lab of "gokeydb local". Long times between steps are shortened.',
-    ...renamed.length === 0 ? [] : [`  The simulator numbers its nodes: ${renamed.join(', ')}.`],
+    ...(renamed.length === 0 ? [] : [`  The simulator numbers its nodes: ${renamed.join(', ')}.`]),
     `nodes: ${names.length}`,
     `partitions: ${2 ** Math.floor(Math.log2(partitions))}`, // a running plan has numbers in between
-    groups === undefined ? `replicas: ${replicas}` : `groups: [${groups.map((group) => `[${group.map(simulated).join(', ')}]`).join(', ')}]`,
+    groups === undefined
+      ? `replicas: ${replicas}`
+      : `groups: [${groups.map((group) => `[${group.map(simulated).join(', ')}]`).join(', ')}]`,
     'clients: 50/s',
     'steps:',
     ...events.flatMap((event) => actionsOf(event).flatMap((action) => [`  - at: ${event.atMs}ms`, `    ${action}`])),
@@ -67,11 +70,14 @@ export function scenarioYaml (layout: Layout, faults: readonly Fault[], nowMs: n
 }
 
 /** The beginnings and ends in order, at their times in the scenario. */
-function eventsOf (faults: readonly Fault[], nowMs: number): Event[] {
+function eventsOf(faults: readonly Fault[], nowMs: number): Event[] {
   const lastMs = Math.max(...faults.map(({ atMs, endedAtMs }) => endedAtMs ?? atMs))
   const overMs = Math.max(nowMs, lastMs + IDLE_MS_MAX)
   const events = faults
-    .flatMap((fault): Event[] => [{ fault, isEnd: false, atMs: fault.atMs }, { fault, isEnd: true, atMs: fault.endedAtMs ?? overMs }])
+    .flatMap((fault): Event[] => [
+      { fault, isEnd: false, atMs: fault.atMs },
+      { fault, isEnd: true, atMs: fault.endedAtMs ?? overMs }
+    ])
     .sort((one, other) => one.atMs - other.atMs)
   let realMs = events[0]?.atMs ?? 0
   let shortenedMs = FIRST_STEP_MS

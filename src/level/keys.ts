@@ -4,6 +4,6 @@
  */
 const isAllZero = (key: Buffer): boolean => key.every((byte) => byte === 0)
 
-export const storedKeyOf = (key: Buffer): Buffer => isAllZero(key) ? Buffer.alloc(key.length + 1) : key
+export const storedKeyOf = (key: Buffer): Buffer => (isAllZero(key) ? Buffer.alloc(key.length + 1) : key)
 
-export const levelKeyOf = (stored: Buffer): Buffer => isAllZero(stored) ? stored.subarray(1) : stored
+export const levelKeyOf = (stored: Buffer): Buffer => (isAllZero(stored) ? stored.subarray(1) : stored)

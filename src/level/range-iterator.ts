@@ -17,8 +17,14 @@ export interface RangeOptions {
 type Pair = readonly [Buffer | undefined, Buffer | undefined]
 
 /** The scan of a range. As in LevelDB's adapters, `gte` wins over `gt`, and `lte` over `lt`. */
-export function scanOf (database: number, { gt, gte, lt, lte, reverse, limit, values = false }: RangeOptions): ScanRequest {
-  const bound = (included: Buffer | undefined, excluded: Buffer | undefined): Bound & { readonly key: Buffer } | undefined => {
+export function scanOf(
+  database: number,
+  { gt, gte, lt, lte, reverse, limit, values = false }: RangeOptions
+): ScanRequest {
+  const bound = (
+    included: Buffer | undefined,
+    excluded: Buffer | undefined
+  ): (Bound & { readonly key: Buffer }) | undefined => {
     const key = included ?? excluded
     return key === undefined ? undefined : { key: storedKeyOf(key), isIncluded: included !== undefined }
   }
@@ -39,7 +45,7 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   /** Once a page has failed, so do all later ones. Otherwise the failure would look like the end of the range. */
   #failure: { readonly error: unknown } | undefined
 
-  constructor (db: Database, options: RangeOptions, client: Client, database: number) {
+  constructor(db: Database, options: RangeOptions, client: Client, database: number) {
     super(db, options)
     this.#client = client
     this.#scan = scanOf(database, options)
@@ -47,18 +53,18 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
     this.#pages = client.scan(this.#scan)
   }
 
-  async _next (): Promise<Pair | undefined> {
+  async _next(): Promise<Pair | undefined> {
     return (await this._nextv(1))[0]
   }
 
-  async _nextv (count: number): Promise<Pair[]> {
+  async _nextv(count: number): Promise<Pair[]> {
     if (this.#index === this.#page.length) await this.#turnPage()
     const entries = this.#page.slice(this.#index, this.#index + count)
     this.#index += entries.length
     return entries.map(({ key, value }) => [this.#withKeys ? levelKeyOf(key) : undefined, value])
   }
 
-  _seek (target: Buffer): void {
+  _seek(target: Buffer): void {
     const key = storedKeyOf(target)
     const { lower, upper, reverse } = this.#scan
     const isBeyond = (bound: Bound | undefined, side: number): boolean => {
@@ -66,13 +72,15 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
       return order === side || (order === 0 && bound?.isIncluded === false)
     }
     const isOutside = isBeyond(lower, -1) || isBeyond(upper, 1)
-    this.#pages = isOutside ? undefined : this.#client.scan({ ...this.#scan, [reverse === true ? 'upper' : 'lower']: { key, isIncluded: true } })
+    this.#pages = isOutside
+      ? undefined
+      : this.#client.scan({ ...this.#scan, [reverse === true ? 'upper' : 'lower']: { key, isIncluded: true } })
     this.#page = []
     this.#index = 0
     this.#failure = undefined
   }
 
-  async #turnPage (): Promise<void> {
+  async #turnPage(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.error
     try {
       this.#page = (await this.#pages?.next())?.value ?? []

@@ -15,16 +15,16 @@ export class AddressBook {
   readonly #records = new Map<PeerId, MemberRecord>()
   readonly #sizeMax: number
 
-  constructor (sizeMax: number) {
+  constructor(sizeMax: number) {
     this.#sizeMax = sizeMax
   }
 
-  get (peer: PeerId): MemberRecord | undefined {
+  get(peer: PeerId): MemberRecord | undefined {
     return this.#records.get(peer)
   }
 
   /** Remembers a record. Returns the peer that was evicted to make room, if any. */
-  put (record: MemberRecord): PeerId | undefined {
+  put(record: MemberRecord): PeerId | undefined {
     this.#records.delete(record.peer)
     this.#records.set(record.peer, asRemembered(record))
     if (this.#records.size <= this.#sizeMax) return undefined
@@ -33,16 +33,16 @@ export class AddressBook {
     return oldest
   }
 
-  delete (peer: PeerId): void {
+  delete(peer: PeerId): void {
     this.#records.delete(peer)
   }
 
   /** All records, the least recently updated first. */
-  records (): MemberRecord[] {
+  records(): MemberRecord[] {
     return [...this.#records.values()]
   }
 
-  peers (): PeerId[] {
+  peers(): PeerId[] {
     return [...this.#records.keys()]
   }
 }

@@ -12,9 +12,18 @@ import { compareStatements, deadAsSuspect, isLeap, isPresent } from './precedenc
 export type Digest = Omit<MembershipMessage & { readonly kind: 'digest' }, 'kind'>
 
 /** The version that stands for an unknown peer. Every real version is newer, since generations count from 1. */
-const unknownVersion: Omit<MemberVersion, 'peer'> = { generation: toGeneration(0), incarnation: toIncarnation(0), health: 'alive' }
+const unknownVersion: Omit<MemberVersion, 'peer'> = {
+  generation: toGeneration(0),
+  incarnation: toIncarnation(0),
+  health: 'alive'
+}
 
-const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): MemberVersion => ({ peer, generation, incarnation, health })
+const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): MemberVersion => ({
+  peer,
+  generation,
+  incarnation,
+  health
+})
 
 /**
  * A digest of all records that this node has. It names the members in the member list, whose records the receiver may request. It also names the
@@ -22,7 +31,7 @@ const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): Mem
  * that other nodes do not keep sending this node the records of members that died long ago. If the address book is too large for a digest, only its
  * newest records are named.
  */
-export function digestOf (view: LocalView): Digest {
+export function digestOf(view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
   for (const { record } of view.list.values()) listed.push(versionOf(record))
   return { reply: true, listed, remembered: view.addressBook.records().slice(-DIGEST_VERSION_COUNT_MAX).map(versionOf) }
@@ -32,10 +41,12 @@ export function digestOf (view: LocalView): Digest {
  * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, the result also has the records of
  * members that the digest does not name.
  */
-export function recordsNewerThan (digest: Digest, view: LocalView): MemberRecord[] {
-  const namedVersions = new Map<PeerId, { readonly version: MemberVersion, readonly isListed: boolean }>()
-  for (const version of digest.remembered.slice(0, DIGEST_VERSION_COUNT_MAX)) namedVersions.set(version.peer, { version, isListed: false })
-  for (const version of digest.listed.slice(0, DIGEST_VERSION_COUNT_MAX)) namedVersions.set(version.peer, { version, isListed: true })
+export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[] {
+  const namedVersions = new Map<PeerId, { readonly version: MemberVersion; readonly isListed: boolean }>()
+  for (const version of digest.remembered.slice(0, DIGEST_VERSION_COUNT_MAX))
+    namedVersions.set(version.peer, { version, isListed: false })
+  for (const version of digest.listed.slice(0, DIGEST_VERSION_COUNT_MAX))
+    namedVersions.set(version.peer, { version, isListed: true })
   const records: MemberRecord[] = []
   const consider = (record: MemberRecord): void => {
     const known = namedVersions.get(record.peer)
@@ -57,7 +68,7 @@ export function recordsNewerThan (digest: Digest, view: LocalView): MemberRecord
  * that the peer sends everything newer. If this node has a member only in its address book, and the peer lists that member with the same version, the
  * request names the member under `remembered`. The peer then sends the record again, and this node puts the member back into its list.
  */
-export function requestForNewer (digest: Digest, view: LocalView): Digest {
+export function requestForNewer(digest: Digest, view: LocalView): Digest {
   const listed: MemberVersion[] = []
   const remembered: MemberVersion[] = []
   for (const version of digest.listed.slice(0, DIGEST_VERSION_COUNT_MAX)) {

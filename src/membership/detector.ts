@@ -59,7 +59,7 @@ export class Detector {
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
-  constructor (parts: DetectorParts) {
+  constructor(parts: DetectorParts) {
     this.#view = parts.view
     this.#sender = parts.sender
     this.#effects = parts.effects
@@ -69,7 +69,7 @@ export class Detector {
   }
 
   /** Asks helpers to ping targets that have not answered, and ends failed probes. Then probes the next member if its time has come. */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     for (const probe of this.#probes.values()) {
       if (probe.deadlineMs <= nowMs) this.#fail(probe, nowMs)
       else if (probe.indirectAtMs <= nowMs) this.#probeIndirectly(probe)
@@ -85,16 +85,16 @@ export class Detector {
     if (target !== undefined) this.#begin(target, nowMs)
   }
 
-  get perPeer (): Readonly<Record<string, number>> {
+  get perPeer(): Readonly<Record<string, number>> {
     return { hintsWaiting: this.#waitingHints.size, hintsTaken: this.#hintedMs.size }
   }
 
   /** The earliest time at which the next regular probe may begin. */
-  get probeMs (): number {
+  get probeMs(): number {
     return this.#nextProbeMs
   }
 
-  get deadlineMs (): number {
+  get deadlineMs(): number {
     let deadlineMs = this.#nextProbeMs + this.#options.probeDelayMsMax
     for (const probe of this.#probes.values()) deadlineMs = Math.min(deadlineMs, probe.indirectAtMs, probe.deadlineMs)
     return deadlineMs
@@ -106,7 +106,7 @@ export class Detector {
    * of turn, at most once per probe interval.
    * @returns false if the member is not probed again, because it already answered an out-of-turn probe that began less than a probe interval ago
    */
-  hint (peer: PeerId, nowMs: number): boolean {
+  hint(peer: PeerId, nowMs: number): boolean {
     if (!this.#view.list.isPresent(peer)) return true
     for (const probe of this.#probes.values()) {
       if (probe.target !== peer) continue
@@ -129,13 +129,13 @@ export class Detector {
   }
 
   /** Whether a probe of the member is under way. */
-  isProbing (peer: PeerId): boolean {
+  isProbing(peer: PeerId): boolean {
     for (const { target } of this.#probes.values()) if (target === peer) return true
     return false
   }
 
   /** Handles an ack from a probe's target, or from a helper that got an ack from the target. An ack that answers no probe of this node is ignored. */
-  ack (from: PeerId, sequence: number, nowMs: number): void {
+  ack(from: PeerId, sequence: number, nowMs: number): void {
     const probe = this.#probes.get(sequence)
     if (probe === undefined || (from !== probe.target && !probe.helpers.includes(from))) return
     this.#probes.delete(sequence)
@@ -149,18 +149,18 @@ export class Detector {
   }
 
   /** Handles a nack: a helper got no answer from the target either. This shows that at least the path to the helper and back works. */
-  nack (from: PeerId, target: PeerId, sequence: number): void {
+  nack(from: PeerId, target: PeerId, sequence: number): void {
     const probe = this.#probes.get(sequence)
     if (probe?.target === target && probe.helpers.includes(from)) probe.nacks.add(from)
   }
 
   /** Drops all probes and ignores their results. To be called when this node was stalled and might have missed the answers, or when it leaves. */
-  discard (): void {
+  discard(): void {
     this.#probes.clear()
     this.#waitingHints.clear()
   }
 
-  #takeHints (nowMs: number): void {
+  #takeHints(nowMs: number): void {
     for (const peer of this.#waitingHints) {
       if (this.#probes.size >= PROBES_BESIDE_HINT_MAX) return
       this.#waitingHints.delete(peer)
@@ -168,7 +168,7 @@ export class Detector {
     }
   }
 
-  #begin (target: PeerId, nowMs: number): void {
+  #begin(target: PeerId, nowMs: number): void {
     const generation = this.#view.list.get(target)?.record.generation
     if (generation === undefined) return
     this.#waitingHints.delete(target)
@@ -186,15 +186,17 @@ export class Detector {
     })
   }
 
-  #probeIndirectly (probe: Probe): void {
+  #probeIndirectly(probe: Probe): void {
     const { list } = this.#view
     probe.indirectAtMs = Infinity
-    probe.helpers = list.watched.pick(this.#options.indirectProbes, (peer) =>
-      peer !== probe.target && list.get(peer)?.record.health === 'alive')
+    probe.helpers = list.watched.pick(
+      this.#options.indirectProbes,
+      (peer) => peer !== probe.target && list.get(peer)?.record.health === 'alive'
+    )
     for (const helper of probe.helpers) this.#sender.pingRequest(helper, probe.target, probe.sequence)
   }
 
-  #fail (probe: Probe, nowMs: number): void {
+  #fail(probe: Probe, nowMs: number): void {
     this.#probes.delete(probe.sequence)
     const { list } = this.#view
     if (!list.isPresent(probe.target) || list.get(probe.target)?.record.generation !== probe.generation) return

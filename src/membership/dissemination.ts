@@ -25,18 +25,18 @@ export class Dissemination {
   readonly #bySubject = new Map<PeerId, Update>()
 
   /** The number of members with an update that still has to be sent. */
-  get size (): number {
+  get size(): number {
     return this.#bySubject.size
   }
 
-  add (record: MemberRecord): void {
+  add(record: MemberRecord): void {
     this.remove(record.peer)
     const update = { record, sentCount: 0, isCurrent: true }
     this.#bySubject.set(record.peer, update)
     this.#place(update)
   }
 
-  remove (subject: PeerId): void {
+  remove(subject: PeerId): void {
     const update = this.#bySubject.get(subject)
     if (update === undefined) return
     update.isCurrent = false
@@ -44,7 +44,7 @@ export class Dissemination {
   }
 
   /** Up to `count` updates for one message. They count as sent, and are dropped once they were sent `limit` times. */
-  take (count: number, limit: number): MemberRecord[] {
+  take(count: number, limit: number): MemberRecord[] {
     const taken: Update[] = []
     for (const tier of this.#tiers) {
       while (taken.length < count && tier.length > 0) {
@@ -60,10 +60,11 @@ export class Dissemination {
     return taken.map(({ record }) => record)
   }
 
-  #place (update: Update): void {
+  #place(update: Update): void {
     while (this.#tiers.length <= update.sentCount) this.#tiers.push([])
     const tier = this.#tiers[update.sentCount] as Update[]
-    if (tier.length > 2 * this.#bySubject.size + REPLACED_MAX) this.#tiers[update.sentCount] = tier.filter(({ isCurrent }) => isCurrent)
+    if (tier.length > 2 * this.#bySubject.size + REPLACED_MAX)
+      this.#tiers[update.sentCount] = tier.filter(({ isCurrent }) => isCurrent)
     this.#tiers[update.sentCount]?.push(update)
   }
 }

@@ -30,10 +30,14 @@ export interface IdentityConflict {
 
 /** The work for the caller, to be done in the order of the fields. Each list may be empty. */
 export interface MembershipEffects {
-  readonly sends: ReadonlyArray<{ readonly to: PeerId, readonly message: MembershipMessage }>
+  readonly sends: ReadonlyArray<{ readonly to: PeerId; readonly message: MembershipMessage }>
   readonly events: readonly MembershipEvent[]
   /** The state that peers reported in probes and answers: the version (epoch) of their cluster map, and their newest durable disk batch. */
-  readonly peerReports: ReadonlyArray<{ readonly peer: PeerId, readonly epoch: Epoch, readonly durableBatch: BatchNumber }>
+  readonly peerReports: ReadonlyArray<{
+    readonly peer: PeerId
+    readonly epoch: Epoch
+    readonly durableBatch: BatchNumber
+  }>
   /** Records to be stored on disk under their peer ids. Their addresses should also be passed to the transport. */
   readonly remember: readonly MemberRecord[]
   /** Peers to delete from disk, because they were evicted from the address book. */
@@ -44,57 +48,65 @@ export interface MembershipEffects {
 }
 
 /** `take` returns this object if there are no effects, so callers can compare by identity. */
-export const noMembershipEffects: MembershipEffects = Object.freeze({ sends: [], events: [], peerReports: [], remember: [], forget: [], reachedIndirectly: [], conflict: undefined })
+export const noMembershipEffects: MembershipEffects = Object.freeze({
+  sends: [],
+  events: [],
+  peerReports: [],
+  remember: [],
+  forget: [],
+  reachedIndirectly: [],
+  conflict: undefined
+})
 
 /** Collects effects between two calls of `take`. */
 export class MembershipEffectCollector {
   #isEmpty = true
-  #sends: Array<{ to: PeerId, message: MembershipMessage }> = []
+  #sends: Array<{ to: PeerId; message: MembershipMessage }> = []
   #events: MembershipEvent[] = []
-  #peerReports: Array<{ peer: PeerId, epoch: Epoch, durableBatch: BatchNumber }> = []
+  #peerReports: Array<{ peer: PeerId; epoch: Epoch; durableBatch: BatchNumber }> = []
   #remember = new Map<PeerId, MemberRecord>()
   #forget = new Set<PeerId>()
   #reachedIndirectly: PeerId[] = []
   #conflict: IdentityConflict | undefined
 
-  send (to: PeerId, message: MembershipMessage): void {
+  send(to: PeerId, message: MembershipMessage): void {
     this.#isEmpty = false
     this.#sends.push({ to, message })
   }
 
-  event (kind: MembershipEventKind, record: MemberRecord, previous: MemberRecord | undefined): void {
+  event(kind: MembershipEventKind, record: MemberRecord, previous: MemberRecord | undefined): void {
     this.#isEmpty = false
     this.#events.push({ kind, record, previous })
   }
 
-  peerReport (peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
+  peerReport(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#isEmpty = false
     this.#peerReports.push({ peer, epoch, durableBatch })
   }
 
-  remember (record: MemberRecord): void {
+  remember(record: MemberRecord): void {
     this.#isEmpty = false
     this.#forget.delete(record.peer)
     this.#remember.set(record.peer, asRemembered(record))
   }
 
-  forget (peer: PeerId): void {
+  forget(peer: PeerId): void {
     this.#isEmpty = false
     this.#remember.delete(peer)
     this.#forget.add(peer)
   }
 
-  reachedIndirectly (peer: PeerId): void {
+  reachedIndirectly(peer: PeerId): void {
     this.#isEmpty = false
     this.#reachedIndirectly.push(peer)
   }
 
-  conflict (conflict: IdentityConflict): void {
+  conflict(conflict: IdentityConflict): void {
     this.#isEmpty = false
     this.#conflict ??= conflict
   }
 
-  take (): MembershipEffects {
+  take(): MembershipEffects {
     if (this.#isEmpty) return noMembershipEffects
     this.#isEmpty = true
     const effects = {
@@ -121,7 +133,10 @@ export class MembershipEffectCollector {
  * The events caused by a change from `previous` to `record`. There can be several, if this node missed a step in between: for example, a member that
  * is already `suspect` when it is first listed causes both `joined` and `suspected`.
  */
-export function eventsOfChange (previous: MemberRecord | undefined, record: MemberRecord): readonly MembershipEventKind[] {
+export function eventsOfChange(
+  previous: MemberRecord | undefined,
+  record: MemberRecord
+): readonly MembershipEventKind[] {
   const kinds: MembershipEventKind[] = []
   const present = isPresent(record.health)
   if (previous === undefined) kinds.push('joined')
@@ -130,7 +145,8 @@ export function eventsOfChange (previous: MemberRecord | undefined, record: Memb
   else if (record.health === 'alive' && previous.health === 'suspect') kinds.push('recovered')
   else if (record.health === previous.health && !isSameContent(record, previous)) kinds.push('changed')
 
-  const before = previous === undefined || kinds.includes('restarted') || kinds.includes('recovered') ? 'alive' : previous.health
+  const before =
+    previous === undefined || kinds.includes('restarted') || kinds.includes('recovered') ? 'alive' : previous.health
   if (record.health === before) return kinds
   if (record.health === 'suspect') kinds.push('suspected')
   if (record.health === 'dead') kinds.push('died')

@@ -41,15 +41,20 @@ export const INCARNATION_LEAP_MAX = 2 ** 20
 export const GENERATION_LEAP_MAX = 2 ** 32
 
 /** Whether a record from a peer or a disk stays within the limits of the wire format. A record that does not is ignored as a whole. */
-export function isPlausible (record: MemberRecord): boolean {
-  return isPeerId(record.peer) && isNodeName(record.name) && record.http.length <= HTTP_SIZE_BYTES_MAX &&
-    record.multiaddrs.length <= MULTIADDR_COUNT_MAX && record.multiaddrs.every(isAnnounceable)
+export function isPlausible(record: MemberRecord): boolean {
+  return (
+    isPeerId(record.peer) &&
+    isNodeName(record.name) &&
+    record.http.length <= HTTP_SIZE_BYTES_MAX &&
+    record.multiaddrs.length <= MULTIADDR_COUNT_MAX &&
+    record.multiaddrs.every(isAnnounceable)
+  )
 }
 
 /** The addresses of this node that other members accept: the first 16 that are not too long. */
 export const announceable = (multiaddrs: readonly Multiaddr[]): Multiaddr[] =>
   multiaddrs.filter(isAnnounceable).slice(0, MULTIADDR_COUNT_MAX)
 
-function isAnnounceable (multiaddr: Multiaddr): boolean {
+function isAnnounceable(multiaddr: Multiaddr): boolean {
   return multiaddr.length <= MULTIADDR_SIZE_BYTES_MAX
 }

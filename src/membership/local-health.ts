@@ -7,17 +7,17 @@ export class LocalHealth {
   #score = 0
 
   /** @param max S, the greatest score; 0 turns local health off */
-  constructor (max: number) {
+  constructor(max: number) {
     this.#max = max
   }
 
   /** The current score, 0 to S. */
-  get score (): number {
+  get score(): number {
     return this.#score
   }
 
   /** Lowers the score by 1. To be called when a probe was answered. */
-  improve (): void {
+  improve(): void {
     this.#score = Math.max(0, this.#score - 1)
   }
 
@@ -25,12 +25,12 @@ export class LocalHealth {
    * Raises the score by 1. To be called for each failed probe, missing nack, refuted accusation against this node, and stall (a pause of this
    * process).
    */
-  worsen (): void {
+  worsen(): void {
     this.#score = Math.min(this.#max, this.#score + 1)
   }
 
   /** Returns an interval or timeout, multiplied by 1 + the current score. */
-  scale (ms: number): number {
+  scale(ms: number): number {
     return ms * (1 + this.#score)
   }
 }

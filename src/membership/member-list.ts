@@ -36,12 +36,12 @@ export class MemberList {
    * @param own this node, which is not in the list
    * @param meshMembersMax with more members than this (this node included), a node only watches its neighbours
    */
-  constructor (own: PeerId, random: Prng, meshMembersMax: number) {
+  constructor(own: PeerId, random: Prng, meshMembersMax: number) {
     this.ring = new ProbeRing(random)
     this.overlay = new Overlay({ own, random, meshMembersMax, members: this.ring })
   }
 
-  get size (): number {
+  get size(): number {
     return this.#members.size
   }
 
@@ -49,32 +49,35 @@ export class MemberList {
    * The members that this node probes, gossips to and asks for indirect probes: all present members or, when there are too many to watch them all,
    * only the neighbours that `overlay` selects.
    */
-  get watched (): ProbeRing {
+  get watched(): ProbeRing {
     return this.overlay.watched
   }
 
   /** The number of alive and suspect members. */
-  get presentCount (): number {
+  get presentCount(): number {
     return this.ring.peers.length
   }
 
-  get (peer: PeerId): Member | undefined {
+  get(peer: PeerId): Member | undefined {
     return this.#members.get(peer)
   }
 
   /** Whether the peer is listed as alive or suspect. */
-  isPresent (peer: PeerId): boolean {
+  isPresent(peer: PeerId): boolean {
     const member = this.#members.get(peer)
     return member !== undefined && isPresent(member.record.health)
   }
 
-  values (): IterableIterator<Member> {
+  values(): IterableIterator<Member> {
     return this.#members.values()
   }
 
-  set (member: Member): void {
+  set(member: Member): void {
     const { peer, health } = member.record
-    assert((health === 'suspect') === (member.suspicion !== undefined), 'a member has a suspicion exactly while it is suspect')
+    assert(
+      (health === 'suspect') === (member.suspicion !== undefined),
+      'a member has a suspicion exactly while it is suspect'
+    )
     const wasPresent = this.isPresent(peer)
     this.#members.set(peer, member)
     if (member.suspicion !== undefined) this.#suspects.add(peer)
@@ -84,21 +87,21 @@ export class MemberList {
   }
 
   /** Records a round-trip time: the member answered a direct ping from this node after `rttMs`. */
-  measured (peer: PeerId, rttMs: number): void {
+  measured(peer: PeerId, rttMs: number): void {
     const member = this.#members.get(peer)
     if (member === undefined) return
     const before = member.rttMs ?? rttMs
     this.#members.set(peer, { ...member, rttMs: before + (rttMs - before) * RTT_GAIN })
   }
 
-  remove (peer: PeerId): void {
+  remove(peer: PeerId): void {
     if (this.isPresent(peer)) this.#remove(peer)
     this.#members.delete(peer)
     this.#suspects.delete(peer)
   }
 
   /** The suspect members with their suspicions. */
-  * suspects (): IterableIterator<{ member: Member, suspicion: Suspicion }> {
+  *suspects(): IterableIterator<{ member: Member; suspicion: Suspicion }> {
     for (const peer of this.#suspects) {
       const member = this.#members.get(peer)
       assert(member?.suspicion !== undefined, 'a suspect is listed with its suspicion')
@@ -107,16 +110,16 @@ export class MemberList {
   }
 
   /** Dead and left members. */
-  absent (): Member[] {
+  absent(): Member[] {
     return [...this.#members.values()].filter(({ record }) => !isPresent(record.health))
   }
 
-  #insert (peer: PeerId): void {
+  #insert(peer: PeerId): void {
     this.ring.insert(peer)
     this.overlay.inserted(peer)
   }
 
-  #remove (peer: PeerId): void {
+  #remove(peer: PeerId): void {
     this.ring.remove(peer)
     this.overlay.removed(peer)
   }

@@ -18,7 +18,16 @@ export interface MemberView {
   readonly localHealth: number | undefined
 }
 
-export const viewOf = ({ record, sinceMs, rttMs }: Member): MemberView => ({ record, sinceMs, rttMs, localHealth: undefined })
+export const viewOf = ({ record, sinceMs, rttMs }: Member): MemberView => ({
+  record,
+  sinceMs,
+  rttMs,
+  localHealth: undefined
+})
 
-export const ownView = (record: MemberRecord, sinceMs: number, localHealth: number): MemberView =>
-  ({ record, sinceMs, rttMs: undefined, localHealth })
+export const ownView = (record: MemberRecord, sinceMs: number, localHealth: number): MemberView => ({
+  record,
+  sinceMs,
+  rttMs: undefined,
+  localHealth
+})

@@ -143,7 +143,7 @@ const maximumByName: Partial<Record<keyof MembershipOptions, number>> = {
 const zeroAllowed: ReadonlySet<string> = new Set(['localHealthMax', 'networkDelayMsMax', 'probeDelayMsMax'])
 
 /** Returns the problems of single settings, and of settings that do not fit together. Empty if there are none. */
-export function membershipOptionProblems (options: MembershipOptions): readonly string[] {
+export function membershipOptionProblems(options: MembershipOptions): readonly string[] {
   const problems: string[] = []
   for (const name of Object.keys(defaultMembershipOptions) as Array<keyof MembershipOptions>) {
     const value = options[name]
@@ -157,17 +157,24 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
   // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
-    problems.push(`probeIntervalMs must exceed ${nackArrivesMs} (probeTimeoutMs + a helper's wait of 80 % of probeTimeoutMs + 3 * networkDelayMsMax), got ${options.probeIntervalMs}`)
+    problems.push(
+      `probeIntervalMs must exceed ${nackArrivesMs} (probeTimeoutMs + a helper's wait of 80 % of probeTimeoutMs + 3 * networkDelayMsMax), got ${options.probeIntervalMs}`
+    )
   }
-  if (options.probeDelayMsMax >= options.probeIntervalMs) problems.push('probeDelayMsMax must be less than probeIntervalMs')
-  if (options.gossipIntervalMs > options.probeIntervalMs) problems.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')
+  if (options.probeDelayMsMax >= options.probeIntervalMs)
+    problems.push('probeDelayMsMax must be less than probeIntervalMs')
+  if (options.gossipIntervalMs > options.probeIntervalMs)
+    problems.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')
   if (options.syncIntervalMs < options.probeIntervalMs) problems.push('syncIntervalMs must be at least probeIntervalMs')
-  if (options.reconnectIntervalMs < options.probeIntervalMs) problems.push('reconnectIntervalMs must be at least probeIntervalMs')
+  if (options.reconnectIntervalMs < options.probeIntervalMs)
+    problems.push('reconnectIntervalMs must be at least probeIntervalMs')
   // If a member were removed from the list before syncs have told everyone of its death, the death would be spread as news again and again
   // (foca's issue #19).
   const rememberedMsMin = 10 * options.syncIntervalMs
-  if (options.deadRememberedMs < rememberedMsMin) problems.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
-  if (options.leftRememberedMs < rememberedMsMin) problems.push(`leftRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
+  if (options.deadRememberedMs < rememberedMsMin)
+    problems.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
+  if (options.leftRememberedMs < rememberedMsMin)
+    problems.push(`leftRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
   return problems
 }
 
@@ -175,23 +182,25 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
 export const nackDelayMs = (options: MembershipOptions): number => Math.floor(0.8 * options.probeTimeoutMs)
 
 /** Duration in ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist `suspicionTimeout`). */
-export function suspicionMsMin (options: MembershipOptions, memberCount: number): number {
+export function suspicionMsMin(options: MembershipOptions, memberCount: number): number {
   const scale = Math.max(1, Math.log10(Math.max(1, memberCount)))
   return Math.round(options.suspicionMultiplier * scale * options.probeIntervalMs)
 }
 
 /** The number of confirmations that shorten a suspicion to its minimum: K = α - 2, or 0 if there are too few other members to confirm it. */
-export function confirmationsWanted (options: MembershipOptions, memberCount: number): number {
+export function confirmationsWanted(options: MembershipOptions, memberCount: number): number {
   const wanted = Math.max(0, options.suspicionMultiplier - 2)
   return memberCount - 2 < wanted ? 0 : wanted
 }
 
 /** The number of times that an update is sent: λ · ceil(log10(N + 1)). */
-export function retransmitLimit (options: MembershipOptions, memberCount: number): number {
+export function retransmitLimit(options: MembershipOptions, memberCount: number): number {
   return options.retransmitMultiplier * Math.ceil(Math.log10(memberCount + 1))
 }
 
 /** Time in ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N (memberlist `pushPullScale`). */
-export function syncIntervalMsOf (options: MembershipOptions, memberCount: number): number {
-  return memberCount <= 32 ? options.syncIntervalMs : options.syncIntervalMs * (Math.ceil(Math.log2(memberCount) - 5) + 1)
+export function syncIntervalMsOf(options: MembershipOptions, memberCount: number): number {
+  return memberCount <= 32
+    ? options.syncIntervalMs
+    : options.syncIntervalMs * (Math.ceil(Math.log2(memberCount) - 5) + 1)
 }

@@ -30,7 +30,7 @@ export class Overlay {
   #neighbours: ReadonlySet<PeerId> = new Set()
   #isOn = false
 
-  constructor (parts: OverlayParts) {
+  constructor(parts: OverlayParts) {
     this.#members = parts.members
     this.#meshMembersMax = parts.meshMembersMax
     this.#rings = new Rings(parts.own)
@@ -38,7 +38,7 @@ export class Overlay {
   }
 
   /** Whether only neighbours are watched. */
-  get isOn (): boolean {
+  get isOn(): boolean {
     return this.#isOn
   }
 
@@ -47,22 +47,22 @@ export class Overlay {
    * and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this node's overlay is still on. But a node that started after the
    * cluster shrank has its overlay off. That node watches all members, so it would reopen a closed connection at once.
    */
-  get isSparse (): boolean {
+  get isSparse(): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax
   }
 
   /** The members to probe, to gossip to and to ask for indirect probes. */
-  get watched (): ProbeRing {
+  get watched(): ProbeRing {
     return this.#isOn ? this.#watched : this.#members
   }
 
   /** Whether the overlay is on and the peer is a neighbour in it. */
-  isNeighbour (peer: PeerId): boolean {
+  isNeighbour(peer: PeerId): boolean {
     return this.#neighbours.has(peer)
   }
 
   /** To be called when a member has become present. */
-  inserted (peer: PeerId): void {
+  inserted(peer: PeerId): void {
     if (this.#isOn) {
       if (this.#rings.insert(peer)) this.#apply()
     } else if (this.#count > this.#meshMembersMax) {
@@ -72,7 +72,7 @@ export class Overlay {
   }
 
   /** To be called when a member is no longer present. */
-  removed (peer: PeerId): void {
+  removed(peer: PeerId): void {
     if (!this.#isOn) return
     if (this.#count * 100 < this.#meshMembersMax * MESH_BELOW_PERCENT) {
       this.#isOn = false
@@ -82,18 +82,18 @@ export class Overlay {
   }
 
   /** Present members, this node included. */
-  get #count (): number {
+  get #count(): number {
     return this.#members.peers.length + 1
   }
 
   /** Builds the rings from all present members, when the overlay begins and whenever a neighbour has gone. */
-  #build (): void {
+  #build(): void {
     this.#rings.clear()
     for (const peer of this.#members.peers) this.#rings.insert(peer)
     this.#apply()
   }
 
-  #apply (): void {
+  #apply(): void {
     const before = this.#neighbours
     this.#neighbours = this.#rings.neighbours()
     for (const peer of before) if (!this.#neighbours.has(peer)) this.#watched.remove(peer)

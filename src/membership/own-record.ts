@@ -34,29 +34,32 @@ export class OwnMemberRecord {
   readonly #signatures: Signatures
   #record: MemberRecord
 
-  constructor (self: MembershipSelf, signatures: Signatures) {
+  constructor(self: MembershipSelf, signatures: Signatures) {
     this.#signatures = signatures
-    this.#record = signed({
-      peer: self.peer,
-      name: self.name,
-      generation: self.generation,
-      incarnation: toIncarnation(0),
-      health: 'alive',
-      multiaddrs: announceable(self.multiaddrs),
-      http: self.http
-    }, signatures)
-    assert(isPlausible(this.#record), 'this node\'s own record must keep the limits of the wire format')
+    this.#record = signed(
+      {
+        peer: self.peer,
+        name: self.name,
+        generation: self.generation,
+        incarnation: toIncarnation(0),
+        health: 'alive',
+        multiaddrs: announceable(self.multiaddrs),
+        http: self.http
+      },
+      signatures
+    )
+    assert(isPlausible(this.#record), "this node's own record must keep the limits of the wire format")
   }
 
-  get record (): MemberRecord {
+  get record(): MemberRecord {
     return this.#record
   }
 
-  get leaving (): boolean {
+  get leaving(): boolean {
     return this.#record.health === 'left'
   }
 
-  classify (statement: MemberRecord): SelfVerdict {
+  classify(statement: MemberRecord): SelfVerdict {
     const own = this.#record
     if (statement.generation > own.generation) return 'later-generation'
     if (statement.generation < own.generation) return 'stale'
@@ -75,17 +78,17 @@ export class OwnMemberRecord {
    * members keep that signature when they mark the record `suspect` or `dead`. Returns false for `suspect` and `dead` statements about this node's
    * current announcement, because any member may make those. Returns true for all other accusations.
    */
-  needsOwnSignature (statement: MemberRecord): boolean {
+  needsOwnSignature(statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)
   }
 
   /** Refutes an accusation by raising the incarnation to max(this node's, the accusation's) + 1, like `refute` in HashiCorp's memberlist library. */
-  refute (accusation: MemberRecord): void {
+  refute(accusation: MemberRecord): void {
     this.#raise(accusation.incarnation, {})
   }
 
   /** Announces new addresses. Returns false if nothing changes. */
-  change (content: { readonly multiaddrs?: readonly Multiaddr[], readonly http?: string }): boolean {
+  change(content: { readonly multiaddrs?: readonly Multiaddr[]; readonly http?: string }): boolean {
     const multiaddrs = announceable(content.multiaddrs ?? this.#record.multiaddrs)
     const changed = { ...this.#record, multiaddrs, http: content.http ?? this.#record.http }
     if (isSameContent(changed, this.#record)) return false
@@ -94,19 +97,22 @@ export class OwnMemberRecord {
   }
 
   /** Continues with a later generation, because other members have accepted the record of another process that has this node's key. */
-  supersede (generation: Generation): void {
+  supersede(generation: Generation): void {
     assert(generation > this.#record.generation, 'generations only rise')
     this.#record = signed({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)
   }
 
   /** Announces that this node is leaving. The announcement applies only to the current generation. */
-  leave (): void {
+  leave(): void {
     this.#record = signed({ ...this.#record, health: 'left' }, this.#signatures)
   }
 
-  #raise (accused: number, change: { multiaddrs?: readonly Multiaddr[], http?: string, health?: MemberHealth }): void {
+  #raise(accused: number, change: { multiaddrs?: readonly Multiaddr[]; http?: string; health?: MemberHealth }): void {
     const own = this.#record
-    this.#record = signed({ ...own, ...change, incarnation: toIncarnation(Math.max(own.incarnation, accused) + 1) }, this.#signatures)
-    assert(isPlausible(this.#record), 'this node\'s own record must keep the limits of the wire format')
+    this.#record = signed(
+      { ...own, ...change, incarnation: toIncarnation(Math.max(own.incarnation, accused) + 1) },
+      this.#signatures
+    )
+    assert(isPlausible(this.#record), "this node's own record must keep the limits of the wire format")
   }
 }

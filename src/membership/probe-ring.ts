@@ -14,22 +14,22 @@ export class ProbeRing {
   readonly #peers: PeerId[] = []
   #cursor = 0
 
-  constructor (random: Prng) {
+  constructor(random: Prng) {
     this.#random = random
   }
 
   /** All members on the ring, in the order of this pass. */
-  get peers (): readonly PeerId[] {
+  get peers(): readonly PeerId[] {
     return this.#peers
   }
 
-  insert (peer: PeerId): void {
+  insert(peer: PeerId): void {
     const position = this.#random.below(this.#peers.length + 1)
     this.#peers.splice(position, 0, peer)
     if (position < this.#cursor) this.#cursor++
   }
 
-  remove (peer: PeerId): void {
+  remove(peer: PeerId): void {
     const position = this.#peers.indexOf(peer)
     if (position < 0) return
     this.#peers.splice(position, 1)
@@ -37,7 +37,7 @@ export class ProbeRing {
   }
 
   /** The next member to probe, or undefined if the ring is empty. */
-  next (): PeerId | undefined {
+  next(): PeerId | undefined {
     if (this.#cursor >= this.#peers.length) {
       this.#random.shuffle(this.#peers)
       this.#cursor = 0
@@ -46,7 +46,7 @@ export class ProbeRing {
   }
 
   /** Picks up to `count` different peers at random, all with the same probability, among those that `accept` allows. */
-  pick (count: number, accept: (peer: PeerId) => boolean): PeerId[] {
+  pick(count: number, accept: (peer: PeerId) => boolean): PeerId[] {
     if (count * MEMBERS_PER_PICK_MIN < this.#peers.length) {
       const picked = this.#pickFew(count, accept)
       if (picked !== undefined) return picked
@@ -63,7 +63,7 @@ export class ProbeRing {
   }
 
   /** Draws peers at random until there are `count`. Returns undefined if that takes too many draws, because few are eligible. */
-  #pickFew (count: number, accept: (peer: PeerId) => boolean): PeerId[] | undefined {
+  #pickFew(count: number, accept: (peer: PeerId) => boolean): PeerId[] | undefined {
     const picked: PeerId[] = []
     for (let draws = 0; draws < count * DRAWS_MAX; draws++) {
       if (picked.length === count) return picked

@@ -21,13 +21,13 @@ export class Relays {
   readonly #options: MembershipOptions
   readonly #relays = new Map<number, Relay>()
 
-  constructor (sender: MessageSender, options: MembershipOptions) {
+  constructor(sender: MessageSender, options: MembershipOptions) {
     this.#sender = sender
     this.#options = options
   }
 
   /** Pings `target` for `requester`, unless too many such pings are under way. */
-  request (requester: PeerId, target: PeerId, requesterSequence: number, nowMs: number): void {
+  request(requester: PeerId, target: PeerId, requesterSequence: number, nowMs: number): void {
     if (this.#relays.size >= RELAYS_MAX) return
     this.#relays.set(this.#sender.ping(target), {
       requester,
@@ -39,14 +39,14 @@ export class Relays {
   }
 
   /** Forwards the target's answer, even after a nack, since the answer may still be in time. */
-  ack (from: PeerId, sequence: number): void {
+  ack(from: PeerId, sequence: number): void {
     const relay = this.#relays.get(sequence)
     if (relay === undefined || relay.target !== from) return
     this.#relays.delete(sequence)
     this.#sender.ack(relay.requester, relay.requesterSequence)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     for (const [sequence, relay] of this.#relays) {
       if (relay.expiresAtMs <= nowMs) this.#relays.delete(sequence)
       else if (relay.nackAtMs <= nowMs) {
@@ -56,7 +56,7 @@ export class Relays {
     }
   }
 
-  get deadlineMs (): number {
+  get deadlineMs(): number {
     let deadlineMs = Infinity
     for (const relay of this.#relays.values()) deadlineMs = Math.min(deadlineMs, relay.nackAtMs, relay.expiresAtMs)
     return deadlineMs

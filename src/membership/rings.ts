@@ -32,19 +32,19 @@ export class Rings {
   readonly #nearest: Array<PeerId | undefined> = Array.from({ length: NEIGHBOURS_MAX }, () => undefined)
   readonly #distances = new Float64Array(NEIGHBOURS_MAX).fill(Infinity)
 
-  constructor (own: PeerId) {
+  constructor(own: PeerId) {
     this.#own = own
     const positions = positionsOf(own)
     this.#positions = Uint32Array.from({ length: OVERLAY_RINGS }, () => positions.uint32())
   }
 
   /** Whether the peer is a neighbour on some ring. */
-  has (peer: PeerId): boolean {
+  has(peer: PeerId): boolean {
     return this.#nearest.includes(peer)
   }
 
   /** Adds a member other than this node. Returns whether it is a neighbour now. */
-  insert (peer: PeerId): boolean {
+  insert(peer: PeerId): boolean {
     let isNearest = false
     const positions = positionsOf(peer)
     for (let ring = 0; ring < OVERLAY_RINGS; ring++) {
@@ -52,29 +52,32 @@ export class Rings {
       // If a member is at this node's own position, the ids decide: it is directly ahead if its id is higher, otherwise a whole ring ahead.
       const isAhead = ahead > 0 || peer > this.#own
       isNearest = this.#offer(2 * ring, peer, isAhead ? ahead : RING_LENGTH) || isNearest
-      isNearest = this.#offer(2 * ring + 1, peer, ahead > 0 || !isAhead ? (RING_LENGTH - ahead) % RING_LENGTH : RING_LENGTH) || isNearest
+      isNearest =
+        this.#offer(2 * ring + 1, peer, ahead > 0 || !isAhead ? (RING_LENGTH - ahead) % RING_LENGTH : RING_LENGTH) ||
+        isNearest
     }
     return isNearest
   }
 
   /** Forgets all members. */
-  clear (): void {
+  clear(): void {
     this.#nearest.fill(undefined)
     this.#distances.fill(Infinity)
   }
 
   /** The distinct neighbours on all rings. */
-  neighbours (): Set<PeerId> {
+  neighbours(): Set<PeerId> {
     const neighbours = new Set<PeerId>()
     for (const peer of this.#nearest) if (peer !== undefined) neighbours.add(peer)
     return neighbours
   }
 
-  #offer (slot: number, peer: PeerId, distance: number): boolean {
+  #offer(slot: number, peer: PeerId, distance: number): boolean {
     const nearest = this.#nearest[slot]
     const nearestDistance = this.#distances[slot] as number
     const isForward = slot % 2 === 0
-    const isNearer = distance < nearestDistance ||
+    const isNearer =
+      distance < nearestDistance ||
       (distance === nearestDistance && nearest !== undefined && (isForward ? peer < nearest : peer > nearest))
     if (!isNearer) return false
     this.#nearest[slot] = peer

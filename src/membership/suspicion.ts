@@ -12,16 +12,20 @@ export interface SuspicionLimits {
 }
 
 /** The limits of a suspicion that starts now among `memberCount` members, this node included. */
-export function suspicionLimits (options: MembershipOptions, memberCount: number): SuspicionLimits {
+export function suspicionLimits(options: MembershipOptions, memberCount: number): SuspicionLimits {
   const minMs = suspicionMsMin(options, memberCount)
-  return { minMs, maxMs: minMs * options.suspicionMaxMultiplier, confirmations: confirmationsWanted(options, memberCount) }
+  return {
+    minMs,
+    maxMs: minMs * options.suspicionMaxMultiplier,
+    confirmations: confirmationsWanted(options, memberCount)
+  }
 }
 
 /**
  * The time in ms until a suspect is declared dead after C confirmations (`confirmed`): max - (max - min) · ln(C + 1) / ln(K + 1) (Lifeguard, section
  * IV-B).
  */
-export function suspicionTimeoutMs (limits: SuspicionLimits, confirmed: number): number {
+export function suspicionTimeoutMs(limits: SuspicionLimits, confirmed: number): number {
   if (limits.confirmations === 0) return limits.minMs
   const share = Math.log(confirmed + 1) / Math.log(limits.confirmations + 1)
   return Math.round(Math.max(limits.minMs, limits.maxMs - (limits.maxMs - limits.minMs) * share))
@@ -36,7 +40,7 @@ export class Suspicion {
   #deadlineMs: number
 
   /** @param originator the accuser in the first report of this suspicion; further reports from it do not count as confirmations */
-  constructor (limits: SuspicionLimits, originator: PeerId, nowMs: number) {
+  constructor(limits: SuspicionLimits, originator: PeerId, nowMs: number) {
     this.#limits = limits
     this.#originator = originator
     this.#startMs = nowMs
@@ -47,10 +51,18 @@ export class Suspicion {
    * Records that `confirmer` suspects the member too. Each confirmer counts once, and at most K of them count. Returns whether this confirmation
    * counted.
    */
-  confirm (confirmer: PeerId): boolean {
-    if (confirmer === this.#originator || this.#confirmers.size >= this.#limits.confirmations || this.#confirmers.has(confirmer)) return false
+  confirm(confirmer: PeerId): boolean {
+    if (
+      confirmer === this.#originator ||
+      this.#confirmers.size >= this.#limits.confirmations ||
+      this.#confirmers.has(confirmer)
+    )
+      return false
     this.#confirmers.add(confirmer)
-    this.#deadlineMs = Math.min(this.#deadlineMs, this.#startMs + suspicionTimeoutMs(this.#limits, this.#confirmers.size))
+    this.#deadlineMs = Math.min(
+      this.#deadlineMs,
+      this.#startMs + suspicionTimeoutMs(this.#limits, this.#confirmers.size)
+    )
     return true
   }
 
@@ -58,18 +70,18 @@ export class Suspicion {
    * Shortens the suspicion, because another node has declared the member dead. The suspicion then lasts at most half of `minMs` from its start, so
    * its deadline may already have passed. A live member needs much less than half of `minMs` to refute a suspicion.
    */
-  shorten (): void {
+  shorten(): void {
     this.#deadlineMs = Math.min(this.#deadlineMs, this.#startMs + Math.ceil(this.#limits.minMs / 2))
   }
 
   /** Extends the suspicion by `lostMs`, the time during which this node was not running. */
-  postpone (lostMs: number): void {
+  postpone(lostMs: number): void {
     this.#startMs += lostMs
     this.#deadlineMs += lostMs
   }
 
   /** The time at which the member is declared dead unless it refutes the suspicion. After a confirmation, this time may be in the past. */
-  get deadlineMs (): number {
+  get deadlineMs(): number {
     return this.#deadlineMs
   }
 }

@@ -43,7 +43,7 @@ export class ViewExchange {
   /** The time at which this node last tried to reconnect. The first attempt is due at once. */
   #lastReconnectMs = -Infinity
 
-  constructor (parts: ViewExchangeParts) {
+  constructor(parts: ViewExchangeParts) {
     this.#view = parts.view
     this.#sender = parts.sender
     this.#options = parts.options
@@ -53,11 +53,11 @@ export class ViewExchange {
   }
 
   /** The number of peers whose first exchange of views is pending. */
-  get pendingCount (): number {
+  get pendingCount(): number {
     return this.#pending.size
   }
 
-  get #isAlone (): boolean {
+  get #isAlone(): boolean {
     return this.#view.list.presentCount === 0
   }
 
@@ -66,7 +66,7 @@ export class ViewExchange {
    * suspect), the two exchange views. A node that knows no other living member does this at once, and so joins the cluster. Other nodes wait for one
    * probe interval, in which gossip may introduce the peer. Without this wait, every member would exchange views with every new member.
    */
-  peerSeen (peer: PeerId, nowMs: number): void {
+  peerSeen(peer: PeerId, nowMs: number): void {
     if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return
     if (this.#pending.size >= PENDING_EXCHANGES_MAX) {
       const [oldest] = this.#pending.keys()
@@ -78,12 +78,12 @@ export class ViewExchange {
   }
 
   /** Ends the first exchange with a peer, because the peer cannot be reached or has answered this node's digest. */
-  endExchange (peer: PeerId): void {
+  endExchange(peer: PeerId): void {
     this.#pending.delete(peer)
   }
 
   /** Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks for records that it lacks. */
-  digest (from: PeerId, digest: Digest, nowMs: number): void {
+  digest(from: PeerId, digest: Digest, nowMs: number): void {
     this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
     if (!digest.reply) this.endExchange(from)
   }
@@ -92,19 +92,19 @@ export class ViewExchange {
    * Whether to ask a peer for the newer records that its digest names. That is not necessary while this node's own digest is on its way to the peer,
    * because the peer's answer will contain the same records. If this node's digest is lost, it is sent again after a probe interval.
    */
-  #shouldAsk (peer: PeerId, nowMs: number): boolean {
+  #shouldAsk(peer: PeerId, nowMs: number): boolean {
     const pending = this.#pending.get(peer)
     return pending === undefined || pending.attempts === 0 || pending.dueMs <= nowMs
   }
 
   /** Handles an ack. If it answers a reconnect ping, the peer is alive after all, and the two exchange views. */
-  ack (from: PeerId, sequence: number): void {
+  ack(from: PeerId, sequence: number): void {
     if (this.#reconnectPings.get(sequence) !== from) return
     this.#reconnectPings.delete(sequence)
     this.#sendOwnView(from)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#retry(nowMs)
     if (this.#nextSyncMs <= nowMs) {
       this.#nextSyncMs = nowMs + syncIntervalMsOf(this.#options, this.#view.presentCount)
@@ -120,17 +120,20 @@ export class ViewExchange {
   }
 
   /** The time of the next attempt to reconnect. Attempts are more frequent while this node knows no other living member. */
-  get #nextReconnectMs (): number {
-    return Math.max(this.#startMs, this.#lastReconnectMs + (this.#isAlone ? this.#options.probeIntervalMs : this.#options.reconnectIntervalMs))
+  get #nextReconnectMs(): number {
+    return Math.max(
+      this.#startMs,
+      this.#lastReconnectMs + (this.#isAlone ? this.#options.probeIntervalMs : this.#options.reconnectIntervalMs)
+    )
   }
 
-  get deadlineMs (): number {
+  get deadlineMs(): number {
     let deadlineMs = Math.min(this.#nextSyncMs, this.#nextReconnectMs)
     for (const { dueMs } of this.#pending.values()) deadlineMs = Math.min(deadlineMs, dueMs)
     return deadlineMs
   }
 
-  #retry (nowMs: number): void {
+  #retry(nowMs: number): void {
     for (const [peer, pending] of this.#pending) {
       if (pending.dueMs > nowMs) continue
       const isIntroduced = pending.attempts === 0 && this.#view.list.isPresent(peer)
@@ -139,14 +142,14 @@ export class ViewExchange {
     }
   }
 
-  #start (peer: PeerId, pending: PendingExchange, nowMs: number): void {
+  #start(peer: PeerId, pending: PendingExchange, nowMs: number): void {
     pending.attempts++
     pending.dueMs = nowMs + this.#options.probeIntervalMs
     this.#sendOwnView(peer)
   }
 
   /** Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not know this node yet. */
-  #sendOwnView (peer: PeerId): void {
+  #sendOwnView(peer: PeerId): void {
     this.#sender.sync(peer, [this.#view.own.record])
     this.#sender.digest(peer)
   }
@@ -156,13 +159,13 @@ export class ViewExchange {
    * candidates (A) than present members (P), the ping is only sent with probability A / P. As a result, the cluster as a whole pings each absent peer
    * about once per round (as in Serf's `reconnect`), and nodes on the smaller side of a network partition ping in every round.
    */
-  #reconnect (): void {
+  #reconnect(): void {
     const { list, addressBook } = this.#view
     this.#reconnectAmong(list.absent().map(({ record }) => record.peer))
     this.#reconnectAmong(addressBook.peers())
   }
 
-  #reconnectAmong (absent: PeerId[]): void {
+  #reconnectAmong(absent: PeerId[]): void {
     if (absent.length === 0) return
     const present = this.#view.presentCount
     if (absent.length < present && !this.#random.chance(absent.length, present)) return

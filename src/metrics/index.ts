@@ -9,7 +9,7 @@ export type { Readings, RouteCounts, Surroundings } from './readings.js'
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** The body of `GET /metrics`. */
-export async function metricsText (readings: Readings): Promise<string> {
+export async function metricsText(readings: Readings): Promise<string> {
   const families = Object.values(TOPICS).flatMap((familiesOf) => familiesOf(readings))
   const { registryOf } = await import('./registry.js') // a node that is never scraped does not load prom-client
   return await registryOf(families).metrics()

@@ -15,7 +15,18 @@ export interface RouteCounts {
 export interface Surroundings {
   readonly disk?: DiskMeasurement
   /** The connections to other nodes. */
-  readonly peers?: Readonly<Record<'bytesSent' | 'bytesReceived' | 'framesDropped' | 'dialsFailed' | 'snapshotsSent' | 'snapshotsReceived' | 'snapshotsFailed', number>>
+  readonly peers?: Readonly<
+    Record<
+      | 'bytesSent'
+      | 'bytesReceived'
+      | 'framesDropped'
+      | 'dialsFailed'
+      | 'snapshotsSent'
+      | 'snapshotsReceived'
+      | 'snapshotsFailed',
+      number
+    >
+  >
   /** The fullest queue of frames for another node. */
   readonly sendQueue?: QueueUse
   readonly redis?: Readonly<Record<'commandCount' | 'connectionCount' | 'rejectedCount', number>>

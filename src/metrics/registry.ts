@@ -2,7 +2,12 @@ import { Registry } from 'prom-client'
 import type { Metric } from 'prom-client'
 import type { Family, Labels } from './families.js'
 
-interface Line { readonly metricName: string, readonly labels: Labels, readonly sharedLabels: Labels, readonly value: number }
+interface Line {
+  readonly metricName: string
+  readonly labels: Labels
+  readonly sharedLabels: Labels
+  readonly value: number
+}
 
 /** prom-client keeps the text of `sharedLabels` in a WeakMap. Without this object, it would make a new entry there for every line. */
 const NO_LABELS: Labels = {}
@@ -13,18 +18,24 @@ const NO_LABELS: Labels = {}
  * Its `Histogram` takes only single observations, and not counts that were made elsewhere. So the registry is given what its classes would give it:
  * objects with a method `get`. That also saves hashing the labels of every series.
  */
-export function registryOf (families: readonly Family[]): Registry {
+export function registryOf(families: readonly Family[]): Registry {
   const registry = new Registry()
   for (const family of families) {
     const { name, help, type, samples } = family
-    if (samples.length > 0) registry.registerMetric({ name, type, get: () => ({ name, help, type, values: linesOf(family) }) } as unknown as Metric)
+    if (samples.length > 0)
+      registry.registerMetric({
+        name,
+        type,
+        get: () => ({ name, help, type, values: linesOf(family) })
+      } as unknown as Metric)
   }
   return registry
 }
 
-function linesOf (family: Family): Line[] {
+function linesOf(family: Family): Line[] {
   const { name } = family
-  if (family.type !== 'histogram') return family.samples.map(([labels, value]) => ({ metricName: name, labels, sharedLabels: NO_LABELS, value }))
+  if (family.type !== 'histogram')
+    return family.samples.map(([labels, value]) => ({ metricName: name, labels, sharedLabels: NO_LABELS, value }))
   const lines: Line[] = []
   for (const [sharedLabels, { bounds, counts, sum }] of family.samples) {
     let count = 0
@@ -32,9 +43,17 @@ function linesOf (family: Family): Line[] {
       count += counts[place] as number
       const bound = bounds[place]
       if (bound !== undefined && family.bounds?.includes(bound) === false) continue
-      lines.push({ metricName: `${name}_bucket`, labels: { le: bound === undefined ? '+Inf' : bound / family.divisor }, sharedLabels, value: count })
+      lines.push({
+        metricName: `${name}_bucket`,
+        labels: { le: bound === undefined ? '+Inf' : bound / family.divisor },
+        sharedLabels,
+        value: count
+      })
     }
-    lines.push({ metricName: `${name}_sum`, labels: NO_LABELS, sharedLabels, value: sum / family.divisor }, { metricName: `${name}_count`, labels: NO_LABELS, sharedLabels, value: count })
+    lines.push(
+      { metricName: `${name}_sum`, labels: NO_LABELS, sharedLabels, value: sum / family.divisor },
+      { metricName: `${name}_count`, labels: NO_LABELS, sharedLabels, value: count }
+    )
   }
   return lines
 }

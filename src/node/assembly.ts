@@ -4,7 +4,18 @@ import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, StoreCall, TransportReader, Turn, WallClock } from '../ports/index.js'
+import type {
+  Completion,
+  DiskReader,
+  Effects,
+  MemoryGauge,
+  NodeOptions,
+  Scheduler,
+  StoreCall,
+  TransportReader,
+  Turn,
+  WallClock
+} from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { KvResponseMessage, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
@@ -65,9 +76,9 @@ export interface NodePorts {
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
   /** The node cannot continue: the process must exit and be restarted. */
-  fatal (reason: string): void
+  fatal(reason: string): void
   /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */
-  departed (): void
+  departed(): void
 }
 
 /** The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further requests are refused. */
@@ -109,113 +120,255 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly #queries: Queries
   readonly #sides: BucketSides
   readonly #sender: SnapshotSender
-  readonly #given: { readonly options: NodeOptions, readonly boot: BootState & { readonly node: NodeRecord }, readonly ports: NodePorts, readonly turn: Turn }
+  readonly #given: {
+    readonly options: NodeOptions
+    readonly boot: BootState & { readonly node: NodeRecord }
+    readonly ports: NodePorts
+    readonly turn: Turn
+  }
 
-  constructor (options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, turn: Turn & SurveySource) {
+  constructor(
+    options: NodeOptions,
+    boot: BootState & { readonly node: NodeRecord },
+    ports: NodePorts,
+    turn: Turn & SurveySource
+  ) {
     this.#given = { options, boot, ports, turn }
     const { disk, transport, effects, log, signatures } = ports
     const { nowMs } = turn
     const random = new Prng(options.seed)
-    const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
+    const [peersRandom, replicasRandom, rebalancerRandom] = [
+      new Prng(random.uint32()),
+      new Prng(random.uint32()),
+      new Prng(random.uint32())
+    ]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
     this.meter = new RequestMeter(new Prng(`${options.seed}/meter`), nowMs)
     this.answers = new DeferredAnswers(this.meter)
     this.time = new ClusterTime(ports.wallClock, log, options)
     const listings = new ListingCache(options.tuning.valueCacheBytes / 2)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes, listings)
-    this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
-    this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) }, () => this.cluster.entry)
+    this.commit = new GroupCommit(
+      disk,
+      effects,
+      boot.durableBatch,
+      (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }),
+      options.tuning.lazyFlushMs
+    )
+    this.outbox = new Outbox(
+      transport,
+      effects,
+      (peer, isAnswer) => {
+        this.peerManager.sent(peer, isAnswer)
+      },
+      () => this.cluster.entry
+    )
     const { commit, outbox, overlay } = this
-    const sides = this.#sides = new BucketSides({ commit, effects }, boot)
+    const sides = (this.#sides = new BucketSides({ commit, effects }, boot))
     this.ranges = new RangeReader({ disk, effects, sides, overlay, turn })
-    this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
+    this.replicas = new ReplicaSet(
+      { commit, disk, effects, sides, overlay, log, memory: ports.memory },
+      this,
+      { tuning: options.tuning, promisedMs: boot.node.promiseMs },
+      replicasRandom
+    )
     const { replicas } = this
-    this.cluster = new Cluster({ system: replicas, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, this, options, boot, nowMs)
+    this.cluster = new Cluster(
+      { system: replicas, time: this.time, commit, outbox, transport, effects, signatures, log, turn },
+      this,
+      options,
+      boot,
+      nowMs
+    )
     const { cluster } = this
     this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
-    this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
-    this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn, meter: this.meter }, options, boot, rebalancerRandom, nowMs)
+    this.peerManager = new PeerManager(
+      { cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn },
+      options,
+      boot,
+      peersRandom,
+      nowMs
+    )
+    this.rebalancer = new Rebalancer(
+      { cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn, meter: this.meter },
+      options,
+      boot,
+      rebalancerRandom,
+      nowMs
+    )
     const locations = new ReplicaDirectory(options.peer, cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = this.#newGateway(locations)
-    this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)
-    const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
+    this.changes = new WatchService(
+      {
+        cluster,
+        replicas,
+        locations,
+        gateway: this.gateway,
+        commit,
+        outbox,
+        disk,
+        transport,
+        scheduler: ports.scheduler,
+        turn,
+        log
+      },
+      options,
+      boot.history
+    )
+    const places = (this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation))
     const held = new HeldSnapshots({ cluster, ranges: this.ranges, replicas, commit, turn }, boot.generation)
-    this.snapshotCalls = new SnapshotCalls({ cluster, gateway: this.gateway, held, peers: this.peerManager, outbox, time: this.time, turn })
+    this.snapshotCalls = new SnapshotCalls({
+      cluster,
+      gateway: this.gateway,
+      held,
+      peers: this.peerManager,
+      outbox,
+      time: this.time,
+      turn
+    })
     this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn }, held)
     const turns = new Listings(cluster)
-    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, turns, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
-    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, held, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, listings: turns, turn })
+    this.housekeeping = new Housekeeping([
+      cluster,
+      this.time,
+      this.peerManager,
+      this.rebalancer,
+      this.watches,
+      places,
+      held,
+      turns,
+      this.snapshotCalls,
+      new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })
+    ])
+    this.receivedRequests = new ReceivedRequests(
+      {
+        cluster,
+        replicas,
+        gateway: this.gateway,
+        places,
+        held,
+        outbox,
+        turn,
+        mapComparisons: new RequestLimits(cluster)
+      },
+      REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax
+    )
+    this.store = new StoreCalls({
+      cluster,
+      replicas,
+      gateway: this.gateway,
+      answers: this.answers,
+      places,
+      listings: turns,
+      turn
+    })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }
 
-  #newGateway (locations: ReplicaDirectory): Gateway {
-    const { options, boot, ports: { transport }, turn } = this.#given
+  #newGateway(locations: ReplicaDirectory): Gateway {
+    const {
+      options,
+      boot,
+      ports: { transport },
+      turn
+    } = this.#given
     const { cluster, replicas, outbox } = this
     const { requestsMax, unroutedBytesMax } = options.tuning
-    return new Gateway({ cluster, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax }, turn.nowMs)
+    return new Gateway(
+      { cluster, replicas, locations, transport, outbox },
+      { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax },
+      turn.nowMs
+    )
   }
 
   /**
    * Implements `ReplicaSetOwner.sendToMember`. Just after it starts, this node waits for other nodes to dial it. During that time, it sends nothing
    * to members that are not connected, because each message would start a dial.
    */
-  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
+  sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
     const { nowMs } = this.#given.turn
     const peer = this.cluster.peerOf(to)
     if (peer === undefined) return
     const isAccepted = this.cluster.isAccepted(peer)
-    if (isAccepted && (isUrgent || this.replicas.windows.isUrgent(to, message.kind, nowMs))) this.outbox.urgent(peer, message)
+    if (isAccepted && (isUrgent || this.replicas.windows.isUrgent(to, message.kind, nowMs)))
+      this.outbox.urgent(peer, message)
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
 
   /** A step of background work has finished. Tells the part that is responsible for that work, so that it can continue. */
-  completed (completion: Completion, nowMs: number): void {
+  completed(completion: Completion, nowMs: number): void {
     switch (completion.kind) {
-      case 'retired-range-cleared': this.replicas.retired.clearRanges(completion.partition, completion.rest); return
-      case 'draft-range-cleared': this.#sides.rangeCleared(completion.partition, completion.at); return
-      case 'ranges-read': this.ranges.completed(completion); return
-      case 'large-page-due': this.#queries.scans.answerLargePage(); return
-      case 'snapshot-unreadable': this.replicas.get(completion.partition)?.readFailed(completion.reason); return
-      case 'snapshot-sent': this.#sender.sent(completion.transfer, completion.error, nowMs); return
-      default: this.snapshots.completed(completion, nowMs)
+      case 'retired-range-cleared':
+        this.replicas.retired.clearRanges(completion.partition, completion.rest)
+        return
+      case 'draft-range-cleared':
+        this.#sides.rangeCleared(completion.partition, completion.at)
+        return
+      case 'ranges-read':
+        this.ranges.completed(completion)
+        return
+      case 'large-page-due':
+        this.#queries.scans.answerLargePage()
+        return
+      case 'snapshot-unreadable':
+        this.replicas.get(completion.partition)?.readFailed(completion.reason)
+        return
+      case 'snapshot-sent':
+        this.#sender.sent(completion.transfer, completion.error, nowMs)
+        return
+      default:
+        this.snapshots.completed(completion, nowMs)
     }
   }
 
-  get nowMs (): number {
+  get nowMs(): number {
     return this.#given.turn.nowMs
   }
 
-  get revokedEpoch (): number {
+  get revokedEpoch(): number {
     return this.cluster.entry.revokedEpoch
   }
 
-  answerQuery (partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
+  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
     const queue = this.replicas.queue(partition)
     assert(queue !== undefined, 'a replica that serves has a queue')
     this.#queries.answer(queue, work, query, moment)
   }
 
-  logTime (bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void {
+  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void {
     const timeoutMs = Math.min(LOG_TIME_TIMEOUT_MS, Math.max(1, Math.ceil(deadlineMs - this.nowMs)))
-    this.gateway.command(bucket, { op: 'time', bucket }, { timeoutMs }, (answer) => { done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined) }, this.nowMs)
+    this.gateway.command(
+      bucket,
+      { op: 'time', bucket },
+      { timeoutMs },
+      (answer) => {
+        done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined)
+      },
+      this.nowMs
+    )
   }
 
-  takeCall (call: StoreCall): void {
+  takeCall(call: StoreCall): void {
     if ('reader' in call) this.changes.take(call)
-    else if (call.call === 'snapshot') this.snapshotCalls.take(call.request, call.options, this.answers.deferred(call.answer, call))
+    else if (call.call === 'snapshot')
+      this.snapshotCalls.take(call.request, call.options, this.answers.deferred(call.answer, call))
     else this.store.take(call)
   }
 
   /** Passes a peer's response to the part that waits for it. */
-  takeResponse (from: PeerId, response: KvResponseMessage): void {
-    if (this.receivedRequests.answered(from, response) || this.places.answered(from, response) || this.snapshotCalls.answered(from, response)) return
+  takeResponse(from: PeerId, response: KvResponseMessage): void {
+    if (
+      this.receivedRequests.answered(from, response) ||
+      this.places.answered(from, response) ||
+      this.snapshotCalls.answered(from, response)
+    )
+      return
     this.gateway.response(from, response)
   }
 
-  snapshotWanted (partition: PartitionId, to: MemberId): void {
+  snapshotWanted(partition: PartitionId, to: MemberId): void {
     this.#sender.send(partition, to)
   }
 
@@ -223,39 +376,39 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
    * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it. If the client's request
    * arrived at this node, the result goes to the gateway, which answers the client.
    */
-  applied (partition: PartitionId, result: AppliedCommand): void {
+  applied(partition: PartitionId, result: AppliedCommand): void {
     const { options, boot } = this.#given
     this.replicas.queue(partition)?.applied(result)
     if (result.peer === options.peer && result.generation === boot.generation) this.gateway.applied(result)
   }
 
-  mapApplied (map: ClusterMap, command: MapCommand | undefined): void {
+  mapApplied(map: ClusterMap, command: MapCommand | undefined): void {
     this.cluster.takeMap(map, command)
   }
 
   /**
    * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move or merge may now be possible.
    */
-  resliced (): void {
+  resliced(): void {
     this.changes.resliced()
     this.rebalancer.checkSoon()
   }
 
-  isPresent (member: MemberId): boolean {
+  isPresent(member: MemberId): boolean {
     return this.peerManager.isPresent(member)
   }
 
-  isMajorityPresent (members: readonly MemberId[]): boolean {
+  isMajorityPresent(members: readonly MemberId[]): boolean {
     return 2 * members.filter((member) => this.peerManager.isPresent(member)).length > members.length
   }
 
   /** Called when a replica was removed, or when its data was deleted from the disk. Starts the new replicas that were waiting for that. */
-  replicasMayStart (): void {
+  replicasMayStart(): void {
     if (this.cluster.map !== undefined) this.#startReplicas(this.cluster.map)
   }
 
   /** Implements `ClusterOwner.peerAccepted`. Frames that arrived from the peer before its handshake are handled now. */
-  peerAccepted (peer: PeerId, hello: Hello): void {
+  peerAccepted(peer: PeerId, hello: Hello): void {
     const { nowMs } = this.#given.turn
     this.peerManager.accepted(peer, hello, nowMs)
     this.changes.accepted(peer)
@@ -264,15 +417,16 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
       this.replicas.memberConnected(member, nowMs)
       this.rebalancer.memberConnected(member)
     }
-    for (const { channel, payload } of this.early.take(peer)) this.#given.turn.input({ kind: 'frame', peer, channel, payload })
+    for (const { channel, payload } of this.early.take(peer))
+      this.#given.turn.input({ kind: 'frame', peer, channel, payload })
   }
 
-  memberMarked (peer: PeerId): void {
+  memberMarked(peer: PeerId): void {
     this.peerManager.remember(peer)
   }
 
   /** Called once `map` (the cluster map) is durable here. Starts the replicas that it assigns to this node, unless a newer map has replaced it. */
-  mapStored (map: ClusterMap): void {
+  mapStored(map: ClusterMap): void {
     this.watches.changed(map, this.#given.turn.nowMs)
     if (map !== this.cluster.map) return
     this.time.mapChanged(map)
@@ -281,34 +435,34 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.rebalancer.checkSoon()
   }
 
-  changesHeard (after: Epoch, commands: readonly MapCommand[]): void {
+  changesHeard(after: Epoch, commands: readonly MapCommand[]): void {
     this.watches.hear(after, commands, this.#given.turn.nowMs)
   }
 
-  rebalancingMessage (from: PeerId, message: RebalancingMessage): void {
+  rebalancingMessage(from: PeerId, message: RebalancingMessage): void {
     this.rebalancer.step(from, message, this.#given.turn.nowMs)
   }
 
-  admissionOf (map: ClusterMap, joining: Joining): Admission {
+  admissionOf(map: ClusterMap, joining: Joining): Admission {
     return this.rebalancer.service.admissionOf(map, joining, this.#given.turn.nowMs)
   }
 
-  passAdmission (joining: Joining): void {
+  passAdmission(joining: Joining): void {
     this.rebalancer.client.passAdmission(joining, this.#given.turn.nowMs)
   }
 
-  memberRevoked (member: MemberId): void {
+  memberRevoked(member: MemberId): void {
     this.replicas.memberDisconnected(member, this.nowMs)
   }
 
-  departed (): void {
+  departed(): void {
     const { log, departed } = this.#given.ports
     this.replicas.hasLeft = true
     log.info('this node has left its cluster; if it is started again, it joins as a new node')
     departed()
   }
 
-  #startReplicas (map: ClusterMap): void {
+  #startReplicas(map: ClusterMap): void {
     const self = this.cluster.selfMember
     if (self !== undefined) this.replicas.start(map, self, this.#given.boot.partitions, this.#given.turn.nowMs)
   }

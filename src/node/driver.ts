@@ -42,7 +42,7 @@ export class NodeDriver extends LocalApi implements Turn {
   #isDraining = false
   #failed: string | undefined
 
-  constructor (options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, nowMs: number) {
+  constructor(options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, nowMs: number) {
     super()
     this.#options = options
     this.#ports = ports
@@ -56,13 +56,13 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   /** Queues an input and asks for a turn. Callable at any time, also from within a turn. */
-  input (input: NodeInput): void {
+  input(input: NodeInput): void {
     if (this.#inputs.push(input) === 1) this.#firstInputMs = this.#ports.stopwatch?.()
     this.#ports.scheduler.requestTurn()
   }
 
   /** One turn at monotonic time `nowMs`. */
-  turn (nowMs: number): void {
+  turn(nowMs: number): void {
     if (!(nowMs >= this.nowMs)) throw new AssertionError(`time went back from ${this.nowMs} to ${nowMs}`)
     this.nowMs = nowMs
     if (this.#failed !== undefined) return
@@ -95,15 +95,21 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.changes.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
-    const wakeMs = Math.min(Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS, this.parts.replicas.queues.submitDeadlineMs)
+    const wakeMs = Math.min(
+      Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS,
+      this.parts.replicas.queues.submitDeadlineMs
+    )
     this.parts.fitnessMonitor.expect(wakeMs)
     this.#ports.scheduler.wakeAt(wakeMs)
   }
 
   /** Tells the Raft groups whether this node is fast enough to be a leader, and tests a disk that was too slow. */
-  #updateFitness (nowMs: number): void {
+  #updateFitness(nowMs: number): void {
     const { fitness } = this.parts.fitnessMonitor
-    if (fitness === 'unfit' && this.#fitness === 'fit') this.#ports.log.warn('the disk or the event loop of this node does not keep up: its masterships move to other nodes if possible')
+    if (fitness === 'unfit' && this.#fitness === 'fit')
+      this.#ports.log.warn(
+        'the disk or the event loop of this node does not keep up: its masterships move to other nodes if possible'
+      )
     if (fitness === 'fit') this.#ports.log.info('this node has kept up for a while, and takes masterships again')
     this.#fitness = fitness
     this.parts.replicas.setFitness(fitness, nowMs)
@@ -112,28 +118,47 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.commit.afterUrgentFlush(() => {})
   }
 
-  #nextDeadlineMs (): number {
-    return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.housekeeping.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs, this.parts.changes.nextDeadlineMs)
+  #nextDeadlineMs(): number {
+    return Math.min(
+      this.parts.replicas.nextDeadlineMs,
+      this.parts.housekeeping.nextDeadlineMs,
+      this.parts.gateway.nextDeadlineMs,
+      this.parts.commit.nextDeadlineMs,
+      this.parts.changes.nextDeadlineMs
+    )
   }
 
-  #take (input: NodeInput, nowMs: number): void {
+  #take(input: NodeInput, nowMs: number): void {
     switch (input.kind) {
       case 'get':
         this.parts.gateway.get(input.key, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
-      case 'get-nearby': new NearbyReads(input.request, this.parts.gateway, this.parts.answers.deferred(input.answer, input)).begin(this.parts.replicas, nowMs); return
+      case 'get-nearby':
+        new NearbyReads(input.request, this.parts.gateway, this.parts.answers.deferred(input.answer, input)).begin(
+          this.parts.replicas,
+          nowMs
+        )
+        return
       case 'write':
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
-      case 'store': this.parts.takeCall(input.call); return
-      case 'frame': this.#frames.take(input.peer, input, nowMs); return
+      case 'store':
+        this.parts.takeCall(input.call)
+        return
+      case 'frame':
+        this.#frames.take(input.peer, input, nowMs)
+        return
       case 'flushed':
         this.parts.commit.complete(input.error)
         if (input.error !== undefined) this.#diskFailed(input.error)
         else this.parts.overlay.release(this.parts.commit.durable)
         return
-      case 'work-done': this.parts.completed(input.completion, nowMs); return
-      case 'clear-failed': this.#diskFailed(input.error); return
+      case 'work-done':
+        this.parts.completed(input.completion, nowMs)
+        return
+      case 'clear-failed':
+        this.#diskFailed(input.error)
+        return
       case 'peer-connected':
         this.parts.cluster.connected(input.peer, nowMs)
         this.parts.gateway.connected(input.peer)
@@ -141,7 +166,9 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'duplicate-connected':
         this.parts.cluster.duplicateConnected(input.peer, input.remote, input.refuse, nowMs)
         return
-      case 'peer-disconnected': this.#disconnected(input.peer, nowMs); return
+      case 'peer-disconnected':
+        this.#disconnected(input.peer, nowMs)
+        return
       case 'dial-failed':
         this.parts.cluster.dialFailed(input.target, input.reason, nowMs, this.parts.peerManager)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
@@ -173,11 +200,12 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.peerManager.leave(nowMs)
         this.parts.replicas.store()
         return
-      default: this.administer(input, nowMs)
+      default:
+        this.administer(input, nowMs)
     }
   }
 
-  #disconnected (peer: PeerId, nowMs: number): void {
+  #disconnected(peer: PeerId, nowMs: number): void {
     const member = this.parts.cluster.memberOf(peer)
     this.parts.cluster.disconnected(peer)
     this.parts.early.take(peer)
@@ -190,51 +218,53 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   /** Nothing is sent or answered from now on: the process must exit. */
-  fatal (reason: string): void {
+  fatal(reason: string): void {
     if (this.#failed !== undefined) return
     this.#failed = reason
     this.parts.replicas.stop(reason)
     this.#ports.fatal(reason)
   }
 
-  #diskFailed (error: DiskError): void {
+  #diskFailed(error: DiskError): void {
     this.fatal(`the storage failed: ${error.message}`)
   }
 
-  get diskUses (): readonly DiskUse[] {
+  get diskUses(): readonly DiskUse[] {
     return [...this.parts.replicas.diskUses, this.parts.changes.diskUse]
   }
 
   /** Reports this node as not ready, because it will stop soon. The node continues to serve requests. */
-  drain (): void {
+  drain(): void {
     this.#isDraining = true
   }
 
   /** Begins a graceful stop: where this node is the master (Raft leader), it transfers leadership to a follower that has caught up. */
-  handOver (): void {
+  handOver(): void {
     this.input({ kind: 'hand-over' })
   }
 
   /** Accepts no more requests, and tells the other members that this node is stopping. It remains a member. */
-  announceStop (): void {
+  announceStop(): void {
     this.input({ kind: 'announce-stop' })
   }
 
   /** Whether no request is waiting and everything is flushed to disk. */
-  get settled (): boolean {
+  get settled(): boolean {
     return this.parts.gateway.counts.waiting === 0 && this.parts.commit.idle && this.#inputs.length === 0
   }
 
   /** Whether this node is the master of a partition that another replica could take over. */
-  get canHandOver (): boolean {
+  get canHandOver(): boolean {
     return this.parts.replicas.canHandOver
   }
 
-  protected view (): NodeView {
+  protected view(): NodeView {
     return {
       options: this.#options,
       boot: this.#boot,
-      cluster: this.parts.cluster, time: this.parts.time, peerManager: this.parts.peerManager,
+      cluster: this.parts.cluster,
+      time: this.parts.time,
+      peerManager: this.parts.peerManager,
       replicas: this.parts.replicas,
       gateway: this.parts.gateway,
       commit: this.parts.commit,

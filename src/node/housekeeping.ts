@@ -10,7 +10,7 @@ const BUSY_TURNS_MIN = 4
 
 /** A part of the node that checks its timers, and the state of other parts, whenever it is called. */
 export interface PeriodicPart {
-  tick (nowMs: number): void
+  tick(nowMs: number): void
   /** The latest time at which `tick` has to be called, or Infinity. */
   readonly nextDeadlineMs: number
 }
@@ -30,12 +30,12 @@ export class Housekeeping {
   #isSkipped = false
 
   /** @param parts in the order in which they run */
-  constructor (parts: readonly PeriodicPart[]) {
+  constructor(parts: readonly PeriodicPart[]) {
     this.#parts = parts
   }
 
   /** To be called in every turn, after its `inputs` have been handled. */
-  turn (inputs: readonly NodeInput[], nowMs: number): void {
+  turn(inputs: readonly NodeInput[], nowMs: number): void {
     if (nowMs >= this.#tickEndsMs) {
       this.#isBusy = this.#turns >= BUSY_TURNS_MIN && nowMs < this.#tickEndsMs + TICK_MS
       this.#tickEndsMs = (Math.floor(nowMs / TICK_MS) + 1) * TICK_MS
@@ -47,7 +47,7 @@ export class Housekeeping {
   }
 
   /** The latest time for the next turn, or Infinity. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     if (this.#isSkipped) return this.#tickEndsMs
     let nextMs = Infinity
     for (const part of this.#parts) nextMs = Math.min(nextMs, part.nextDeadlineMs)
@@ -55,7 +55,14 @@ export class Housekeeping {
   }
 }
 
-function isDataTraffic (input: NodeInput): boolean {
-  if (input.kind === 'frame') return input.channel === 'replication' || input.channel === 'kv' || input.channel === 'values'
-  return input.kind === 'get' || input.kind === 'get-nearby' || input.kind === 'write' || input.kind === 'store' || input.kind === 'flushed'
+function isDataTraffic(input: NodeInput): boolean {
+  if (input.kind === 'frame')
+    return input.channel === 'replication' || input.channel === 'kv' || input.channel === 'values'
+  return (
+    input.kind === 'get' ||
+    input.kind === 'get-nearby' ||
+    input.kind === 'write' ||
+    input.kind === 'store' ||
+    input.kind === 'flushed'
+  )
 }

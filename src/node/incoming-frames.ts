@@ -15,36 +15,38 @@ export class IncomingFrames {
   /** The map's epoch when a frame was last held back for a newer one. */
   #heldAtEpoch = 0
 
-  constructor (parts: NodeParts, ports: Pick<NodePorts, 'log' | 'effects'>) {
+  constructor(parts: NodeParts, ports: Pick<NodePorts, 'log' | 'effects'>) {
     this.#parts = parts
     this.#ports = ports
   }
 
-  take (peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+  take(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
     this.#parts.peerManager.heard(peer)
     this.takeHeld(nowMs) // the new frame must not overtake them
     this.#handle(peer, frame, nowMs)
   }
 
   /** Handles the frames that have waited for the present map. */
-  takeHeld (nowMs: number): void {
+  takeHeld(nowMs: number): void {
     const { cluster, ahead } = this.#parts
     if (ahead.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
     for (const peer of ahead.peers) for (const frame of ahead.take(peer)) this.#handle(peer, frame, nowMs)
   }
 
-  #handle (peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+  #handle(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
     const { channel, payload } = frame
     const { requestLimits } = this.#parts
     try {
       if (channel === 'cluster') {
-        for (const message of decodeClusterFrame(payload)) if (requestLimits.allowsMessage(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
+        for (const message of decodeClusterFrame(payload))
+          if (requestLimits.allowsMessage(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
         return
       }
       // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier are stored until then.
       // Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
-        if (channel === 'membership' || channel === 'kv' || channel === 'values') this.#parts.early.keep(peer, { channel, payload })
+        if (channel === 'membership' || channel === 'kv' || channel === 'values')
+          this.#parts.early.keep(peer, { channel, payload })
         return
       }
       switch (channel) {
@@ -59,7 +61,9 @@ export class IncomingFrames {
           return
         }
         case 'membership':
-          for (const message of decodeMembershipFrame(payload)) if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs)) this.#parts.peerManager.step(peer, message, nowMs)
+          for (const message of decodeMembershipFrame(payload))
+            if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs))
+              this.#parts.peerManager.step(peer, message, nowMs)
           return
         case 'kv':
         case 'values':
@@ -68,19 +72,24 @@ export class IncomingFrames {
             if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind === 'response') this.#parts.takeResponse(peer, message.response)
             else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
-            else if (message.kind === 'inquiry-reply') this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
+            else if (message.kind === 'inquiry-reply')
+              this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
             else this.#parts.changes.step(peer, message)
           }
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#ports.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', { peer, channel, reason: error.message })
+      this.#ports.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', {
+        peer,
+        channel,
+        reason: error.message
+      })
       this.#ports.effects.ask({ kind: 'hang-up', peer })
     }
   }
 
   /** Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`, "When rights end"). */
-  #holdsBack (peer: PeerId, frame: EarlyFrame): boolean {
+  #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
     const { cluster, ahead } = this.#parts
     const revokedEpoch = revokedEpochOf(frame.payload)
     if (revokedEpoch <= cluster.epoch) return false

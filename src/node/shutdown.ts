@@ -11,15 +11,15 @@ const ANNOUNCE_MS = 100
 export interface StoppingNode {
   readonly canHandOver: boolean
   readonly settled: boolean
-  handOver (): void
-  announceStop (): void
+  handOver(): void
+  announceStop(): void
 }
 
 interface Step {
   /** What the node does in this step, for the log. */
   readonly name: string
-  begin (): void
-  isOver (elapsedMs: number): boolean
+  begin(): void
+  isOver(elapsedMs: number): boolean
 }
 
 /**
@@ -36,14 +36,37 @@ export class Shutdown {
    * its own time limit, because `Shutdown` waits indefinitely.
    * @param onStep is called with the name of each step when that step begins
    */
-  constructor (node: StoppingNode, closeClients: () => () => boolean, nowMs: number, onStep: (name: string) => void = () => {}) {
+  constructor(
+    node: StoppingNode,
+    closeClients: () => () => boolean,
+    nowMs: number,
+    onStep: (name: string) => void = () => {}
+  ) {
     let areClientsGone = (): boolean => false
     const nothing = (): void => {}
     this.#steps = [
-      { name: 'handing over masterships', begin: () => { node.handOver() }, isOver: (elapsedMs) => !node.canHandOver || elapsedMs >= HAND_OVER_MS_MAX },
-      { name: 'closing the connections of clients', begin: () => { areClientsGone = closeClients() }, isOver: () => areClientsGone() },
+      {
+        name: 'handing over masterships',
+        begin: () => {
+          node.handOver()
+        },
+        isOver: (elapsedMs) => !node.canHandOver || elapsedMs >= HAND_OVER_MS_MAX
+      },
+      {
+        name: 'closing the connections of clients',
+        begin: () => {
+          areClientsGone = closeClients()
+        },
+        isOver: () => areClientsGone()
+      },
       { name: 'finishing requests', begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX },
-      { name: 'telling the other members', begin: () => { node.announceStop() }, isOver: (elapsedMs) => elapsedMs >= ANNOUNCE_MS },
+      {
+        name: 'telling the other members',
+        begin: () => {
+          node.announceStop()
+        },
+        isOver: (elapsedMs) => elapsedMs >= ANNOUNCE_MS
+      },
       { name: 'flushing the disk', begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX }
     ]
     this.#stepSinceMs = nowMs
@@ -52,7 +75,7 @@ export class Shutdown {
   }
 
   /** Starts the next step whenever the current one is over. Returns true once the last step is over and the process may exit. */
-  proceed (nowMs: number): boolean {
+  proceed(nowMs: number): boolean {
     for (let [step] = this.#steps; step !== undefined; [step] = this.#steps) {
       if (!step.isOver(nowMs - this.#stepSinceMs)) return false
       this.#steps.shift()
@@ -62,7 +85,7 @@ export class Shutdown {
     return true
   }
 
-  #beginStep (): void {
+  #beginStep(): void {
     const [step] = this.#steps
     if (step === undefined) return
     this.#onStep(step.name)

@@ -9,21 +9,33 @@ export class Elections {
   #sinceMs = new Map<number, number>()
 
   /** @returns the ids of the partitions whose election is overdue, and whether any other election is under way */
-  update (state: ClusterState | undefined, nowMs: number): { readonly overdue: ReadonlySet<number>, readonly isUnderWay: boolean } {
+  update(
+    state: ClusterState | undefined,
+    nowMs: number
+  ): { readonly overdue: ReadonlySet<number>; readonly isUnderWay: boolean } {
     const electing = state === undefined ? [] : undecided(state)
     this.#sinceMs = new Map(electing.map(({ id }) => [id, this.#sinceMs.get(id) ?? nowMs]))
-    const overdue = new Set([...this.#sinceMs].flatMap(([id, sinceMs]) => nowMs - sinceMs >= ELECTION_MS_MAX ? [id] : []))
+    const overdue = new Set(
+      [...this.#sinceMs].flatMap(([id, sinceMs]) => (nowMs - sinceMs >= ELECTION_MS_MAX ? [id] : []))
+    )
     return { overdue, isUnderWay: overdue.size < electing.length }
   }
 }
 
-function undecided (state: ClusterState): PartitionState[] {
+function undecided(state: ClusterState): PartitionState[] {
   const votes = new Votes(state)
-  return state.partitions.filter((partition) => (partition.master === undefined && votes.spare(partition) >= 0) || votes.isQuorumInDoubt(partition))
+  return state.partitions.filter(
+    (partition) => (partition.master === undefined && votes.spare(partition) >= 0) || votes.isQuorumInDoubt(partition)
+  )
 }
 
 /** The state without the reports that put a quorum in doubt, until they have stood for as long as an election may take. */
-export function withoutFreshDoubts (state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
+export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new Votes(state)
-  return { ...state, partitions: state.partitions.map((partition) => votes.isQuorumInDoubt(partition) && !overdue.has(partition.id) ? { ...partition, unavailable: [] } : partition) }
+  return {
+    ...state,
+    partitions: state.partitions.map((partition) =>
+      votes.isQuorumInDoubt(partition) && !overdue.has(partition.id) ? { ...partition, unavailable: [] } : partition
+    )
+  }
 }

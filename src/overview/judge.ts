@@ -12,36 +12,70 @@ import { counted, sentence } from './words.js'
 const SUMMARY_FINDINGS_MAX = 2
 
 /** The cluster at a glance, with the judgement whether all is well. */
-export function overviewOf (gathered: Facts): Overview {
+export function overviewOf(gathered: Facts): Overview {
   const facts = withoutSeparatedMasters(gathered)
   const { status } = facts
   const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
   const own = { node: status.name, version: status.version, clusterName: status.clusterName }
   if (state === undefined) {
-    return { ...own, epoch: 0, failureTolerance: undefined, health: verdict([...ownFindings(facts)], ''), members: [], partitions: [], plan: undefined }
+    return {
+      ...own,
+      epoch: 0,
+      failureTolerance: undefined,
+      health: verdict([...ownFindings(facts)], ''),
+      members: [],
+      partitions: [],
+      plan: undefined
+    }
   }
   const votes = new Votes(state)
   const partitions = state.partitions.map((group, partition): OverviewPartition => {
     const master = votes.masterOf(group)
     const isSlave = (name: string): boolean => name !== master
-    return { partition, id: group.id, buckets: group.buckets, master, slaves: group.holders.filter(isSlave), arriving: group.arriving.filter(isSlave), term: group.term }
+    return {
+      partition,
+      id: group.id,
+      buckets: group.buckets,
+      master,
+      slaves: group.holders.filter(isSlave),
+      arriving: group.arriving.filter(isSlave),
+      term: group.term
+    }
   })
   const failureTolerance = toleranceOf(facts, state, votes)
   const findings = [
-    ...availabilityFindings(facts, state, votes), ...ownFindings(facts), ...presenceFindings(state, votes), ...conditionFindings(facts, state),
-    ...safetyFindings(state, votes), ...planFindings(facts, state), ...agreementFindings(facts, state)
+    ...availabilityFindings(facts, state, votes),
+    ...ownFindings(facts),
+    ...presenceFindings(state, votes),
+    ...conditionFindings(facts, state),
+    ...safetyFindings(state, votes),
+    ...planFindings(facts, state),
+    ...agreementFindings(facts, state)
   ]
   const health = verdict(findings, allIsWell(state, failureTolerance))
-  return { ...own, epoch: state.epoch, failureTolerance, health, members: membersOf(state, partitions), partitions, plan: state.plan }
+  return {
+    ...own,
+    epoch: state.epoch,
+    failureTolerance,
+    health,
+    members: membersOf(state, partitions),
+    partitions,
+    plan: state.plan
+  }
 }
 
 /** `/status` says 0 until a new partition's master has reported, which would make the number flicker during splits. */
-function toleranceOf ({ status }: Facts, state: ClusterState, votes: Votes): number | undefined {
-  const lowest = Math.max(0, Math.min(votes.spare(state.system), ...state.partitions.map((partition) => votes.spareForWrites(partition))))
-  return state.hearsMasters || lowest === 0 ? lowest : status.failureTolerance && Math.min(lowest, status.failureTolerance)
+function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): number | undefined {
+  const lowest = Math.max(
+    0,
+    Math.min(votes.spare(state.system), ...state.partitions.map((partition) => votes.spareForWrites(partition)))
+  )
+  return state.hearsMasters || lowest === 0
+    ? lowest
+    : status.failureTolerance && Math.min(lowest, status.failureTolerance)
 }
 
-function membersOf ({ members }: ClusterState, partitions: readonly OverviewPartition[]): OverviewMember[] {
+function membersOf({ members }: ClusterState, partitions: readonly OverviewPartition[]): OverviewMember[] {
   const masters = new Map<string | undefined, number>()
   const slaves = new Map<string | undefined, number>()
   for (const partition of partitions) {
@@ -50,49 +84,89 @@ function membersOf ({ members }: ClusterState, partitions: readonly OverviewPart
   }
   return members.map((member) => {
     const { name, http, self, leaving, revoked } = member
-    return { name, health: healthOf(member), http, self, leaving, revoked, replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0), masters: masters.get(name) ?? 0 }
+    return {
+      name,
+      health: healthOf(member),
+      http,
+      self,
+      leaving,
+      revoked,
+      replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
+      masters: masters.get(name) ?? 0
+    }
   })
 }
 
 /** Findings about the node that answers. */
-function * ownFindings ({ status, state, certificate }: Facts): Iterable<Finding> {
+function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
   if (!status.ready || state === undefined) {
     // A new node serves requests while it waits for its copies, but asks load balancers and rolling restarts to wait.
     const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
     yield {
-      code: 'not_ready', severity: isNew ? 'warning' : 'critical',
+      code: 'not_ready',
+      severity: isNew ? 'warning' : 'critical',
       what: `${status.name} is not ready: ${status.reasons.map((reason) => reason.replace(/^\w+: /, '')).join('; ') || 'it belongs to no cluster yet'}.`,
       next: 'Until that is resolved, its /readyz tells load balancers to use other nodes.'
     }
   }
   if (certificate?.warning !== undefined) {
-    yield { code: 'certificate', severity: 'warning', what: `The TLS certificate of ${status.name} needs attention.`, next: sentence(certificate.warning) }
+    yield {
+      code: 'certificate',
+      severity: 'warning',
+      what: `The TLS certificate of ${status.name} needs attention.`,
+      next: sentence(certificate.warning)
+    }
   }
   if (certificate?.reloadProblem !== undefined) {
-    yield { code: 'certificate_reload', severity: 'warning', what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`, next: sentence(certificate.reloadProblem) }
+    yield {
+      code: 'certificate_reload',
+      severity: 'warning',
+      what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`,
+      next: sentence(certificate.reloadProblem)
+    }
   }
 }
 
-function * planFindings ({ planWaitsFor }: Facts, { plan }: ClusterState): Iterable<Finding> {
+function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterable<Finding> {
   if (plan === undefined || planWaitsFor === '' || !isPlanActive(plan)) return
   yield {
-    code: 'plan_stalled', severity: 'warning',
+    code: 'plan_stalled',
+    severity: 'warning',
     what: `The change from ${plan.from} to ${counted(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
-    next: plan.state === 'running' ? 'It continues when that is resolved, and is reverted if that takes too long (by default ten minutes).' : 'It is being reverted, which continues when that is resolved.'
+    next:
+      plan.state === 'running'
+        ? 'It continues when that is resolved, and is reverted if that takes too long (by default ten minutes).'
+        : 'It is being reverted, which continues when that is resolved.'
   }
 }
 
-export const isPlanActive = (plan: ClusterState['plan']): boolean => plan?.state === 'running' || plan?.state === 'cancelling'
+export const isPlanActive = (plan: ClusterState['plan']): boolean =>
+  plan?.state === 'running' || plan?.state === 'cancelling'
 
-function allIsWell ({ members, partitions, plan }: ClusterState, tolerance: number | undefined): string {
-  const safety = tolerance === undefined || members.length === 1 ? '' : tolerance === 0 ? '; too few copies for a node to fail' : `; any ${counted(tolerance, 'node')} may fail`
-  const change = plan !== undefined && isPlanActive(plan) ? ` Changing to ${counted(plan.state === 'running' ? plan.to : plan.from, 'partition')}.` : ''
+function allIsWell({ members, partitions, plan }: ClusterState, tolerance: number | undefined): string {
+  const safety =
+    tolerance === undefined || members.length === 1
+      ? ''
+      : tolerance === 0
+        ? '; too few copies for a node to fail'
+        : `; any ${counted(tolerance, 'node')} may fail`
+  const change =
+    plan !== undefined && isPlanActive(plan)
+      ? ` Changing to ${counted(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
+      : ''
   return `All is well: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}.${change}`
 }
 
-function verdict (found: readonly Finding[], summaryIfWell: string): Health {
-  const findings = [...found.filter(({ severity }) => severity === 'critical'), ...found.filter(({ severity }) => severity === 'warning')]
+function verdict(found: readonly Finding[], summaryIfWell: string): Health {
+  const findings = [
+    ...found.filter(({ severity }) => severity === 'critical'),
+    ...found.filter(({ severity }) => severity === 'warning')
+  ]
   const more = findings.length - SUMMARY_FINDINGS_MAX
-  const summary = findings.slice(0, SUMMARY_FINDINGS_MAX).map(({ what }) => what).join(' ') + (more > 0 ? ` (${counted(more, 'more finding')})` : '')
+  const summary =
+    findings
+      .slice(0, SUMMARY_FINDINGS_MAX)
+      .map(({ what }) => what)
+      .join(' ') + (more > 0 ? ` (${counted(more, 'more finding')})` : '')
   return { status: findings[0]?.severity ?? 'ok', summary: findings.length === 0 ? summaryIfWell : summary, findings }
 }

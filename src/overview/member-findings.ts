@@ -8,92 +8,164 @@ import { agreeing, listed, roughly, sentence } from './words.js'
 const CLOCK_FAR_SECONDS = 2
 
 const namesOf = (members: ReadonlyArray<{ readonly name: string }>): string => listed(members.map(({ name }) => name))
-const are = (members: ReadonlyArray<{ readonly name: string }>): string => `${namesOf(members)} ${agreeing(members, 'is', 'are')}`
-const have = (members: ReadonlyArray<{ readonly name: string }>): string => `${namesOf(members)} ${agreeing(members, 'has', 'have')}`
+const are = (members: ReadonlyArray<{ readonly name: string }>): string =>
+  `${namesOf(members)} ${agreeing(members, 'is', 'are')}`
+const have = (members: ReadonlyArray<{ readonly name: string }>): string =>
+  `${namesOf(members)} ${agreeing(members, 'has', 'have')}`
 const them = (members: readonly unknown[]): string => agreeing(members, 'it', 'them')
 const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
 
 /** Findings about members that do not run, or are on their way out. */
-export function * presenceFindings (state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<Finding> {
   const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
   const joined = staying.filter(({ hasJoined }) => hasJoined)
-  const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map((health) => joined.filter((member) => healthOf(member) === health))
+  const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map(
+    (health) => joined.filter((member) => healthOf(member) === health)
+  )
   if (dead.length > 0) yield warning('member_dead', `${are(dead)} dead.`, replacement(dead, state, votes))
-  if (stopped.length > 0) yield warning('member_stopped', `${have(stopped)} been stopped.`, replacement(stopped, state, votes))
+  if (stopped.length > 0)
+    yield warning('member_stopped', `${have(stopped)} been stopped.`, replacement(stopped, state, votes))
   if (unknown.length > 0) {
-    yield warning('member_unknown', `${have(unknown)} not been heard from since this node started.`, `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`)
+    yield warning(
+      'member_unknown',
+      `${have(unknown)} not been heard from since this node started.`,
+      `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`
+    )
   }
   const awaited = staying.filter(({ hasJoined }) => !hasJoined)
   if (awaited.length > 0) {
-    yield warning('member_not_joined', `${have(awaited)} not joined yet.`, `Start ${them(awaited)} with the cluster's configuration file. A node that takes the place of a lost one needs an empty data directory.`)
+    yield warning(
+      'member_not_joined',
+      `${have(awaited)} not joined yet.`,
+      `Start ${them(awaited)} with the cluster's configuration file. A node that takes the place of a lost one needs an empty data directory.`
+    )
   }
   if (suspect.length > 0) {
-    yield warning('member_suspect', `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not answer.`, 'A member that stays silent for some more seconds is declared dead.')
+    yield warning(
+      'member_suspect',
+      `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not answer.`,
+      'A member that stays silent for some more seconds is declared dead.'
+    )
   }
   const leaving = state.members.filter((member) => member.leaving || member.revoked)
   if (leaving.length > 0) {
-    yield warning('member_leaving', `${are(leaving)} leaving the cluster.`, 'The copies move to other nodes first. If that does not end, "gokeydb members" says what it waits for.')
+    yield warning(
+      'member_leaving',
+      `${are(leaving)} leaving the cluster.`,
+      'The copies move to other nodes first. If that does not end, "gokeydb members" says what it waits for.'
+    )
   }
 }
 
 /** What becomes of the copies of members that are gone. */
-function replacement (gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
+function replacement(gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
   const isHeld = ({ holders }: GroupState): boolean => gone.some(({ name }) => holders.includes(name))
   const groups = [state.system, ...state.partitions].filter(isHeld)
   const stuck = votes.spare(state.system) < 0 ? groups : groups.filter((group) => votes.spare(group) < 0)
   const leave = `"gokeydb leave HOST:PORT -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}"`
   const again = `Start ${them(gone)} again`
   // Without a quorum it takes `recover`, which the findings about quorums advise.
-  const start = stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
+  const start =
+    stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
   if (groups.length === 0) return `No copies depend on ${them(gone)}. ${start}`
   const their = agreeing(gone, 'Its', 'Their')
   if (state.isPlacedByFile && state.partitions.some(isHeld)) {
     const ifLost = stuck.length > 0 ? '' : `, or if the disk is lost: ${leave}, and start a new node with that name`
     return `${their} copies are not moved to other nodes, because master_slaves places them. ${again}${ifLost}.`
   }
-  if (stuck.length > 0) return `${stuck.length === groups.length ? their : `Some of ${their.toLowerCase()}`} copies cannot be replaced without a quorum. ${start}`
+  if (stuck.length > 0)
+    return `${stuck.length === groups.length ? their : `Some of ${their.toLowerCase()}`} copies cannot be replaced without a quorum. ${start}`
   const working = state.members.filter((member) => isWorking(member) && !member.leaving)
-  if (groups.every(({ holders }) => working.every(({ name }) => holders.includes(name)))) return `There is no other node to take over ${their.toLowerCase()} copies. ${start}`
+  if (groups.every(({ holders }) => working.every(({ name }) => holders.includes(name))))
+    return `There is no other node to take over ${their.toLowerCase()} copies. ${start}`
   const leftSeconds = state.replaceAfterMs / 1000 - Math.max(...gone.map(({ goneSeconds }) => goneSeconds ?? 0))
   if (leftSeconds <= 0) return `${their} copies are being replaced on other nodes. ${start}`
   return `${their} copies will be replaced on other nodes in ${roughly(leftSeconds)}, unless ${agreeing(gone, 'it returns', 'they return')} first.`
 }
 
 /** Findings about members that run: their disks, connections and readiness. */
-export function * conditionFindings ({ surveyed }: Facts, state: ClusterState): Iterable<Finding> {
+export function* conditionFindings({ surveyed }: Facts, state: ClusterState): Iterable<Finding> {
   const others = new Set(state.members.filter((member) => isWorking(member) && !member.self).map(({ name }) => name))
   const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))
   const told = surveyed.filter(({ name }) => running.has(name))
   const hanging = state.members.filter((member) => member.running && member.diskHangs)
-  if (hanging.length > 0) yield warning('disk_hangs', `${have(hanging)} a disk that does not finish its writes.`, 'Other nodes take over as masters. Check the disk and the kernel\'s log.')
+  if (hanging.length > 0)
+    yield warning(
+      'disk_hangs',
+      `${have(hanging)} a disk that does not finish its writes.`,
+      "Other nodes take over as masters. Check the disk and the kernel's log."
+    )
   const full = told.filter(({ room }) => room === 'none')
-  if (full.length > 0) yield warning('disk_full', `${have(full)} a full disk.`, 'The copies there fall behind. Free disk space, or add nodes.')
+  if (full.length > 0)
+    yield warning(
+      'disk_full',
+      `${have(full)} a full disk.`,
+      'The copies there fall behind. Free disk space, or add nodes.'
+    )
   const short = told.filter(({ room }) => room === 'short')
-  if (short.length > 0) yield warning('disk_short', `${are(short)} down to the reserve of disk space.`, 'No new values are stored there. Free disk space, delete keys, or add nodes.')
+  if (short.length > 0)
+    yield warning(
+      'disk_short',
+      `${are(short)} down to the reserve of disk space.`,
+      'No new values are stored there. Free disk space, delete keys, or add nodes.'
+    )
   const unready = told.filter(({ name, ready }) => ready === false && others.has(name))
   if (unready.length > 0) {
-    yield warning('member_not_ready', `${are(unready)} not ready for requests.`, `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`)
+    yield warning(
+      'member_not_ready',
+      `${are(unready)} not ready for requests.`,
+      `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`
+    )
   }
   const silent = told.filter(({ name, answer }) => answer === 'silent' && others.has(name))
-  if (silent.length > 0) yield warning('member_silent', `${namesOf(silent)} did not answer within a second.`, 'The process may be frozen or overloaded. If it stays silent, it is declared dead.')
-  const pairs = new Set(told.flatMap(({ name, cannotReach = [] }) => cannotReach.filter((other) => running.has(other)).map((other) => [name, other].sort().join('–'))))
+  if (silent.length > 0)
+    yield warning(
+      'member_silent',
+      `${namesOf(silent)} did not answer within a second.`,
+      'The process may be frozen or overloaded. If it stays silent, it is declared dead.'
+    )
+  const pairs = new Set(
+    told.flatMap(({ name, cannotReach = [] }) =>
+      cannotReach.filter((other) => running.has(other)).map((other) => [name, other].sort().join('–'))
+    )
+  )
   if (pairs.size > 0) {
-    yield warning('members_separated', `Some members run but cannot connect to each other: ${listed([...pairs].sort())}.`, 'Check the firewalls between them, and the addresses that they announce.')
+    yield warning(
+      'members_separated',
+      `Some members run but cannot connect to each other: ${listed([...pairs].sort())}.`,
+      'Check the firewalls between them, and the addresses that they announce.'
+    )
   }
 }
 
 /** Findings about things that should be the same on all members. */
-export function * agreementFindings ({ surveyed, status: { level } }: Facts, state: ClusterState): Iterable<Finding> {
-  const far = state.members.flatMap(({ name, clockAheadSeconds: ahead = 0 }) => Math.abs(ahead) < CLOCK_FAR_SECONDS ? [] : `${name} (${Math.abs(ahead)} s ${ahead > 0 ? 'ahead' : 'behind'})`)
+export function* agreementFindings({ surveyed, status: { level } }: Facts, state: ClusterState): Iterable<Finding> {
+  const far = state.members.flatMap(({ name, clockAheadSeconds: ahead = 0 }) =>
+    Math.abs(ahead) < CLOCK_FAR_SECONDS ? [] : `${name} (${Math.abs(ahead)} s ${ahead > 0 ? 'ahead' : 'behind'})`
+  )
   if (far.length > 0) {
-    yield warning('clock_skew', `The clock is off on ${listed(far)}.`, 'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.')
+    yield warning(
+      'clock_skew',
+      `The clock is off on ${listed(far)}.`,
+      'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.'
+    )
   }
   const versions = [...new Set(surveyed.flatMap(({ version }) => version ?? []))].sort()
   if (versions.length > 1) {
-    const groups = versions.map((version) => `${version} (${namesOf(surveyed.filter((member) => member.version === version))})`)
-    yield warning('mixed_versions', `The members run different versions: ${listed(groups)}.`, 'Finish the upgrade, one node at a time (docs/upgrade.md).')
+    const groups = versions.map(
+      (version) => `${version} (${namesOf(surveyed.filter((member) => member.version === version))})`
+    )
+    yield warning(
+      'mixed_versions',
+      `The members run different versions: ${listed(groups)}.`,
+      'Finish the upgrade, one node at a time (docs/upgrade.md).'
+    )
   }
   if (level.heldBackBy.length > 0) {
-    yield warning('level_held_back', `The cluster stays at level ${level.cluster} of ${level.known} because of ${namesOf(level.heldBackBy)}.`, sentence(level.advice ?? 'see docs/upgrade.md'))
+    yield warning(
+      'level_held_back',
+      `The cluster stays at level ${level.cluster} of ${level.known} because of ${namesOf(level.heldBackBy)}.`,
+      sentence(level.advice ?? 'see docs/upgrade.md')
+    )
   }
 }

@@ -1,7 +1,11 @@
 import type { MemberReport, PlanReport } from '../ports/index.js'
 
 /** A report as it arrives in JSON, where `undefined` has become `null`. */
-export type Json<Report> = Report extends undefined ? null : Report extends object ? { readonly [Field in keyof Report]: Json<Report[Field]> } : Report
+export type Json<Report> = Report extends undefined
+  ? null
+  : Report extends object
+    ? { readonly [Field in keyof Report]: Json<Report[Field]> }
+    : Report
 
 /** `warning`: all keys can be read and written, but something needs attention. `critical`: some cannot, or it is not known whether they can. */
 export type Severity = 'ok' | 'warning' | 'critical'
@@ -27,7 +31,10 @@ export interface Health {
   readonly findings: readonly Finding[]
 }
 
-export interface OverviewMember extends Pick<MemberReport, 'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'> {
+export interface OverviewMember extends Pick<
+  MemberReport,
+  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'
+> {
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number
   readonly masters: number
@@ -39,7 +46,7 @@ export interface OverviewPartition {
   /** Never changes, whereas positions change with splits and merges. */
   readonly id: number
   /** Of 1,024. */
-  readonly buckets: { readonly first: number, readonly last: number }
+  readonly buckets: { readonly first: number; readonly last: number }
   /** Undefined during an election, and while the last known master is believed to be gone. */
   readonly master: string | undefined
   readonly slaves: readonly string[]
@@ -61,5 +68,5 @@ export interface Overview {
   readonly members: readonly OverviewMember[]
   readonly partitions: readonly OverviewPartition[]
   /** The running plan or the last one, without its progress, which `GET /v1/cluster/plan` has. */
-  readonly plan: { readonly state: PlanReport['state'], readonly from: number, readonly to: number } | undefined
+  readonly plan: { readonly state: PlanReport['state']; readonly from: number; readonly to: number } | undefined
 }

@@ -17,23 +17,32 @@ interface Affected {
   readonly text: string
 }
 
-function affected ({ partitions: all }: ClusterState, isAffected: (partition: PartitionState) => boolean): Affected | undefined {
+function affected(
+  { partitions: all }: ClusterState,
+  isAffected: (partition: PartitionState) => boolean
+): Affected | undefined {
   const positions = [...all.keys()].filter((position) => isAffected(all[position] as PartitionState))
   if (positions.length === 0) return undefined
   const text = partitionsText(positions, all.length)
-  return { partitions: positions.map((position) => all[position] as PartitionState), text, subject: (one, many) => `${text} ${agreeing(positions, one, many)}` }
+  return {
+    partitions: positions.map((position) => all[position] as PartitionState),
+    text,
+    subject: (one, many) => `${text} ${agreeing(positions, one, many)}`
+  }
 }
 
-const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readonly string[]): string[] => [...new Set(groups.flatMap(pick))].sort()
+const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readonly string[]): string[] =>
+  [...new Set(groups.flatMap(pick))].sort()
 
 /** Findings about partitions whose keys cannot be used at the moment. */
-export function * availabilityFindings (facts: Facts, state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* availabilityFindings(facts: Facts, state: ClusterState, votes: Votes): Iterable<Finding> {
   const { overdue, status } = facts
   const lost = affected(state, (partition) => votes.spare(partition) < 0)
   const reached = state.members.filter(({ running }) => running).length
   if ((lost !== undefined || votes.spare(state.system) < 0) && 2 * reached <= state.members.length) {
     yield {
-      code: 'cut_off', severity: lost === undefined ? 'warning' : 'critical',
+      code: 'cut_off',
+      severity: lost === undefined ? 'warning' : 'critical',
       what: `${status.name} reaches ${reached === 1 ? 'no other member' : `only ${reached} of ${state.members.length} members, itself included`}.`,
       next: 'Either the others are down, or the network is cut and they work without this node. Ask another node to find out which.'
     }
@@ -41,15 +50,19 @@ export function * availabilityFindings (facts: Facts, state: ClusterState, votes
   if (lost !== undefined) {
     const missing = namesIn(lost.partitions, (partition) => votes.missing(partition))
     yield {
-      code: 'no_quorum', severity: 'critical',
-      what: sentence(`${lost.subject('has', 'have')} no quorum without ${listed(missing)}, so ${agreeing(lost.partitions, 'its', 'their')} keys cannot be read or written`),
+      code: 'no_quorum',
+      severity: 'critical',
+      what: sentence(
+        `${lost.subject('has', 'have')} no quorum without ${listed(missing)}, so ${agreeing(lost.partitions, 'its', 'their')} keys cannot be read or written`
+      ),
       next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are lost for good: ${RECOVER}`
     }
   }
   const far = affected(state, outOfReach(facts, state, votes))
   if (far !== undefined) {
     yield {
-      code: 'out_of_reach', severity: 'critical',
+      code: 'out_of_reach',
+      severity: 'critical',
       what: `${status.name} cannot connect to any copy of ${far.text}, so those keys cannot be used through it.`,
       next: `Use another node. Check the firewalls between ${status.name} and the others, and the addresses that they announce.`
     }
@@ -57,40 +70,59 @@ export function * availabilityFindings (facts: Facts, state: ClusterState, votes
   const stuck = affected(state, (partition) => overdue.has(partition.id) && votes.spare(partition) >= 0)
   if (stuck !== undefined) {
     yield {
-      code: 'no_master', severity: 'critical',
+      code: 'no_master',
+      severity: 'critical',
       what: sentence(`${stuck.subject('has', 'have')} had no master for several seconds, although enough members run`),
       next: `Elections go on. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}.`
     }
   }
   // While all members work, a short time without a master belongs to a split or a hand-over.
-  const electing = state.members.every(isWorking) ? undefined : affected(state, (partition) => partition.master === undefined && votes.spare(partition) >= 0 && !overdue.has(partition.id))
+  const electing = state.members.every(isWorking)
+    ? undefined
+    : affected(
+        state,
+        (partition) => partition.master === undefined && votes.spare(partition) >= 0 && !overdue.has(partition.id)
+      )
   if (electing !== undefined) {
-    yield { code: 'election', severity: 'warning', what: sentence(`${electing.subject('is', 'are')} electing a master`), next: 'Requests wait for it, usually for less than two seconds.' }
+    yield {
+      code: 'election',
+      severity: 'warning',
+      what: sentence(`${electing.subject('is', 'are')} electing a master`),
+      next: 'Requests wait for it, usually for less than two seconds.'
+    }
   }
   const full = affected(state, (partition) => votes.spare(partition) >= 0 && votes.spareForWrites(partition) < 0)
   if (full !== undefined) {
     yield {
-      code: 'writes_refused', severity: 'critical',
-      what: sentence(`${full.subject('takes', 'take')} no new values, for lack of disk space on ${listed(namesIn(full.partitions, (partition) => partition.full))}`),
+      code: 'writes_refused',
+      severity: 'critical',
+      what: sentence(
+        `${full.subject('takes', 'take')} no new values, for lack of disk space on ${listed(namesIn(full.partitions, (partition) => partition.full))}`
+      ),
       next: 'Reads and deletes still work. Free disk space, delete keys, or add nodes.'
     }
   }
 }
 
 /** Findings about partitions that work, but are less safe than they should be. */
-export function * safetyFindings (state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* safetyFindings(state: ClusterState, votes: Votes): Iterable<Finding> {
   const { system } = state
   if (votes.spare(system) < 0) {
     yield {
-      code: 'no_coordinator', severity: 'warning',
+      code: 'no_coordinator',
+      severity: 'warning',
       what: `The cluster map has no quorum without ${listed(votes.missing(system))}, so no copies are replaced and no node can join or leave.`,
       next: `Bring ${listed(votes.missing(system))} back. Only if the disks are lost for good: ${RECOVER}`
     }
   }
-  const exposed = affected(state, (partition) => partition.voters.length >= SAFE_VOTER_COUNT && votes.spareForWrites(partition) === 0)
+  const exposed = affected(
+    state,
+    (partition) => partition.voters.length >= SAFE_VOTER_COUNT && votes.spareForWrites(partition) === 0
+  )
   if (exposed !== undefined || (system.voters.length >= SAFE_VOTER_COUNT && votes.spare(system) === 0)) {
     yield {
-      code: 'no_tolerance', severity: 'warning',
+      code: 'no_tolerance',
+      severity: 'warning',
       what: `One more failure can stop ${exposed?.text ?? 'changes of the cluster map'}.`,
       next: 'Do not stop or restart another node until this is over.'
     }
@@ -100,7 +132,8 @@ export function * safetyFindings (state: ClusterState, votes: Votes): Iterable<F
   if (behind !== undefined) {
     const names = namesIn(behind.partitions, ({ unavailable }) => unavailable.filter((name) => working.has(name)))
     yield {
-      code: 'copies_unavailable', severity: 'warning',
+      code: 'copies_unavailable',
+      severity: 'warning',
       what: `${listed(names)} ${agreeing(names, 'runs', 'run')}, but ${agreeing(names, 'its', 'their')} copies of ${behind.text} lack data or do not answer the master.`,
       next: 'They catch up by themselves. Copies that stay unusable are moved to other nodes, if there are any.'
     }

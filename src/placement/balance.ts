@@ -32,19 +32,37 @@ export interface BalanceInput<Member> {
  * the replica sets are chosen, as few preferred masters as possible are changed. A balanced input is returned unchanged. In each set, the members
  * that stay keep their order, except that a new preferred master moves to the front. New members are added at the end.
  */
-export function balance<Member> ({ partitions, members, receivers = members, replicaCount, repairsOnly = false, avoids = () => false }: BalanceInput<Member>): Member[][] {
+export function balance<Member>({
+  partitions,
+  members,
+  receivers = members,
+  replicaCount,
+  repairsOnly = false,
+  avoids = () => false
+}: BalanceInput<Member>): Member[][] {
   assert(members.length > 0 && replicaCount > 0, 'there must be a member and a copy to place')
   assert(new Set(members).size === members.length, 'members must be different')
-  assert(partitions.every((replicas) => new Set(replicas).size === replicas.length), 'the members of a replica set must be different')
+  assert(
+    partitions.every((replicas) => new Set(replicas).size === replicas.length),
+    'the members of a replica set must be different'
+  )
   const numbers = new Map(members.map((member, number) => [member, number]))
-  const present = partitions.map((replicas) => replicas.map((member) => numbers.get(member)).filter((number) => number !== undefined))
-  const firsts = partitions.map(([first]) => first === undefined ? NONE : numbers.get(first) ?? NONE)
+  const present = partitions.map((replicas) =>
+    replicas.map((member) => numbers.get(member)).filter((number) => number !== undefined)
+  )
+  const firsts = partitions.map(([first]) => (first === undefined ? NONE : (numbers.get(first) ?? NONE)))
   const memberCount = members.length
   const copies = Math.min(replicaCount, memberCount)
   const toMembers = (set: readonly number[]): Member[] => set.map((number) => members[number] as Member)
   if (repairsOnly || receivers.length < memberCount) {
     const able = receivers.map((member) => numbers.get(member)).filter((number) => number !== undefined)
-    return repair({ present, receivers: able, memberCount, copies, avoids: (set, number) => avoids(set, members[number] as Member) }).map(toMembers)
+    return repair({
+      present,
+      receivers: able,
+      memberCount,
+      copies,
+      avoids: (set, number) => avoids(set, members[number] as Member)
+    }).map(toMembers)
   }
   const sets = chooseSets(present, firsts, { memberCount, copies })
   const masters = chooseMasters(sets, firsts, memberCount)
@@ -57,17 +75,29 @@ export function balance<Member> ({ partitions, members, receivers = members, rep
 const NONE = -1
 
 /** Chooses the members of each replica set. Members that stay come first, in their previous order. */
-function chooseSets (present: readonly number[][], firsts: readonly number[], { memberCount, copies }: { readonly memberCount: number, readonly copies: number }): number[][] {
+function chooseSets(
+  present: readonly number[][],
+  firsts: readonly number[],
+  { memberCount, copies }: { readonly memberCount: number; readonly copies: number }
+): number[][] {
   const allMembers = Array.from({ length: memberCount }, (_, number) => number)
   const allowed = present.map(() => allMembers)
   const kept = keepFirsts(firsts, memberCount)
   const numbers = present.map((_, partition) => partition)
-  const candidates = present.map((set, partition) => kept[partition] === NONE ? set : set.slice(0, 1))
-  const preferred = assign({ memberCount, perPartition: 1, allowed, present: candidates, preferred: kept, order: numbers }).map(([master]) => master as number)
+  const candidates = present.map((set, partition) => (kept[partition] === NONE ? set : set.slice(0, 1)))
+  const preferred = assign({
+    memberCount,
+    perPartition: 1,
+    allowed,
+    present: candidates,
+    preferred: kept,
+    order: numbers
+  }).map(([master]) => master as number)
   // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance to keep their replicas where
   // they are. A partition with no replica on its tentative master comes last: if some replica has to move anyway, it is best to move one of this
   // partition's replicas to that master.
-  const hasPreferred = (partition: number): boolean => present[partition]?.includes(preferred[partition] as number) === true
+  const hasPreferred = (partition: number): boolean =>
+    present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
   const sets = assign({ memberCount, perPartition: copies, allowed, present, preferred, order })
   return sets.map((set, partition) => {
@@ -77,18 +107,20 @@ function chooseSets (present: readonly number[][], firsts: readonly number[], { 
 }
 
 /** Chooses the first member of each set. As many sets as possible keep their present first member. */
-function chooseMasters (sets: readonly number[][], firsts: readonly number[], memberCount: number): number[] {
+function chooseMasters(sets: readonly number[][], firsts: readonly number[], memberCount: number): number[] {
   const present = sets.map((set, partition) => set.filter((number) => number === firsts[partition]))
   const preferred = sets.map(() => NONE)
   const order = sets.map((_, partition) => partition)
-  return assign({ memberCount, perPartition: 1, allowed: sets, present, preferred, order }).map(([master]) => master as number)
+  return assign({ memberCount, perPartition: 1, allowed: sets, present, preferred, order }).map(
+    ([master]) => master as number
+  )
 }
 
 /**
  * Lets as many partitions as possible keep their preferred master, without giving any member more than an equal share of the masterships. Partitions
  * that need another preferred master get `NONE`.
  */
-function keepFirsts (firsts: readonly number[], memberCount: number): number[] {
+function keepFirsts(firsts: readonly number[], memberCount: number): number[] {
   const kept = firsts.map(() => NONE)
   const counts = new Array<number>(memberCount).fill(0)
   const share = Math.floor(firsts.length / memberCount)

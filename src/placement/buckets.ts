@@ -1,4 +1,14 @@
-import { assert, BUCKET_COUNT, isPartitionCount, PARTITION_COUNT_MAX, toBucket, toPartitionId, type Bucket, type BucketRange, type PartitionId } from '../base/index.js'
+import {
+  assert,
+  BUCKET_COUNT,
+  isPartitionCount,
+  PARTITION_COUNT_MAX,
+  toBucket,
+  toPartitionId,
+  type Bucket,
+  type BucketRange,
+  type PartitionId
+} from '../base/index.js'
 import { murmur3_32 } from './murmur3.js'
 
 const BUCKET_BITS = 10
@@ -15,25 +25,25 @@ const CLOSE = 0x7d // }
  *
  * All of that holds in database 0. Each other database lies in one bucket (`databaseBucket`).
  */
-export function bucketOf (key: Uint8Array, database = 0): Bucket {
+export function bucketOf(key: Uint8Array, database = 0): Bucket {
   if (database !== 0) return databaseBucket(database)
   return tagBucket(key) ?? topBits(murmur3_32(key))
 }
 
 /** The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same tag. */
-export function tagBucket (key: Uint8Array): Bucket | undefined {
+export function tagBucket(key: Uint8Array): Bucket | undefined {
   const start = tagStart(key)
   return start === -1 ? undefined : topBits(murmur3_32(key, 0, start, indexOf(key, CLOSE, start)))
 }
 
 /** A key's tag without its braces, or undefined if it has none. */
-export function tagOf (key: Uint8Array): Uint8Array | undefined {
+export function tagOf(key: Uint8Array): Uint8Array | undefined {
   const start = tagStart(key)
   return start === -1 ? undefined : key.subarray(start, indexOf(key, CLOSE, start))
 }
 
 /** The position of the first byte of a key's tag, or -1 if it has none. */
-function tagStart (key: Uint8Array): number {
+function tagStart(key: Uint8Array): number {
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
     const close = indexOf(key, CLOSE, open + 1)
@@ -45,14 +55,14 @@ function tagStart (key: Uint8Array): number {
 }
 
 /** The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to different partitions. */
-export function databaseBucket (database: number): Bucket {
+export function databaseBucket(database: number): Bucket {
   let bucket = 0
   for (let bit = 0; bit < BUCKET_BITS; bit++) bucket = (bucket << 1) | ((database >>> bit) & 1)
   return bucket as Bucket
 }
 
 /** Used instead of `Buffer.indexOf`, whose call into C++ takes longer than hashing a short key. */
-function indexOf (key: Uint8Array, byte: number, start: number): number {
+function indexOf(key: Uint8Array, byte: number, start: number): number {
   for (let at = start; at < key.length; at++) if (key[at] === byte) return at
   return -1
 }
@@ -63,13 +73,13 @@ const topBits = (hash: number): Bucket => (hash >>> (32 - BUCKET_BITS)) as Bucke
  * The partition that holds a bucket in a cluster created with `count` partitions: the bucket's top log2(count) bits. So doubling `count` divides the
  * buckets of partition i between partitions 2i and 2i + 1.
  */
-export function partitionOf (bucket: Bucket, count: number): PartitionId {
+export function partitionOf(bucket: Bucket, count: number): PartitionId {
   assert(isPartitionCount(count), `a partition count is a power of two, 1 to ${PARTITION_COUNT_MAX}, got ${count}`)
   return ((bucket * count) >>> BUCKET_BITS) as PartitionId
 }
 
 /** The contiguous buckets of a partition if there are `count` partitions: the inverse of `partitionOf`. */
-export function bucketRange (partition: PartitionId, count: number): BucketRange {
+export function bucketRange(partition: PartitionId, count: number): BucketRange {
   assert(isPartitionCount(count), `a partition count is a power of two, 1 to ${PARTITION_COUNT_MAX}, got ${count}`)
   assert(toPartitionId(partition) < count, `there is no partition ${partition} of ${count}`)
   const size = BUCKET_COUNT / count

@@ -25,7 +25,7 @@ export interface AssignmentInput {
  * minimum-cost flow from partitions to members, by successive shortest paths (Ahuja, Magnanti, Orlin, Network Flows, 9.7). The proof, the costs and
  * the alternatives are in `DESIGN.md`, "balance".
  */
-export function assign (input: AssignmentInput): number[][] {
+export function assign(input: AssignmentInput): number[][] {
   const assignment = new Assignment(input)
   assignment.givePreferred(input.present)
   assignment.keepPresent(true)
@@ -51,35 +51,36 @@ class Assignment {
   readonly #costs: Int32Array
   readonly #cameFrom: Int32Array
 
-  constructor (input: AssignmentInput) {
+  constructor(input: AssignmentInput) {
     const { memberCount, perPartition, present } = input
     this.#input = input
     this.#partitionCount = present.length
     this.given = present.map(() => [])
     this.#held = Array.from({ length: memberCount }, () => new Set())
-    this.#share = Math.floor(this.#partitionCount * perPartition / memberCount)
-    this.#extraMax = this.#partitionCount * perPartition % memberCount
+    this.#share = Math.floor((this.#partitionCount * perPartition) / memberCount)
+    this.#extraMax = (this.#partitionCount * perPartition) % memberCount
     this.#costs = new Int32Array(this.#partitionCount + memberCount)
     this.#cameFrom = new Int32Array(this.#partitionCount + memberCount)
   }
 
   /** Gives each partition its preferred member, if that member is listed in `edges[partition]` and has room. */
-  givePreferred (edges: ReadonlyArray<readonly number[]>): void {
+  givePreferred(edges: ReadonlyArray<readonly number[]>): void {
     this.#input.preferred.forEach((member, partition) => {
       const given = at(this.given, partition)
-      if (given.length === this.#input.perPartition || given.includes(member) || !at(edges, partition).includes(member)) return
+      if (given.length === this.#input.perPartition || given.includes(member) || !at(edges, partition).includes(member))
+        return
       if (this.#hasRoom(member)) this.#give(partition, member)
     })
   }
 
-  #give (partition: number, member: number): void {
+  #give(partition: number, member: number): void {
     const held = at(this.#held, member)
     at(this.given, partition).push(member)
     held.add(partition)
     if (held.size > this.#share) this.#extraCount++
   }
 
-  #take (partition: number, member: number): void {
+  #take(partition: number, member: number): void {
     const held = at(this.#held, member)
     const given = at(this.given, partition)
     if (held.size > this.#share) this.#extraCount--
@@ -91,7 +92,7 @@ class Assignment {
    * Lets partitions keep as many of their present members as the shares allow.
    * @param keepsPreferred if true, a partition that already has its preferred member never gives it up to another partition
    */
-  keepPresent (keepsPreferred: boolean): void {
+  keepPresent(keepsPreferred: boolean): void {
     const dead = new Uint8Array(this.#costs.length)
     for (const partition of this.#rounds()) {
       if (dead[partition] === 1 || this.#giveRoomiest(partition, this.#input.present)) continue
@@ -104,29 +105,34 @@ class Assignment {
    * Gives each partition its missing members, always picking the allowed member with the most room. If all allowed members are full, the cheapest
    * chain of exchanges makes room.
    */
-  complete (): void {
+  complete(): void {
     for (const partition of this.#rounds()) {
       if (this.#giveRoomiest(partition, this.#input.allowed)) continue
-      const end = this.#search(partition, { edges: this.#input.allowed, costMin: 1, keepsPreferred: false, dead: undefined })
+      const end = this.#search(partition, {
+        edges: this.#input.allowed,
+        costMin: 1,
+        keepsPreferred: false,
+        dead: undefined
+      })
       assert(end !== undefined, 'equal shares leave room for every partition')
       this.#follow(end)
     }
   }
 
   /** The partitions that lack their first member, then those that lack their second, and so on. */
-  * #rounds (): Generator<number> {
+  *#rounds(): Generator<number> {
     for (let count = 1; count <= this.#input.perPartition; count++) {
       for (const partition of this.#input.order) if (at(this.given, partition).length < count) yield partition
     }
   }
 
-  #hasRoom (member: number): boolean {
+  #hasRoom(member: number): boolean {
     const { size } = at(this.#held, member)
     return size < this.#share || (size === this.#share && this.#extraCount < this.#extraMax)
   }
 
   /** Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has room. */
-  #giveRoomiest (partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
+  #giveRoomiest(partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
     const given = at(this.given, partition)
     let roomiest: number | undefined
     let sizeMin = Infinity
@@ -147,7 +153,7 @@ class Assignment {
    * a member with `#share + 1` gives one up. The search ends early if it finds a path with cost `costMin`, the lowest possible.
    * @returns the path's last node, or undefined if there is no path
    */
-  #search (start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
+  #search(start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
     const costs = this.#costs
     const queue = [start]
     let end: number | undefined
@@ -161,7 +167,8 @@ class Assignment {
     costs.fill(UNREACHED)
     costs[start] = 0
     this.#cameFrom[start] = NOWHERE
-    for (const node of queue) { // grows during the iteration; a node whose cost falls is visited again
+    for (const node of queue) {
+      // grows during the iteration; a node whose cost falls is visited again
       const cost = costs[node] as number
       if (node < this.#partitionCount) {
         const given = at(this.given, node)
@@ -186,7 +193,9 @@ class Assignment {
         reach(partition, node, at(this.#input.present, partition).includes(member) ? cost : cost - 1)
       }
       if (at(this.#held, member).size === this.#share) {
-        this.#held.forEach(({ size }, other) => { if (size > this.#share) reach(this.#partitionCount + other, node, cost) })
+        this.#held.forEach(({ size }, other) => {
+          if (size > this.#share) reach(this.#partitionCount + other, node, cost)
+        })
       }
     }
     if (end === undefined && dead !== undefined) for (const node of queue) dead[node] = 1
@@ -194,8 +203,12 @@ class Assignment {
   }
 
   /** Makes the exchanges along a path. Starts at the path's end, so that a full member gives up a partition before it gets another one. */
-  #follow (end: number): void {
-    for (let node = end, from = this.#cameFrom[node] as number; from !== NOWHERE; node = from, from = this.#cameFrom[node] as number) {
+  #follow(end: number): void {
+    for (
+      let node = end, from = this.#cameFrom[node] as number;
+      from !== NOWHERE;
+      node = from, from = this.#cameFrom[node] as number
+    ) {
       if (node < this.#partitionCount) this.#take(node, from - this.#partitionCount)
       else if (from < this.#partitionCount) this.#give(from, node - this.#partitionCount)
     }

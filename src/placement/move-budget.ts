@@ -28,19 +28,22 @@ export class MoveBudget<Member> {
   readonly #all: Load = { count: 0, bytes: 0 }
   readonly #arrivals = new Map<Member, Load>()
 
-  constructor ({ movesMax, perMemberMax, bytesMax = Infinity, bytesPerMemberMax = bytesMax }: MoveLimits) {
-    assert(movesMax > 0 && perMemberMax > 0 && bytesPerMemberMax > 0 && bytesMax >= bytesPerMemberMax, 'move limits must be above 0, and bytesMax must be at least bytesPerMemberMax')
+  constructor({ movesMax, perMemberMax, bytesMax = Infinity, bytesPerMemberMax = bytesMax }: MoveLimits) {
+    assert(
+      movesMax > 0 && perMemberMax > 0 && bytesPerMemberMax > 0 && bytesMax >= bytesPerMemberMax,
+      'move limits must be above 0, and bytesMax must be at least bytesPerMemberMax'
+    )
     this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
   }
 
   /** Counts a move towards the cluster-wide limits. For a small partition, pass 0 as `sizeBytes`: it then adds only to the number of moves. */
-  begin (sizeBytes: number): void {
+  begin(sizeBytes: number): void {
     this.#all.count++
     this.#all.bytes += this.#bytesOf(sizeBytes)
   }
 
   /** Counts a move towards the limits of `member`, which receives the partition. */
-  arrive (sizeBytes: number, member: Member): void {
+  arrive(sizeBytes: number, member: Member): void {
     const load = this.#arrivals.get(member) ?? { count: 0, bytes: 0 }
     load.count++
     load.bytes += this.#bytesOf(sizeBytes)
@@ -48,19 +51,19 @@ export class MoveBudget<Member> {
   }
 
   /** Whether another partition may start to move. */
-  mayBegin (sizeBytes: number): boolean {
+  mayBegin(sizeBytes: number): boolean {
     const { movesMax, bytesMax } = this.#limits
     return this.#all.count < movesMax && fits(this.#all.bytes, this.#bytesOf(sizeBytes), bytesMax)
   }
 
   /** Whether another partition may start to move to this member. */
-  mayArrive (sizeBytes: number, member: Member): boolean {
+  mayArrive(sizeBytes: number, member: Member): boolean {
     const { perMemberMax, bytesPerMemberMax } = this.#limits
     const { count, bytes } = this.#arrivals.get(member) ?? { count: 0, bytes: 0 }
     return count < perMemberMax && fits(bytes, this.#bytesOf(sizeBytes), bytesPerMemberMax)
   }
 
-  #bytesOf (sizeBytes: number): number {
+  #bytesOf(sizeBytes: number): number {
     return Math.min(sizeBytes, this.#limits.bytesPerMemberMax)
   }
 }

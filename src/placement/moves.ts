@@ -35,23 +35,37 @@ export interface Move<Member> {
  * move limits do not apply. Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a partition
  * may get a new move, because its current one would never end.
  */
-export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member>> {
+export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input
   const members = new Set(input.members)
   const budget = budgetOf(input)
   const target = balance(input)
-  const changes = partitions.map((from, partition) => new Change(members, { partition, from, to: target[partition] ?? from }))
+  const changes = partitions.map(
+    (from, partition) => new Change(members, { partition, from, to: target[partition] ?? from })
+  )
   const relocations = changes.filter(({ movesReplicas }) => movesReplicas)
-  if (relocations.length === 0) return changes.filter(({ move, isChange }) => isChange && !busy.has(move.partition)).map(({ move }) => move)
+  if (relocations.length === 0)
+    return changes.filter(({ move, isChange }) => isChange && !busy.has(move.partition)).map(({ move }) => move)
   const candidates = relocations
-    .filter(({ move, hasRemovedMember, newcomers }) => (hasRemovedMember || !busy.has(move.partition)) && !newcomers.some((member) => input.avoids?.(move.partition, member) === true))
-    .sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent) || a.remainingCount - b.remainingCount || a.move.partition - b.move.partition)
+    .filter(
+      ({ move, hasRemovedMember, newcomers }) =>
+        (hasRemovedMember || !busy.has(move.partition)) &&
+        !newcomers.some((member) => input.avoids?.(move.partition, member) === true)
+    )
+    .sort(
+      (a, b) =>
+        Number(b.isUrgent) - Number(a.isUrgent) ||
+        a.remainingCount - b.remainingCount ||
+        a.move.partition - b.move.partition
+    )
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
     // If no other member can take over a copy, the move only shrinks the replica set. Such a move does not count towards the limits, because the
     // caller may choose to ignore it.
-    const isFree = (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) || (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
+    const isFree =
+      (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
+      (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
     if (!isFree && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
     if (!isFree) budget.begin(sizeBytes)
@@ -62,7 +76,7 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
 }
 
 /** The limits, with the moves in progress already counted. */
-function budgetOf<Member> (input: MovesInput<Member>): MoveBudget<Member> {
+function budgetOf<Member>(input: MovesInput<Member>): MoveBudget<Member> {
   const { partitions, busy, stalled, arriving, sizesBytes } = input
   const budget = new MoveBudget<Member>(input)
   for (const partition of busy) {
@@ -70,7 +84,8 @@ function budgetOf<Member> (input: MovesInput<Member>): MoveBudget<Member> {
     if (stalled?.has(partition) !== true) budget.begin(sizeBytes)
     if (arriving === undefined) for (const member of partitions[partition] ?? []) budget.arrive(sizeBytes, member)
   }
-  for (const [member, those] of arriving ?? []) for (const partition of those) budget.arrive(sizesBytes?.[partition] ?? 0, member)
+  for (const [member, those] of arriving ?? [])
+    for (const partition of those) budget.arrive(sizesBytes?.[partition] ?? 0, member)
   return budget
 }
 
@@ -80,25 +95,25 @@ class Change<Member> {
   readonly newcomers: readonly Member[]
   readonly remainingCount: number
 
-  constructor (members: ReadonlySet<Member>, move: Move<Member>) {
+  constructor(members: ReadonlySet<Member>, move: Move<Member>) {
     this.move = move
     this.newcomers = move.to.filter((member) => !move.from.includes(member))
     this.remainingCount = move.from.filter((member) => members.has(member)).length
   }
 
-  get hasRemovedMember (): boolean {
+  get hasRemovedMember(): boolean {
     return this.remainingCount < this.move.from.length
   }
 
-  get isUrgent (): boolean {
+  get isUrgent(): boolean {
     return this.hasRemovedMember || this.remainingCount < this.move.to.length
   }
 
-  get movesReplicas (): boolean {
+  get movesReplicas(): boolean {
     return this.newcomers.length > 0 || this.move.from.length !== this.move.to.length
   }
 
-  get isChange (): boolean {
+  get isChange(): boolean {
     return this.move.from.some((member, position) => member !== this.move.to[position])
   }
 }

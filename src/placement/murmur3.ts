@@ -6,13 +6,17 @@ const C2 = 0x1b873593
  * integers. Among the hashes that we measured, it is the fastest with well-distributed high and low bits (`docs/measured.md`, "Hash functions for
  * keys"). Not for secrets: collisions can be constructed.
  */
-export function murmur3_32 (bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
+export function murmur3_32(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   const blocksEnd = end - ((end - start) & 3)
   let hash = seed
   for (let at = start; at < blocksEnd; at += 4) {
-    const block = (bytes[at] as number) | (bytes[at + 1] as number) << 8 | (bytes[at + 2] as number) << 16 | (bytes[at + 3] as number) << 24
+    const block =
+      (bytes[at] as number) |
+      ((bytes[at + 1] as number) << 8) |
+      ((bytes[at + 2] as number) << 16) |
+      ((bytes[at + 3] as number) << 24)
     hash ^= scramble(block)
-    hash = Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64 | 0
+    hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64) | 0
   }
   let tail = 0
   for (let at = end - 1; at >= blocksEnd; at--) tail = (tail << 8) | (bytes[at] as number)
@@ -23,7 +27,7 @@ export function murmur3_32 (bytes: Uint8Array, seed = 0, start = 0, end = bytes.
   return (hash ^ (hash >>> 16)) >>> 0
 }
 
-function scramble (block: number): number {
+function scramble(block: number): number {
   const mixed = Math.imul(block, C1)
   return Math.imul((mixed << 15) | (mixed >>> 17), C2)
 }

@@ -8,11 +8,11 @@ export interface VotersInput<Member> {
   readonly members: readonly Member[]
   readonly countMax: number
   /** Whether the member can be reached now. */
-  isPresent (member: Member): boolean
+  isPresent(member: Member): boolean
   /** Whether the member can be reached now or is expected to come back. */
-  isAwaited (member: Member): boolean
+  isAwaited(member: Member): boolean
   /** Whether the member is running, but the group's master cannot reach it. */
-  isCutOff (member: Member): boolean
+  isCutOff(member: Member): boolean
 }
 
 /** The smallest number of voters that tolerates the loss of one. */
@@ -27,15 +27,26 @@ const SAFE_COUNT = 3
  * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no fault tolerance, and if the
  *   master is lost, the remaining voters may still reach that voter.
  */
-export function chooseVoters<Member> ({ seated, desired, members, countMax, isPresent, isAwaited, isCutOff }: VotersInput<Member>): Member[] {
-  const desiredFirst = (found: readonly Member[]): Member[] =>
-    [...desired.filter((member) => found.includes(member)), ...found.filter((member) => !desired.includes(member))]
+export function chooseVoters<Member>({
+  seated,
+  desired,
+  members,
+  countMax,
+  isPresent,
+  isAwaited,
+  isCutOff
+}: VotersInput<Member>): Member[] {
+  const desiredFirst = (found: readonly Member[]): Member[] => [
+    ...desired.filter((member) => found.includes(member)),
+    ...found.filter((member) => !desired.includes(member))
+  ]
   const staying = members.filter((member) => seated.includes(member))
   const reachable = desiredFirst(staying.filter(isPresent))
   const away = desiredFirst(staying.filter((member) => !isPresent(member) && isAwaited(member)))
   const newcomers = desiredFirst(members.filter((member) => !seated.includes(member) && isPresent(member)))
   const able = [...reachable, ...away, ...newcomers]
-  if (able.length % 2 === 0 && able.length < countMax) able.push(...desiredFirst(staying.filter((member) => !able.includes(member) && isCutOff(member))).slice(0, 1))
+  if (able.length % 2 === 0 && able.length < countMax)
+    able.push(...desiredFirst(staying.filter((member) => !able.includes(member) && isCutOff(member))).slice(0, 1))
   const count = Math.min(countMax, able.length)
   if (count >= SAFE_COUNT) return able.slice(0, count % 2 === 1 ? count : count - 1)
   const missed = staying.filter((member) => !isPresent(member) && !isAwaited(member))

@@ -1,13 +1,13 @@
 /** What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an expiry. */
 export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear'] as const
-export type RequestKind = typeof REQUEST_KINDS[number]
+export type RequestKind = (typeof REQUEST_KINDS)[number]
 
 /**
  * `conflict`: a condition did not hold. `invalid`: the request is at fault. The other three are failures of the cluster, and after `unknown` a write
  * may have taken effect.
  */
 export const REQUEST_OUTCOMES = ['ok', 'conflict', 'invalid', 'overloaded', 'unavailable', 'unknown'] as const
-export type RequestOutcome = typeof REQUEST_OUTCOMES[number]
+export type RequestOutcome = (typeof REQUEST_OUTCOMES)[number]
 
 /** Quantiles of the time from a request to its answer, in ms. */
 export interface Latency {
@@ -35,13 +35,19 @@ export interface PlacedKey {
 export interface ActivityReport<Key = PlacedKey> {
   readonly total: Rates
   /** By the node that the clients asked. `rates` is undefined if the member did not answer. */
-  readonly nodes: ReadonlyArray<{ readonly name: string, readonly rates: Rates | undefined }>
+  readonly nodes: ReadonlyArray<{ readonly name: string; readonly rates: Rates | undefined }>
   readonly windowSeconds: number
   /** Estimates from a sample. Keys that the asking client may not read are left out. */
   readonly hotKeys: ReadonlyArray<Key & { readonly perSecond: number }>
-  readonly slowKeys: ReadonlyArray<Key & { readonly kind: 'read' | 'write', readonly ms: number, readonly node: string, readonly agoSeconds: number }>
-  readonly hotPartitions: ReadonlyArray<{ readonly partition: number, readonly perSecond: number }>
-  readonly slowPartitions: ReadonlyArray<{ readonly partition: number, readonly meanMs: number, readonly maxMs: number }>
+  readonly slowKeys: ReadonlyArray<
+    Key & { readonly kind: 'read' | 'write'; readonly ms: number; readonly node: string; readonly agoSeconds: number }
+  >
+  readonly hotPartitions: ReadonlyArray<{ readonly partition: number; readonly perSecond: number }>
+  readonly slowPartitions: ReadonlyArray<{
+    readonly partition: number
+    readonly meanMs: number
+    readonly maxMs: number
+  }>
 }
 
 /** The report is undefined if the node does not belong to a cluster yet. */

@@ -1,9 +1,20 @@
 /** What clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
 export const RESOURCES = {
   // At the ports for clients.
-  connections: 0, requests: 1, lastingRequests: 2, bodyBytes: 3, answerBytes: 4, redisConnections: 5, commandBytes: 6, replyBytes: 7, reports: 8, questions: 9,
+  connections: 0,
+  requests: 1,
+  lastingRequests: 2,
+  bodyBytes: 3,
+  answerBytes: 4,
+  redisConnections: 5,
+  commandBytes: 6,
+  replyBytes: 7,
+  reports: 8,
+  questions: 9,
   // In the node.
-  routedRequests: 10, listings: 11, watchBytes: 12
+  routedRequests: 10,
+  listings: 11,
+  watchBytes: 12
 } as const
 export type Resource = (typeof RESOURCES)[keyof typeof RESOURCES]
 
@@ -32,7 +43,7 @@ export const limitWithin = (total: number): number => Math.ceil(total / (1 + RES
 
 /** Whether the reserve above the limit `max` lets a client hold `own`, and all clients together `all`. */
 export const fitsReserve = (max: number, own: number, all: number, isAdmin: boolean): boolean =>
-  own <= max * RESERVE_SHARE / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
+  own <= (max * RESERVE_SHARE) / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
 
 /**
  * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then still have the reserve, and
@@ -44,45 +55,45 @@ export class Budget {
   readonly resource: Resource
   #held = 0
 
-  constructor (resource: Resource, max: number) {
+  constructor(resource: Resource, max: number) {
     this.resource = resource
     this.max = max
   }
 
-  get held (): number {
+  get held(): number {
     return this.#held
   }
 
   /** Whether the client may take this much more. @param max a lower limit, for a use that has to leave room for others */
-  hasRoom (client: Holder, amount: number, max = this.max): boolean {
+  hasRoom(client: Holder, amount: number, max = this.max): boolean {
     return this.#held + amount <= max || this.hasReserve(client, amount, max)
   }
 
   /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
-  hasReserve (client: Holder, amount: number, max = this.max): boolean {
+  hasReserve(client: Holder, amount: number, max = this.max): boolean {
     return fitsReserve(max, (client.held[this.resource] as number) + amount, this.#held + amount, client.isAdmin)
   }
 
   /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no room. */
-  take (client: Holder, amount: number): boolean {
+  take(client: Holder, amount: number): boolean {
     if (!this.hasRoom(client, amount)) return false
     this.add(client, amount)
     return true
   }
 
   /** Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed. */
-  takeOrAll (client: Holder, amount: number): boolean {
+  takeOrAll(client: Holder, amount: number): boolean {
     if (this.#held > 0) return this.take(client, amount)
     this.add(client, amount)
     return true
   }
 
-  release (client: Holder, amount: number): void {
+  release(client: Holder, amount: number): void {
     this.add(client, -amount)
   }
 
   /** Counts an amount whether there is room or not. A negative one is given back. */
-  add (client: Holder, amount: number): void {
+  add(client: Holder, amount: number): void {
     this.#held += amount
     client.held[this.resource] = (client.held[this.resource] as number) + amount
   }

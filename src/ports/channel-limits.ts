@@ -1,5 +1,8 @@
 import {
-  CLUSTER_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_MAX, REPLICATION_FRAME_SIZE_BYTES_MAX
+  CLUSTER_FRAME_SIZE_BYTES_MAX,
+  KV_FRAME_SIZE_BYTES_MAX,
+  MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
+  REPLICATION_FRAME_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
 import { holdsAnswer } from '../../protocols/membership/index.js'
 import type { ChannelName } from './transport.js'

@@ -11,7 +11,7 @@ export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 
 /** Why a key is refused, or undefined if it is valid (1 to 1024 arbitrary bytes). */
-export function keyProblem (key: Uint8Array): KvErrorDetail | undefined {
+export function keyProblem(key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
   return undefined
@@ -23,13 +23,15 @@ export const isTextKey = (key: Uint8Array): boolean => isShortAscii(key) || isUt
 /** Keys of up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */
 const LOOPED_BYTES_MAX = 64
 
-function isShortAscii (key: Uint8Array): boolean {
+function isShortAscii(key: Uint8Array): boolean {
   if (key.length > LOOPED_BYTES_MAX) return false
   for (let at = 0; at < key.length; at++) if ((key[at] as number) >= 0x80) return false
   return true
 }
 
 /** Why a value is refused, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
-export function valueProblem (value: Uint8Array): KvErrorDetail | undefined {
-  return value.length > VALUE_BYTES_MAX ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX } : undefined
+export function valueProblem(value: Uint8Array): KvErrorDetail | undefined {
+  return value.length > VALUE_BYTES_MAX
+    ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX }
+    : undefined
 }

@@ -41,7 +41,7 @@ export interface GroupState {
 
 export interface PartitionState extends GroupState {
   readonly id: number
-  readonly buckets: { readonly first: number, readonly last: number }
+  readonly buckets: { readonly first: number; readonly last: number }
 }
 
 /** What other members say about a partition (`NodeApi.surveyMasters`). */
@@ -68,5 +68,5 @@ export interface ClusterState {
   readonly replaceAfterMs: number
   /** Whether `master_slaves` places the copies of the partitions. They are then not moved away from a member that is gone. */
   readonly isPlacedByFile: boolean
-  readonly plan: { readonly state: PlanState, readonly from: number, readonly to: number } | undefined
+  readonly plan: { readonly state: PlanState; readonly from: number; readonly to: number } | undefined
 }

@@ -2,7 +2,7 @@ import type { DiskRoom } from '../../protocols/replication/messages.js'
 
 /** The counters and gauges that a node shows in `GET /status`. `src/node/status/counters.ts` collects their values. */
 export interface Counters {
-  readonly requests: { readonly waiting: number, readonly answered: number, readonly failed: number }
+  readonly requests: { readonly waiting: number; readonly answered: number; readonly failed: number }
   /** What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory leak. */
   readonly remembered: NodeCounts
   /**
@@ -10,12 +10,24 @@ export interface Counters {
    * only in the log, or have just been stored, which takes seconds. `logBytes`: approximate size of the logs on disk. Up to `log_retain_bytes`
    * of logs are kept so that slaves can catch up after an absence, and up to half as much again for a slow slave that still answers.
    */
-  readonly storage: { readonly healthy: boolean, readonly durableBatch: number, readonly freeBytes: number, readonly room: DiskRoom, readonly unstoredBytes: number, readonly logBytes: number }
+  readonly storage: {
+    readonly healthy: boolean
+    readonly durableBatch: number
+    readonly freeBytes: number
+    readonly room: DiskRoom
+    readonly unstoredBytes: number
+    readonly logBytes: number
+  }
   /**
    * `count`: partitions in the cluster. `replicas`, `masters`: how many replicas and masters of partitions are on this node. `masterless`: how many
    * partitions have no master at the moment, as far as this node knows.
    */
-  readonly partitions: { readonly count: number, readonly replicas: number, readonly masters: number, readonly masterless: number }
+  readonly partitions: {
+    readonly count: number
+    readonly replicas: number
+    readonly masters: number
+    readonly masterless: number
+  }
 }
 
 /**

@@ -4,8 +4,8 @@ export type { DiskRoom }
 
 /** One change of an ordered store of keys and values. The caller must not modify `key` and `value` after passing them to the store. */
 export type DiskOperation =
-  | { readonly kind: 'put', readonly key: Uint8Array, readonly value: Uint8Array }
-  | { readonly kind: 'delete', readonly key: Uint8Array }
+  | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | { readonly kind: 'delete'; readonly key: Uint8Array }
 
 /**
  * A put whose value is given in parts, so that large ones need not be copied. If a part is a view of memory that was written before, in a record of
@@ -17,25 +17,25 @@ export class PutOfParts {
   readonly parts: readonly Uint8Array[]
   #joined: Uint8Array | undefined
 
-  constructor (key: Uint8Array, parts: readonly Uint8Array[]) {
+  constructor(key: Uint8Array, parts: readonly Uint8Array[]) {
     this.key = key
     this.parts = parts
   }
 
   /** Copies the parts. */
-  get value (): Uint8Array {
-    return this.#joined ??= Buffer.concat(this.parts)
+  get value(): Uint8Array {
+    return (this.#joined ??= Buffer.concat(this.parts))
   }
 }
 
 /** The size of an operation's value in bytes, 0 for a delete. Joins no parts. */
-export function valueSizeOf (operation: DiskOperation): number {
+export function valueSizeOf(operation: DiskOperation): number {
   if (operation instanceof PutOfParts) return operation.parts.reduce((sum, part) => sum + part.length, 0)
   return operation.kind === 'put' ? operation.value.length : 0
 }
 
 /** Whether one of the operations has its key in the range. */
-export function touches (operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: KeyRange): boolean {
+export function touches(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: KeyRange): boolean {
   return operations.some(({ key }) => Buffer.compare(key, range.from) >= 0 && Buffer.compare(key, range.to) < 0)
 }
 
@@ -106,14 +106,15 @@ export type DiskErrorCode =
   | 'write_failed'
 
 /** What an operator can do about a node that lacks some of its data. The node gives further instructions when it is started again. */
-export const START_AS_NEW_NODE = 'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
+export const START_AS_NEW_NODE =
+  'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
 
 /** A failure of the disk. A missing key is not a failure. `src/node/DESIGN.md`, "When a disk fails in part", describes how a node reacts. */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
   readonly code: DiskErrorCode
 
-  constructor (code: DiskErrorCode, message: string, options?: ErrorOptions) {
+  constructor(code: DiskErrorCode, message: string, options?: ErrorOptions) {
     super(message, options)
     this.code = code
   }
@@ -122,10 +123,10 @@ export class DiskError extends Error {
 /** The contents of the store at one moment, unaffected by later writes. A snapshot has to be closed. */
 export interface DiskSnapshot {
   /** @throws {DiskError} */
-  get (key: Uint8Array): Uint8Array | undefined
+  get(key: Uint8Array): Uint8Array | undefined
   /** Entries of a range in chunks of about `chunkBytes`. @throws {DiskError} while iterating */
-  range (range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]>
-  close (): void
+  range(range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]>
+  close(): void
 }
 
 /**
@@ -140,37 +141,41 @@ export interface Disk {
    */
   readonly batchBytesMax: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
-  get (key: Uint8Array): Uint8Array | undefined
+  get(key: Uint8Array): Uint8Array | undefined
   /** Like `get`, but leaves nothing in a cache: for work in the background. Absent if that makes no difference. */
-  getUncached? (key: Uint8Array): Uint8Array | undefined
+  getUncached?(key: Uint8Array): Uint8Array | undefined
   /** Like `get`, but gives only the head of a value whose rest would need another access. Absent if none ever does. */
-  peek? (key: Uint8Array): Uint8Array | ValueHead | undefined
+  peek?(key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns. Batches are applied in the order
    * of the calls. After an error nothing more is written: every later call fails too.
    */
-  write (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void
+  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void
   /**
    * Deletes all entries in a range, but not atomically. Calls `done` once the deletion is durable.
    * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave the disk to other requests
    */
-  clear (range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
-  snapshot (): DiskSnapshot
+  clear(range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
+  snapshot(): DiskSnapshot
   /**
    * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read, never before this call returns.
    * Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
    * @param snapshot one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
    */
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void
   /**
    * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for deletions and compactions. The
    * measurement is at most a second old.
    * @param pendingBytes bytes that are waiting to be written. They are subtracted from the result
    */
-  freeBytes (pendingBytes?: number): number
+  freeBytes(pendingBytes?: number): number
   /**
    * Classifies the free space. It is `ample` only if `freeBytes` is above 0. There is hysteresis: after a shortage, the result becomes `ample`
    * again only when `freeBytes` is above 0 by some margin.
    */
-  room (pendingBytes?: number): DiskRoom
+  room(pendingBytes?: number): DiskRoom
 }

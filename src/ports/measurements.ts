@@ -32,19 +32,23 @@ export interface ReplicaMeasurement {
 /** What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms go on changing. */
 export interface Measurements {
   /** `outcomes` is in the order of `REQUEST_OUTCOMES`. */
-  readonly requests: ReadonlyArray<{ readonly kind: RequestKind, readonly outcomes: readonly number[], readonly latencyMs: Histogram }>
+  readonly requests: ReadonlyArray<{
+    readonly kind: RequestKind
+    readonly outcomes: readonly number[]
+    readonly latencyMs: Histogram
+  }>
   readonly queues: readonly QueueUse[]
   /** How often a replica here has become the master of its partition, and has ceased to be. The system partition is included. */
-  readonly masterships: { readonly won: number, readonly lost: number }
+  readonly masterships: { readonly won: number; readonly lost: number }
   /** Whether the disk and the event loop keep up well enough for a master. */
   readonly isFit: boolean
   /** For how long the disk has been writing the present batch, in ms; 0 if there is none. */
   readonly flushingMs: number
   readonly isScaling: boolean
   /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
-  rates (): Rates
-  replicas (): readonly ReplicaMeasurement[]
-  gossip (): GossipMeasurement
+  rates(): Rates
+  replicas(): readonly ReplicaMeasurement[]
+  gossip(): GossipMeasurement
 }
 
 export interface GossipMeasurement {

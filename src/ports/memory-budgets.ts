@@ -45,7 +45,7 @@ export const MEMORY_BUDGETS = {
   sendQueueBytesMax: { least: 6.5 * MIB, most: 16 * MIB },
   /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
-} as const satisfies Readonly<Record<string, { readonly least: number, readonly most: number }>>
+} as const satisfies Readonly<Record<string, { readonly least: number; readonly most: number }>>
 
 export type MemoryBudgetName = keyof typeof MEMORY_BUDGETS
 export type MemoryBudgets = { readonly [Name in MemoryBudgetName]: number }
@@ -57,21 +57,25 @@ export interface MemoryGauge {
 }
 
 /** 0 at `MEMORY_BYTES_MIN` or less, 1 at `MEMORY_BYTES_AMPLE`, and more beyond that. */
-const shareOf = (limitBytes: number): number => Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
+const shareOf = (limitBytes: number): number =>
+  Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
 
 /**
  * A node is short of memory if V8's live objects and buffers take more than this many bytes. The result equals the budget `heapBytesMax`, except that
  * it keeps growing for limits above `MEMORY_BYTES_AMPLE`.
  */
-export function liveBytesMaxOf (limitBytes: number): number {
+export function liveBytesMaxOf(limitBytes: number): number {
   const { least, most } = MEMORY_BUDGETS.heapBytesMax
   return Math.floor(least + shareOf(limitBytes) * (most - least))
 }
 
 /** The budgets of a node that may use `limitBytes` of memory, or undefined if that is Infinity. Every part of the node then keeps its defaults. */
-export function memoryBudgetsOf (limitBytes: number): MemoryBudgets | undefined {
+export function memoryBudgetsOf(limitBytes: number): MemoryBudgets | undefined {
   if (limitBytes === Infinity) return undefined
   const share = Math.min(1, shareOf(limitBytes))
-  const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [name, Math.floor(least + share * (most - least))])
+  const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [
+    name,
+    Math.floor(least + share * (most - least))
+  ])
   return Object.fromEntries(budgets) as MemoryBudgets // the cast is safe: `budgets` has exactly the keys of `MEMORY_BUDGETS`
 }

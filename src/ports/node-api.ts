@@ -1,5 +1,12 @@
 import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
-import type { AdmissionCommand, ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
+import type {
+  AdmissionCommand,
+  ClusterMap,
+  MapToken,
+  PlanStage,
+  PlanState,
+  PlanStepKind
+} from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { ClusterState, MasterNews } from './cluster-state.js'
@@ -16,12 +23,18 @@ export const DEPARTED_MS = 2000
 
 /** A node's answer to one request. `ageMsMax` is an upper bound on how stale the answer is, in ms. */
 export type KvAnswer =
-  | { readonly kind: 'set', readonly revision: Revision }
-  | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
+  | { readonly kind: 'set'; readonly revision: Revision }
+  | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
+  | {
+      readonly kind: 'value'
+      readonly value: Uint8Array
+      readonly revision: Revision
+      readonly ageMsMax: number
+      readonly expiresAtMs?: number
+    }
   /** There is no such key. This is a successful answer to a get. */
-  | { readonly kind: 'missing', readonly ageMsMax: number }
-  | { readonly kind: 'failed', readonly detail: KvErrorDetail }
+  | { readonly kind: 'missing'; readonly ageMsMax: number }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
 export type AnswerCallback = (answer: KvAnswer) => void
 
@@ -39,7 +52,10 @@ export interface NearbyRequest extends CallOptions {
 }
 
 /** Null if there is no such key, and undefined if the key was left out. */
-export type NearbyValue = { readonly value: Uint8Array, readonly revision: Revision, readonly expiresAtMs?: number } | null | undefined
+export type NearbyValue =
+  | { readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
+  | null
+  | undefined
 
 export interface StatusReport extends Counters {
   readonly name: string
@@ -70,7 +86,13 @@ export interface StatusReport extends Counters {
   /** Why the node is not ready, in human-readable form. Empty if the node is ready. */
   readonly reasons: readonly string[]
   /** `memoryBytes`: the limit of the container or of `--memory`, or undefined if there is none. */
-  readonly limits: { readonly keyBytesMax: number, readonly valueBytesMax: number, readonly timeoutMsMax: number, readonly requestsMax: number, readonly memoryBytes: number | undefined }
+  readonly limits: {
+    readonly keyBytesMax: number
+    readonly valueBytesMax: number
+    readonly timeoutMsMax: number
+    readonly requestsMax: number
+    readonly memoryBytes: number | undefined
+  }
   /**
    * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written. The number lags a little when
    * nodes join or disks fill up. It is undefined while it is not known yet. In a cluster with more than 32 members, a node asks the coordinator for
@@ -198,7 +220,7 @@ export interface SurveyedPartition extends PartitionReport {
 
 export interface ReadinessReport {
   readonly ready: boolean
-  readonly checks: ReadonlyArray<{ readonly name: string, readonly ok: boolean, readonly detail: string }>
+  readonly checks: ReadonlyArray<{ readonly name: string; readonly ok: boolean; readonly detail: string }>
   /**
    * How many of the replicas that the map places on this node have not caught up with their masters since the process started. The cluster map counts
    * as one. Until this is 0, stopping another node may pause or refuse writes. Requests do not wait for it, so it has no part in `ready`.
@@ -223,10 +245,10 @@ export interface PlanReport {
   /** `none` if there has never been a plan, `proposed` for a preview that changes nothing, `cancelling` while completed steps are being reverted. */
   readonly state: PlanState
   /** The number of partitions before the plan (`from`), after it (`to`), and at present (`now`). */
-  readonly partitions: { readonly from: number, readonly to: number, readonly now: number }
+  readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
   readonly stages: readonly PlanStage[]
-  readonly steps: { readonly done: number, readonly total: number }
-  readonly bytes: { readonly done: number, readonly total: number }
+  readonly steps: { readonly done: number; readonly total: number }
+  readonly bytes: { readonly done: number; readonly total: number }
   /** Why the plan is stalled, in human-readable form. Empty if it is making progress. */
   readonly waitingFor: string
   /** Why the plan was cancelled, in human-readable form. Empty if it was not cancelled. */
@@ -236,8 +258,8 @@ export interface PlanReport {
 }
 
 export type PlanAnswer =
-  | { readonly kind: 'plan', readonly plan: PlanReport }
-  | { readonly kind: 'failed', readonly detail: KvErrorDetail }
+  | { readonly kind: 'plan'; readonly plan: PlanReport }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
 export type PlanCallback = (answer: PlanAnswer) => void
 
@@ -270,11 +292,13 @@ export interface SettingsReport {
   readonly confirmed: boolean
   /** Whether a plan is still changing the cluster to these values. */
   readonly changing: boolean
-  readonly settings: ReadonlyArray<Pick<RequestReport, 'setting' | 'value'> & {
-    readonly origin: RequestReport | undefined
-    /** The value in the file with which this node was started, or undefined if it has no file. */
-    readonly file: string | undefined
-  }>
+  readonly settings: ReadonlyArray<
+    Pick<RequestReport, 'setting' | 'value'> & {
+      readonly origin: RequestReport | undefined
+      /** The value in the file with which this node was started, or undefined if it has no file. */
+      readonly file: string | undefined
+    }
+  >
   /** The last requests, up to 16 for each setting, the oldest first. */
   readonly requests: readonly RequestReport[]
 }
@@ -304,7 +328,7 @@ export interface MapReport {
     readonly partition: number
     /** The partition's id, which never changes. */
     readonly id: number
-    readonly buckets: { readonly first: number, readonly last: number }
+    readonly buckets: { readonly first: number; readonly last: number }
     /** The members that should hold the partition's replicas, the preferred master first. */
     readonly replicas: readonly string[]
     /** Whether the partition is being merged into the one before it. */
@@ -313,55 +337,63 @@ export interface MapReport {
      * The last recovery after most of the partition's replicas had been lost permanently, or undefined if there was none. The partition continued
      * with the copy on `member` or, if `empty`, without keys. `term` is different for each recovery.
      */
-    readonly recovery: { readonly member: string, readonly term: number, readonly empty: boolean } | undefined
+    readonly recovery: { readonly member: string; readonly term: number; readonly empty: boolean } | undefined
   }>
   /** The current or the last plan (a change of the number of partitions), or undefined if there has never been one. */
-  readonly plan: {
-    /** The epoch of the map that began the plan. */
-    readonly epoch: number
-    readonly state: PlanState
-    readonly partitions: { readonly from: number, readonly to: number }
-    readonly reason: string
-  } | undefined
+  readonly plan:
+    | {
+        /** The epoch of the map that began the plan. */
+        readonly epoch: number
+        readonly state: PlanState
+        readonly partitions: { readonly from: number; readonly to: number }
+        readonly reason: string
+      }
+    | undefined
 }
 
 /** The change that led to one epoch of the map. Partitions are named by their ids, since their positions change. */
-export type MapChange = { readonly epoch: number } & (
+export type MapChange = { readonly epoch: number } &
   /** A process joined under a name that the configuration file lists (`bind`), or under another name (`admit`). */
-  | { readonly kind: 'bind' | 'admit', readonly member: string, readonly peer: string }
-  /** A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`). */
-  | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove', readonly member: string }
-  /** The desired placement of a partition changed. */
-  | { readonly kind: 'place', readonly id: number, readonly from: readonly string[], readonly to: readonly string[] }
-  /** The desired voters of the system partition changed. */
-  | { readonly kind: 'voters', readonly from: readonly string[], readonly to: readonly string[] }
-  /** A plan began. If `replicas` and `groups` are both undefined, replicas are placed as before. */
-  | { readonly kind: 'scale', readonly partitions: number, readonly replicas: number | undefined, readonly groups: ReadonlyArray<readonly string[]> | undefined }
-  | { readonly kind: 'cancel', readonly reason: string }
-  /** The plan that began with the map of epoch `plan` has ended. */
-  | { readonly kind: 'finish', readonly plan: number }
-  /** A step towards a total of N partitions, where N is `partitions`: each partition with more than 1/N of all hash buckets was split in half. */
-  | { readonly kind: 'split', readonly partitions: number }
-  /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
-  | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged', readonly id: number }
-  /** Lost members were removed together in a recovery. */
-  | { readonly kind: 'recover', readonly lost: readonly string[] }
-  /** The cluster's level of commands rose. */
-  | { readonly kind: 'raise', readonly level: number }
-  /** `token` is the token's name. */
-  | { readonly kind: 'add-token' | 'revoke-token', readonly token: string }
-  | { readonly kind: 'add-invite' }
-  /** With `reopens`, nodes need no invite any more. */
-  | { readonly kind: 'cancel-invites', readonly reopens: boolean }
-  | { readonly kind: 'revoke-node', readonly peer: string }
-)
+  (
+    | { readonly kind: 'bind' | 'admit'; readonly member: string; readonly peer: string }
+    /** A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`). */
+    | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove'; readonly member: string }
+    /** The desired placement of a partition changed. */
+    | { readonly kind: 'place'; readonly id: number; readonly from: readonly string[]; readonly to: readonly string[] }
+    /** The desired voters of the system partition changed. */
+    | { readonly kind: 'voters'; readonly from: readonly string[]; readonly to: readonly string[] }
+    /** A plan began. If `replicas` and `groups` are both undefined, replicas are placed as before. */
+    | {
+        readonly kind: 'scale'
+        readonly partitions: number
+        readonly replicas: number | undefined
+        readonly groups: ReadonlyArray<readonly string[]> | undefined
+      }
+    | { readonly kind: 'cancel'; readonly reason: string }
+    /** The plan that began with the map of epoch `plan` has ended. */
+    | { readonly kind: 'finish'; readonly plan: number }
+    /** A step towards a total of N partitions, where N is `partitions`: each partition with more than 1/N of all hash buckets was split in half. */
+    | { readonly kind: 'split'; readonly partitions: number }
+    /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
+    | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged'; readonly id: number }
+    /** Lost members were removed together in a recovery. */
+    | { readonly kind: 'recover'; readonly lost: readonly string[] }
+    /** The cluster's level of commands rose. */
+    | { readonly kind: 'raise'; readonly level: number }
+    /** `token` is the token's name. */
+    | { readonly kind: 'add-token' | 'revoke-token'; readonly token: string }
+    | { readonly kind: 'add-invite' }
+    /** With `reopens`, nodes need no invite any more. */
+    | { readonly kind: 'cancel-invites'; readonly reopens: boolean }
+    | { readonly kind: 'revoke-node'; readonly peer: string }
+  )
 
 export type MapAnswer =
   /** Every change after the requested epoch, in order, without a gap (empty if nothing changed). The next request should continue from `epoch`. */
-  | { readonly kind: 'changes', readonly epoch: number, readonly changes: readonly MapChange[] }
+  | { readonly kind: 'changes'; readonly epoch: number; readonly changes: readonly MapChange[] }
   /** The current map, because this node no longer knows every change since the requested epoch. */
-  | { readonly kind: 'map', readonly map: MapReport }
-  | { readonly kind: 'failed', readonly detail: KvErrorDetail }
+  | { readonly kind: 'map'; readonly map: MapReport }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
 export type MapCallback = (answer: MapAnswer) => void
 
@@ -370,14 +402,16 @@ export interface ChangeMemberOptions extends CallOptions {
   readonly whileRunning?: boolean
 }
 
-export type TokenChange = { readonly kind: 'add', readonly token: MapToken } | { readonly kind: 'revoke', readonly name: string }
+export type TokenChange =
+  | { readonly kind: 'add'; readonly token: MapToken }
+  | { readonly kind: 'revoke'; readonly name: string }
 
 export type AdmissionChange =
   | Extract<AdmissionCommand, { readonly kind: 'add-invite' }>
   /** Cancels all unused invites. With `reopens`, nodes need no invite from now on. */
-  | { readonly kind: 'cancel-invites', readonly reopens: boolean }
+  | { readonly kind: 'cancel-invites'; readonly reopens: boolean }
   /** `node` is a member's name, or a peer id. Without `force`, the change is refused if a partition or the map would have no quorum. */
-  | { readonly kind: 'revoke-node', readonly node: string, readonly force: boolean }
+  | { readonly kind: 'revoke-node'; readonly node: string; readonly force: boolean }
 
 /** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
@@ -386,72 +420,77 @@ export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 export interface NodeApi {
   /** Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of database 0. */
   readonly store: StoreApi
-  get (key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
+  get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas are asked, and only once. A key
    * that needs more is left out, with all later keys of its partition: the caller has to read those the usual way.
    */
-  getNearby (request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
-  write (operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
+  getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
+  write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
   /**
    * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored the change, or once it is known
    * that the change failed.
    * @param name the member's name, or undefined for this node
    */
-  changeMember (name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions, answer: ChangeCallback): void
+  changeMember(
+    name: string | undefined,
+    change: 'leave' | 'stay',
+    options: ChangeMemberOptions,
+    answer: ChangeCallback
+  ): void
   /**
    * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without them continues from the newest
    * remaining copy; data that only the lost members had is lost. `answer` is called as for `changeMember`.
    * @param lost names of all members that cannot be reached; they must all have stopped running
    */
-  recover (lost: readonly string[], options: CallOptions, answer: ChangeCallback): void
+  recover(lost: readonly string[], options: CallOptions, answer: ChangeCallback): void
   /**
    * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of partitions instead, and changes
    * nothing.
    */
-  plan (options: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void
+  plan(options: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void
   /** Begins a plan for this number of partitions, a power of two. `answer` is called once the plan has begun, long before it is completed. */
-  scale (partitions: number, options: CallOptions, answer: ChangeCallback): void
+  scale(partitions: number, options: CallOptions, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
-  cancelPlan (options: CallOptions, answer: ChangeCallback): void
+  cancelPlan(options: CallOptions, answer: ChangeCallback): void
   /**
    * Adds or revokes a client's token. `answer` is called as for `changeMember`, and the other nodes follow as they get the map. A revocation is answered
    * only once every partition has confirmed it, or else with `revocation_unconfirmed`.
    */
-  changeTokens (change: TokenChange, options: CallOptions, answer: ChangeCallback): void
+  changeTokens(change: TokenChange, options: CallOptions, answer: ChangeCallback): void
   /** Adds or cancels invites, or revokes a node. `answer` is called as for `changeTokens`. A revocation with `force` waits for no partition. */
-  changeAdmission (change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void
+  changeAdmission(change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void
   /** From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not belong to a cluster yet. */
-  accessList (): AccessList | undefined
+  accessList(): AccessList | undefined
   /** Asks the coordinator which settings the cluster follows, and where they came from. */
-  settings (options: CallOptions, answer: SettingsCallback): void
+  settings(options: CallOptions, answer: SettingsCallback): void
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
-  map (): MapReport | undefined
+  map(): MapReport | undefined
   /**
    * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a client sets `after` to the last
    * epoch that it received from any node.
    * @returns a function that cancels the watch, so that `answer` is not called any more
    */
-  watchMap (options: CallOptions & { readonly after: number }, answer: MapCallback): () => void
+  watchMap(options: CallOptions & { readonly after: number }, answer: MapCallback): () => void
   /** The state of this node, or undefined while it is still starting. */
-  status (): StatusReport | undefined
+  status(): StatusReport | undefined
   /** Further figures for monitoring, or undefined while the node is still starting. */
-  measurements (): Measurements | undefined
+  measurements(): Measurements | undefined
   /** The members as this node knows them, without asking other nodes. */
-  members (): readonly MemberReport[]
+  members(): readonly MemberReport[]
   /** The partitions as this node knows them, without asking other nodes. */
-  partitions (): readonly PartitionReport[]
+  partitions(): readonly PartitionReport[]
   /** Members, masters and replicas in one report. It is the same object until something changes, and cheap then. Undefined without a map. */
-  clusterState (): ClusterState | undefined
+  clusterState(): ClusterState | undefined
   /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
-  surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void
+  surveyMembers(answer: (members: readonly SurveyedMember[]) => void): void
   /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */
-  surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void
+  surveyPartitions(answer: (partitions: readonly SurveyedPartition[]) => void): void
   /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
-  surveyMasters (members: readonly string[], answer: (news: readonly MasterNews[]) => void): void
+  surveyMasters(members: readonly string[], answer: (news: readonly MasterNews[]) => void): void
   /** Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a second old. */
-  activity (answer: ActivityCallback): void
-  readiness (): ReadinessReport
+  activity(answer: ActivityCallback): void
+  readiness(): ReadinessReport
 }
 
 /** The longest deadline that a client may ask for, shown in `/status`. */

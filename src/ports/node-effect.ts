@@ -11,27 +11,43 @@ import type { ChannelName, Transport } from './transport.js'
  */
 export type NodeEffect =
   /** The result is the input `flushed`. */
-  | { readonly kind: 'write-batch', readonly operations: readonly DiskOperation[] }
+  | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
   /** The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it deletes, to set its pace. */
-  | { readonly kind: 'clear-range', readonly range: KeyRange, readonly completion: Completion, readonly isAwaited: () => boolean }
+  | {
+      readonly kind: 'clear-range'
+      readonly range: KeyRange
+      readonly completion: Completion
+      readonly isAwaited: () => boolean
+    }
   /** The result is the completion `ranges-read` with the same `job`. */
-  | { readonly kind: 'read-ranges', readonly job: number, readonly reads: readonly RangeRead[], readonly snapshot?: DiskSnapshot }
-  | { readonly kind: 'send', readonly peer: PeerId, readonly channel: ChannelName, readonly frame: Bytes }
-  | { readonly kind: 'set-addresses', readonly peer: PeerId, readonly multiaddrs: readonly Multiaddr[] }
-  | { readonly kind: 'dial', readonly multiaddr: Multiaddr }
-  | { readonly kind: 'hang-up', readonly peer: PeerId }
-  | { readonly kind: 'trust', readonly peer: PeerId, readonly isMember: boolean }
-  | { readonly kind: 'find-addresses', readonly peer: PeerId }
-  | { readonly kind: 'discover', readonly rendezvous: string }
+  | {
+      readonly kind: 'read-ranges'
+      readonly job: number
+      readonly reads: readonly RangeRead[]
+      readonly snapshot?: DiskSnapshot
+    }
+  | { readonly kind: 'send'; readonly peer: PeerId; readonly channel: ChannelName; readonly frame: Bytes }
+  | { readonly kind: 'set-addresses'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
+  | { readonly kind: 'dial'; readonly multiaddr: Multiaddr }
+  | { readonly kind: 'hang-up'; readonly peer: PeerId }
+  | { readonly kind: 'trust'; readonly peer: PeerId; readonly isMember: boolean }
+  | { readonly kind: 'find-addresses'; readonly peer: PeerId }
+  | { readonly kind: 'discover'; readonly rendezvous: string }
   /** The result is the completion `snapshot-sent` with the same `transfer`. A snapshot may not fit in memory, so its `frames` are read on demand. */
-  | { readonly kind: 'send-snapshot', readonly peer: PeerId, readonly transfer: number, readonly frames: AsyncIterable<Uint8Array>, readonly isUrgent: () => boolean }
-  | { readonly kind: 'snapshot-next', readonly stream: number }
-  | { readonly kind: 'snapshot-close', readonly stream: number, readonly error: string | undefined }
+  | {
+      readonly kind: 'send-snapshot'
+      readonly peer: PeerId
+      readonly transfer: number
+      readonly frames: AsyncIterable<Uint8Array>
+      readonly isUrgent: () => boolean
+    }
+  | { readonly kind: 'snapshot-next'; readonly stream: number }
+  | { readonly kind: 'snapshot-close'; readonly stream: number; readonly error: string | undefined }
 
 /** The only way for a node to change its disk or to use its network. */
 export interface Effects {
   /** Starts the effect immediately, and does not wait for its result. */
-  ask (effect: NodeEffect): void
+  ask(effect: NodeEffect): void
 }
 
 /** The methods of the disk that change nothing. A node calls them directly. */
@@ -46,48 +62,97 @@ export class EffectRunner implements Effects {
   readonly #deliver: (input: NodeInput) => void
 
   /** @param deliver passes the result of an effect to the node */
-  constructor ({ disk, transport }: { readonly disk: Disk, readonly transport: Transport }, deliver: (input: NodeInput) => void) {
+  constructor(
+    { disk, transport }: { readonly disk: Disk; readonly transport: Transport },
+    deliver: (input: NodeInput) => void
+  ) {
     this.#disk = disk
     this.#transport = transport
     this.#deliver = deliver
   }
 
-  ask (effect: NodeEffect): void {
+  ask(effect: NodeEffect): void {
     const transport = this.#transport
     switch (effect.kind) {
-      case 'send': transport.send(effect.peer, effect.channel, effect.frame); return
-      case 'write-batch': this.#write(effect.operations); return
-      case 'clear-range': this.#clear(effect); return
-      case 'read-ranges': this.#read(effect); return
-      case 'set-addresses': transport.setAddresses(effect.peer, effect.multiaddrs); return
-      case 'dial': transport.dial(effect.multiaddr); return
-      case 'hang-up': transport.hangUp(effect.peer); return
-      case 'trust': transport.trust(effect.peer, effect.isMember); return
-      case 'find-addresses': transport.findAddresses(effect.peer); return
-      case 'discover': transport.discover(effect.rendezvous); return
-      case 'send-snapshot': this.#sendSnapshot(effect); return
-      case 'snapshot-next': transport.snapshotNext(effect.stream); return
-      case 'snapshot-close': transport.snapshotClose(effect.stream, effect.error); return
-      default: unreachable(effect)
+      case 'send':
+        transport.send(effect.peer, effect.channel, effect.frame)
+        return
+      case 'write-batch':
+        this.#write(effect.operations)
+        return
+      case 'clear-range':
+        this.#clear(effect)
+        return
+      case 'read-ranges':
+        this.#read(effect)
+        return
+      case 'set-addresses':
+        transport.setAddresses(effect.peer, effect.multiaddrs)
+        return
+      case 'dial':
+        transport.dial(effect.multiaddr)
+        return
+      case 'hang-up':
+        transport.hangUp(effect.peer)
+        return
+      case 'trust':
+        transport.trust(effect.peer, effect.isMember)
+        return
+      case 'find-addresses':
+        transport.findAddresses(effect.peer)
+        return
+      case 'discover':
+        transport.discover(effect.rendezvous)
+        return
+      case 'send-snapshot':
+        this.#sendSnapshot(effect)
+        return
+      case 'snapshot-next':
+        transport.snapshotNext(effect.stream)
+        return
+      case 'snapshot-close':
+        transport.snapshotClose(effect.stream, effect.error)
+        return
+      default:
+        unreachable(effect)
     }
   }
 
-  #write (operations: readonly DiskOperation[]): void {
-    this.#disk.write(operations, (error) => { this.#deliver({ kind: 'flushed', error }) })
+  #write(operations: readonly DiskOperation[]): void {
+    this.#disk.write(operations, (error) => {
+      this.#deliver({ kind: 'flushed', error })
+    })
   }
 
-  #clear ({ range, completion, isAwaited }: NodeEffect & { kind: 'clear-range' }): void {
-    this.#disk.clear(range, (error) => { this.#deliver(error === undefined ? { kind: 'work-done', completion } : { kind: 'clear-failed', error }) }, isAwaited)
+  #clear({ range, completion, isAwaited }: NodeEffect & { kind: 'clear-range' }): void {
+    this.#disk.clear(
+      range,
+      (error) => {
+        this.#deliver(error === undefined ? { kind: 'work-done', completion } : { kind: 'clear-failed', error })
+      },
+      isAwaited
+    )
   }
 
-  #read ({ job, reads, snapshot }: NodeEffect & { kind: 'read-ranges' }): void {
-    this.#disk.readRanges(reads, (found) => {
-      const outcome = found instanceof DiskError ? { code: found.code, reason: found.message } : found
-      this.#deliver({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome } })
-    }, snapshot)
+  #read({ job, reads, snapshot }: NodeEffect & { kind: 'read-ranges' }): void {
+    this.#disk.readRanges(
+      reads,
+      (found) => {
+        const outcome = found instanceof DiskError ? { code: found.code, reason: found.message } : found
+        this.#deliver({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome } })
+      },
+      snapshot
+    )
   }
 
-  #sendSnapshot ({ peer, transfer, frames, isUrgent }: NodeEffect & { kind: 'send-snapshot' }): void {
-    this.#transport.sendSnapshot(peer, frames, (error) => { this.#deliver({ kind: 'work-done', completion: { kind: 'snapshot-sent', transfer, error } }) }, isUrgent)
+  #sendSnapshot({ peer, transfer, frames, isUrgent }: NodeEffect & { kind: 'send-snapshot' }): void {
+    this.#transport.sendSnapshot(
+      peer,
+      frames,
+      (error) => {
+        this.#deliver({ kind: 'work-done', completion: { kind: 'snapshot-sent', transfer, error } })
+      },
+      isUrgent
+    )
   }
 }

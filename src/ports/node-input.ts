@@ -2,7 +2,20 @@ import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ActivityCallback } from './activity.js'
 import type { MasterNews } from './cluster-state.js'
-import type { AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, NearbyRequest, NearbyValue, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition, TokenChange } from './node-api.js'
+import type {
+  AdmissionChange,
+  AnswerCallback,
+  ChangeCallback,
+  ChangeMemberOptions,
+  MapCallback,
+  NearbyRequest,
+  NearbyValue,
+  PlanCallback,
+  SettingsCallback,
+  SurveyedMember,
+  SurveyedPartition,
+  TokenChange
+} from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { CallOptions, Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
@@ -13,15 +26,32 @@ export type NodeInput =
   | TransportInput
   | AdminRequest
   /** The disk batch in progress is durable, or could not be written. */
-  | { readonly kind: 'flushed', readonly error: DiskError | undefined }
-  | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly requester?: Requester | undefined, readonly answer: AnswerCallback }
-  | { readonly kind: 'get-nearby', readonly request: NearbyRequest, readonly answer: (values: readonly NearbyValue[]) => void }
-  | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly requester?: Requester | undefined, readonly answer: AnswerCallback }
-  | { readonly kind: 'store', readonly call: StoreCall }
+  | { readonly kind: 'flushed'; readonly error: DiskError | undefined }
+  | {
+      readonly kind: 'get'
+      readonly key: Uint8Array
+      readonly consistency: Consistency
+      readonly timeoutMs: number
+      readonly requester?: Requester | undefined
+      readonly answer: AnswerCallback
+    }
+  | {
+      readonly kind: 'get-nearby'
+      readonly request: NearbyRequest
+      readonly answer: (values: readonly NearbyValue[]) => void
+    }
+  | {
+      readonly kind: 'write'
+      readonly operation: WriteOperation
+      readonly timeoutMs: number
+      readonly requester?: Requester | undefined
+      readonly answer: AnswerCallback
+    }
+  | { readonly kind: 'store'; readonly call: StoreCall }
   /** A step of some background work has ended, so the next step can begin. */
-  | { readonly kind: 'work-done', readonly completion: Completion }
+  | { readonly kind: 'work-done'; readonly completion: Completion }
   /** The disk could not delete a range of keys. */
-  | { readonly kind: 'clear-failed', readonly error: DiskError }
+  | { readonly kind: 'clear-failed'; readonly error: DiskError }
   /** The node begins a graceful stop, and transfers the leadership of its partitions to followers. */
   | { readonly kind: 'hand-over' }
   /** The node accepts no more requests, and tells the other members that it is stopping. */
@@ -33,43 +63,89 @@ export type NodeInput =
  */
 export type Completion =
   /** A replica was removed from its Raft group, and one range of its data is now deleted. The ranges in `rest` are still to be deleted. */
-  | { readonly kind: 'retired-range-cleared', readonly partition: PartitionId, readonly rest: readonly KeyRange[] }
+  | { readonly kind: 'retired-range-cleared'; readonly partition: PartitionId; readonly rest: readonly KeyRange[] }
   /** One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete snapshot has replaced. */
-  | { readonly kind: 'draft-range-cleared', readonly partition: PartitionId, readonly at: number }
+  | { readonly kind: 'draft-range-cleared'; readonly partition: PartitionId; readonly at: number }
   | InstallCompletion
   /** The disk has read the ranges of a job of the `RangeReader`, or could not read them. */
-  | { readonly kind: 'ranges-read', readonly job: number, readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode, readonly reason: string } }
+  | {
+      readonly kind: 'ranges-read'
+      readonly job: number
+      readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode; readonly reason: string }
+    }
   /** The next of the large pages that scans have read may be answered. */
   | { readonly kind: 'large-page-due' }
   /** The state for an outgoing snapshot could not be read from the disk. */
-  | { readonly kind: 'snapshot-unreadable', readonly partition: PartitionId, readonly reason: string }
+  | { readonly kind: 'snapshot-unreadable'; readonly partition: PartitionId; readonly reason: string }
   /** The receiver has the whole snapshot, unless there is an `error`. */
-  | { readonly kind: 'snapshot-sent', readonly transfer: number, readonly error: string | undefined }
+  | { readonly kind: 'snapshot-sent'; readonly transfer: number; readonly error: string | undefined }
 
 /** The end of one step of installing an incoming snapshot. */
 export type InstallCompletion =
   /** Part of the old state is deleted, to make room for the snapshot. */
-  | { readonly kind: 'old-range-cleared', readonly stream: number, readonly at: number }
+  | { readonly kind: 'old-range-cleared'; readonly stream: number; readonly at: number }
   /** Leftovers of an earlier snapshot are deleted, so it may now be possible to write this one. */
-  | { readonly kind: 'leftovers-cleared', readonly stream: number }
+  | { readonly kind: 'leftovers-cleared'; readonly stream: number }
   /** The disk has no room for more records, so the snapshot has to be aborted. */
-  | { readonly kind: 'disk-filled', readonly stream: number }
+  | { readonly kind: 'disk-filled'; readonly stream: number }
   /** All records of the snapshot are durable. */
-  | { readonly kind: 'records-stored', readonly stream: number }
+  | { readonly kind: 'records-stored'; readonly stream: number }
 
 /** Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the methods of `NodeApi`. */
 export type AdminRequest =
-  | { readonly kind: 'change-member', readonly name: string | undefined, readonly change: 'leave' | 'stay', readonly options: ChangeMemberOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'recover', readonly lost: readonly string[], readonly options: CallOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'plan', readonly partitions: number | undefined, readonly options: CallOptions, readonly answer: PlanCallback }
-  | { readonly kind: 'scale', readonly partitions: number, readonly options: CallOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'cancel-plan', readonly options: CallOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'change-tokens', readonly change: TokenChange, readonly options: CallOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'change-admission', readonly change: AdmissionChange, readonly options: CallOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'settings', readonly options: CallOptions, readonly answer: SettingsCallback }
-  | { readonly kind: 'activity', readonly answer: ActivityCallback }
-  | { readonly kind: 'survey-members', readonly answer: (members: readonly SurveyedMember[]) => void }
-  | { readonly kind: 'survey-masters', readonly members: readonly string[], readonly answer: (news: readonly MasterNews[]) => void }
-  | { readonly kind: 'survey-partitions', readonly answer: (partitions: readonly SurveyedPartition[]) => void }
+  | {
+      readonly kind: 'change-member'
+      readonly name: string | undefined
+      readonly change: 'leave' | 'stay'
+      readonly options: ChangeMemberOptions
+      readonly answer: ChangeCallback
+    }
+  | {
+      readonly kind: 'recover'
+      readonly lost: readonly string[]
+      readonly options: CallOptions
+      readonly answer: ChangeCallback
+    }
+  | {
+      readonly kind: 'plan'
+      readonly partitions: number | undefined
+      readonly options: CallOptions
+      readonly answer: PlanCallback
+    }
+  | {
+      readonly kind: 'scale'
+      readonly partitions: number
+      readonly options: CallOptions
+      readonly answer: ChangeCallback
+    }
+  | { readonly kind: 'cancel-plan'; readonly options: CallOptions; readonly answer: ChangeCallback }
+  | {
+      readonly kind: 'change-tokens'
+      readonly change: TokenChange
+      readonly options: CallOptions
+      readonly answer: ChangeCallback
+    }
+  | {
+      readonly kind: 'change-admission'
+      readonly change: AdmissionChange
+      readonly options: CallOptions
+      readonly answer: ChangeCallback
+    }
+  | { readonly kind: 'settings'; readonly options: CallOptions; readonly answer: SettingsCallback }
+  | { readonly kind: 'activity'; readonly answer: ActivityCallback }
+  | { readonly kind: 'survey-members'; readonly answer: (members: readonly SurveyedMember[]) => void }
+  | {
+      readonly kind: 'survey-masters'
+      readonly members: readonly string[]
+      readonly answer: (news: readonly MasterNews[]) => void
+    }
+  | { readonly kind: 'survey-partitions'; readonly answer: (partitions: readonly SurveyedPartition[]) => void }
   /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */
-  | { readonly kind: 'watch-map', readonly after: number, readonly options: CallOptions, readonly answer: MapCallback, readonly isWanted: () => boolean, readonly onStarted: (cancel: () => void) => void }
+  | {
+      readonly kind: 'watch-map'
+      readonly after: number
+      readonly options: CallOptions
+      readonly answer: MapCallback
+      readonly isWanted: () => boolean
+      readonly onStarted: (cancel: () => void) => void
+    }

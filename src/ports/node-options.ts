@@ -20,23 +20,23 @@ export interface ReplicaGroup {
 /** How a node was started, which decides whether it may found a cluster (`../cluster-map/DESIGN.md`, "Founding"). */
 export type NodeOrigin =
   /** Started without a configuration and without an address to join: founds a cluster of its own, unless its disk already belongs to a cluster. */
-  | { readonly kind: 'lone', readonly partitions: number, readonly replicas: number }
+  | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
   /** Started with addresses to join: never founds a cluster. */
   | { readonly kind: 'joiner' }
   /** One of the nodes that the configuration lists. */
   | {
-    readonly kind: 'named'
-    readonly peers: readonly NamedPeer[]
-    readonly partitions: number
-    readonly groups: readonly ReplicaGroup[] | undefined
-    /** Number of replicas of each partition. Only used if `groups` is undefined. */
-    readonly replicas: number
-    /**
-     * The configuration's `cluster` section as canonical JSON, so that nodes can compare theirs. To detect edits to the file, a node compares the
-     * keys `nodes`, `replicas` and `master_slaves` with those of its previous start.
-     */
-    readonly configuration: string
-  }
+      readonly kind: 'named'
+      readonly peers: readonly NamedPeer[]
+      readonly partitions: number
+      readonly groups: readonly ReplicaGroup[] | undefined
+      /** Number of replicas of each partition. Only used if `groups` is undefined. */
+      readonly replicas: number
+      /**
+       * The configuration's `cluster` section as canonical JSON, so that nodes can compare theirs. To detect edits to the file, a node compares the
+       * keys `nodes`, `replicas` and `master_slaves` with those of its previous start.
+       */
+      readonly configuration: string
+    }
 
 /** What a node needs of the invite that it was started with. */
 export interface OwnInvite {

@@ -13,18 +13,18 @@ export interface SegmentRead {
  */
 export interface SegmentFiles {
   /** The numbers of the files, in ascending order. */
-  list (): number[]
+  list(): number[]
   /** What error messages call a file. */
-  nameOf (segment: number): string
+  nameOf(segment: number): string
   /** In bytes. This may be more than was written, and the rest may be anything. @throws {DiskError} */
-  sizeOf (segment: number): number
+  sizeOf(segment: number): number
   /** Blocks until the bytes are there. @throws {DiskError} */
-  read (read: SegmentRead): void
-  readLater (reads: readonly SegmentRead[], done: DiskDone): void
+  read(read: SegmentRead): void
+  readLater(reads: readonly SegmentRead[], done: DiskDone): void
   /** Calls `done` once the bytes are durable. One write at a time. A crash may keep any of its sectors, but changes no byte outside of it. */
-  write (segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void
+  write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void
   /** Makes a file, and calls `done` once its name is durable. @param recycled the file to rename, with its old bytes; undefined for an empty one */
-  create (segment: number, recycled: number | undefined, done: DiskDone): void
+  create(segment: number, recycled: number | undefined, done: DiskDone): void
   /** The file may be back after a crash. */
-  remove (segment: number, done: DiskDone): void
+  remove(segment: number, done: DiskDone): void
 }

@@ -35,11 +35,21 @@ export interface RequestTrace {
   readonly partition: number
   readonly hops: readonly RequestHop[]
   /** What the replica that answered says (`ReplicaTrace`). Undefined after a failure, and for a forwarded request during an upgrade. */
-  readonly replica: { readonly ms: number, readonly master: string | undefined, readonly term: number, readonly acknowledgements: number, readonly voters: number } | undefined
+  readonly replica:
+    | {
+        readonly ms: number
+        readonly master: string | undefined
+        readonly term: number
+        readonly acknowledgements: number
+        readonly voters: number
+      }
+    | undefined
 }
 
 /** A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0 unless the read is `local`. */
-export type TransactionAnswer = (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number }) | Failed
+export type TransactionAnswer =
+  | (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number })
+  | Failed
 
 /** One end of a range of keys. */
 export interface KeyBound {
@@ -87,7 +97,9 @@ export interface ScannedKey {
 }
 
 /** `cursor` is safe in a URL. It is undefined if this is the last page. */
-export type ScanAnswer = { readonly kind: 'page', readonly keys: readonly ScannedKey[], readonly cursor: string | undefined } | Failed
+export type ScanAnswer =
+  | { readonly kind: 'page'; readonly keys: readonly ScannedKey[]; readonly cursor: string | undefined }
+  | Failed
 
 /**
  * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the timeout then holds for each
@@ -95,29 +107,32 @@ export type ScanAnswer = { readonly kind: 'page', readonly keys: readonly Scanne
  */
 export type ClearRequest =
   | { readonly database: 'all' }
-  | { readonly database: number, readonly prefix?: Uint8Array | undefined }
+  | { readonly database: number; readonly prefix?: Uint8Array | undefined }
 
-export type ClearAnswer = { readonly kind: 'cleared', readonly keyCount: number } | Failed
+export type ClearAnswer = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
 
 /**
  * Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. In database 0 it is an estimate after a
  * split, and while the keys of a clear are being removed.
  */
-export type CountAnswer = { readonly kind: 'count', readonly keyCount: number, readonly sizeBytes: number } | Failed
+export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 
 /**
  * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and the later ones of its
  * partition. The other two may be asked of any node, and repeated. They fail with `snapshot_gone` if the state is no longer kept.
  */
 export type SnapshotRequest =
-  | { readonly step: 'hold', readonly bucket: Bucket }
-  | { readonly step: 'read', readonly id: string, readonly cursor: Uint8Array | undefined }
-  | { readonly step: 'release', readonly id: string }
+  | { readonly step: 'hold'; readonly bucket: Bucket }
+  | { readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined }
+  | { readonly step: 'release'; readonly id: string }
 
 /** `release` is answered with an empty last page. */
 export type SnapshotAnswer =
   /** `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node does not know the time. */
-  | ({ readonly kind: 'held', readonly id: string, readonly clusterId: string, readonly aheadMs: number } & Omit<HoldResult, 'kind' | 'member' | 'snapshot'>)
+  | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
+      HoldResult,
+      'kind' | 'member' | 'snapshot'
+    >)
   | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
   | Failed
 
@@ -165,66 +180,103 @@ export interface KeyChange {
 /** A position is safe in a URL and in an HTTP header. */
 export type WatchEvent =
   /** One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only. */
-  | { readonly kind: 'changes', readonly changes: readonly KeyChange[], readonly position: string | undefined }
+  | { readonly kind: 'changes'; readonly changes: readonly KeyChange[]; readonly position: string | undefined }
   /** Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will be delivered. */
-  | { readonly kind: 'mark', readonly position: string }
+  | { readonly kind: 'mark'; readonly position: string }
   /**
    * The history is gone: forget everything, also the last position, which is `start` from now on. `changes` without positions follow: the present
    * state as changes of kind `set`, and whatever changes meanwhile. At `current`, they add up to exactly the state at its position.
    */
   | { readonly kind: 'reset' }
-  | { readonly kind: 'current', readonly position: string }
+  | { readonly kind: 'current'; readonly position: string }
   /** The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this event. */
-  | { readonly kind: 'ended', readonly detail: KvErrorDetail, readonly position: string | undefined }
+  | { readonly kind: 'ended'; readonly detail: KvErrorDetail; readonly position: string | undefined }
 
 export interface WatchReader {
   /** @returns false if the reader cannot take more for now. It then gets nothing but `ended` until it calls `WatchHandle.resume` */
-  event (event: WatchEvent): boolean
+  event(event: WatchEvent): boolean
 }
 
 export interface WatchHandle {
-  resume (): void
+  resume(): void
   /** Ends the watch. The reader gets no further event. */
-  cancel (): void
+  cancel(): void
 }
 
 export interface StoreApi {
   /** A transaction that only reads is one read, and is not logged. */
-  transact (transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
+  transact(transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
   /** A key that exists throughout a scan is in exactly one of its pages. */
-  scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
-  clear (request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
-  count (database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
+  scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
+  clear(request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
+  count(database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
   /** A snapshot has every write that was acknowledged before it was asked for. It has the keys of all databases. */
-  snapshot (request: SnapshotRequest, options: StoreOptions, answer: (answer: SnapshotAnswer) => void): void
+  snapshot(request: SnapshotRequest, options: StoreOptions, answer: (answer: SnapshotAnswer) => void): void
   /** The changes of one partition come in the order of its log, each once. */
-  watch (request: WatchRequest, reader: WatchReader): WatchHandle
+  watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
 
 /** A call of `StoreApi` as an input of the node. */
 export type StoreCall =
-  | { readonly call: 'transact', readonly transaction: Transaction, readonly options: StoreOptions, readonly answer: (answer: TransactionAnswer) => void }
-  | { readonly call: 'scan', readonly request: ScanRequest, readonly options: StoreOptions, readonly answer: (answer: ScanAnswer) => void }
-  | { readonly call: 'clear', readonly request: ClearRequest, readonly options: StoreOptions, readonly answer: (answer: ClearAnswer) => void }
-  | { readonly call: 'count', readonly database: number, readonly options: StoreOptions, readonly answer: (answer: CountAnswer) => void }
-  | { readonly call: 'snapshot', readonly request: SnapshotRequest, readonly options: StoreOptions, readonly answer: (answer: SnapshotAnswer) => void }
-  | { readonly call: 'watch', readonly request: WatchRequest, readonly reader: WatchReader }
-  | { readonly call: 'resume-watch' | 'cancel-watch', readonly reader: WatchReader }
+  | {
+      readonly call: 'transact'
+      readonly transaction: Transaction
+      readonly options: StoreOptions
+      readonly answer: (answer: TransactionAnswer) => void
+    }
+  | {
+      readonly call: 'scan'
+      readonly request: ScanRequest
+      readonly options: StoreOptions
+      readonly answer: (answer: ScanAnswer) => void
+    }
+  | {
+      readonly call: 'clear'
+      readonly request: ClearRequest
+      readonly options: StoreOptions
+      readonly answer: (answer: ClearAnswer) => void
+    }
+  | {
+      readonly call: 'count'
+      readonly database: number
+      readonly options: StoreOptions
+      readonly answer: (answer: CountAnswer) => void
+    }
+  | {
+      readonly call: 'snapshot'
+      readonly request: SnapshotRequest
+      readonly options: StoreOptions
+      readonly answer: (answer: SnapshotAnswer) => void
+    }
+  | { readonly call: 'watch'; readonly request: WatchRequest; readonly reader: WatchReader }
+  | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
 
 /** A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of its own. */
-export function storeApiOf (take: (call: StoreCall) => void): StoreApi {
+export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
   return {
-    transact: (transaction, options, answer) => { take({ call: 'transact', transaction, options, answer }) },
-    scan: (request, options, answer) => { take({ call: 'scan', request, options, answer }) },
-    clear: (request, options, answer) => { take({ call: 'clear', request, options, answer }) },
-    count: (database, options, answer) => { take({ call: 'count', database, options, answer }) },
-    snapshot: (request, options, answer) => { take({ call: 'snapshot', request, options, answer }) },
+    transact: (transaction, options, answer) => {
+      take({ call: 'transact', transaction, options, answer })
+    },
+    scan: (request, options, answer) => {
+      take({ call: 'scan', request, options, answer })
+    },
+    clear: (request, options, answer) => {
+      take({ call: 'clear', request, options, answer })
+    },
+    count: (database, options, answer) => {
+      take({ call: 'count', database, options, answer })
+    },
+    snapshot: (request, options, answer) => {
+      take({ call: 'snapshot', request, options, answer })
+    },
     watch: (request, given) => {
       let isCancelled = false
       const reader: WatchReader = { event: (event) => isCancelled || given.event(event) }
       take({ call: 'watch', request, reader })
       return {
-        resume: () => { take({ call: 'resume-watch', reader }) },
+        resume: () => {
+          take({ call: 'resume-watch', reader })
+        },
         cancel: () => {
           isCancelled = true
           take({ call: 'cancel-watch', reader })
@@ -235,7 +287,7 @@ export function storeApiOf (take: (call: StoreCall) => void): StoreApi {
 }
 
 /** Answers a call with a failure. */
-export function refuseCall (call: StoreCall, detail: KvErrorDetail): void {
+export function refuseCall(call: StoreCall, detail: KvErrorDetail): void {
   if ('answer' in call) call.answer({ kind: 'failed', detail })
   else if (call.call === 'watch') call.reader.event({ kind: 'ended', detail, position: undefined })
 }

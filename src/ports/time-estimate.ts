@@ -1,7 +1,7 @@
 /** A machine's wall clock. It may be wrong by any amount, and may jump in both directions. */
 export interface WallClock {
   /** What to add to the monotonic time of a turn to get the wall clock's reading, in ms since 1970. It changes only if the clock is set or drifts. */
-  offsetMs (): number
+  offsetMs(): number
 }
 
 /** A node's one estimate of the time, for all its partitions. `ClusterTime` implements this interface. */
@@ -14,5 +14,5 @@ export interface TimeEstimate {
   /**
    * The estimate at the monotonic time `nowMs`, in whole ms since 1970, from 0 to `TIME_MS_MAX`. It goes back if most members' clocks are set back.
    */
-  timeMs (nowMs: number): number
+  timeMs(nowMs: number): number
 }

@@ -1,8 +1,14 @@
 /** Checks a client's transaction. The protocol between nodes has the same limits, and asserts them when it encodes. */
 import { isUtf8 } from 'node:buffer'
 import {
-  DATABASE_MAX, IDEMPOTENCY_KEY_SIZE_BYTES_MAX, INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX, TRANSACTION_OPERATION_COUNT_MAX,
-  TRANSACTION_SIZE_BYTES_MAX, transactionBytes
+  DATABASE_MAX,
+  IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
+  INTEGER_MAX,
+  INTEGER_MIN,
+  TIME_MS_MAX,
+  TRANSACTION_OPERATION_COUNT_MAX,
+  TRANSACTION_SIZE_BYTES_MAX,
+  transactionBytes
 } from '../../protocols/kv/index.js'
 import type { Check, Operation, Transaction } from '../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../base/index.js'
@@ -12,45 +18,69 @@ const isWholeUpTo = (number: number, max: number): boolean => Number.isInteger(n
 const bad = (field: string, reason: string): KvErrorDetail => ({ code: 'bad_request', field, reason })
 
 /** A key for a message: in quotes, or in hex if it is not UTF-8. A long one is shortened. */
-export function readableKey (key: Uint8Array): string {
+export function readableKey(key: Uint8Array): string {
   const bytes = Buffer.from(key.subarray(0, 100))
-  return (isUtf8(key) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`) + (key.length > bytes.length ? '…' : '')
+  return (
+    (isUtf8(key) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`) +
+    (key.length > bytes.length ? '…' : '')
+  )
 }
 
 export const databaseProblem = (database: number): KvErrorDetail | undefined =>
-  isWholeUpTo(database, DATABASE_MAX) ? undefined : bad('db', `${database} is not a whole number from 0 to ${DATABASE_MAX}`)
+  isWholeUpTo(database, DATABASE_MAX)
+    ? undefined
+    : bad('db', `${database} is not a whole number from 0 to ${DATABASE_MAX}`)
 
 /** Why a transaction is refused, or undefined if it is within the limits. Whether its keys belong together is not checked here. */
-export function transactionProblem (transaction: Transaction): KvErrorDetail | undefined {
+export function transactionProblem(transaction: Transaction): KvErrorDetail | undefined {
   const { database, checks, operations, idempotencyKey } = transaction
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
-  if (operations.length > countMax) return { code: 'batch_too_large', what: 'operations', count: operations.length, countMax }
+  if (operations.length > countMax)
+    return { code: 'batch_too_large', what: 'operations', count: operations.length, countMax }
   if (checks.length > countMax) return { code: 'batch_too_large', what: 'checks', count: checks.length, countMax }
   if (checks.length + operations.length === 0) return bad('operations', 'there are none, and no checks either')
-  if (idempotencyKey !== undefined && (idempotencyKey.length === 0 || idempotencyKey.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX)) {
-    return bad('Idempotency-Key', `has ${idempotencyKey.length} bytes; 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} are allowed`)
+  if (
+    idempotencyKey !== undefined &&
+    (idempotencyKey.length === 0 || idempotencyKey.length > IDEMPOTENCY_KEY_SIZE_BYTES_MAX)
+  ) {
+    return bad(
+      'Idempotency-Key',
+      `has ${idempotencyKey.length} bytes; 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} are allowed`
+    )
   }
   let problem = databaseProblem(database)
   for (const check of checks) problem ??= keyProblem(check.key) ?? checkProblem(check)
   for (const operation of operations) problem ??= keyProblem(operation.key) ?? operationProblem(operation)
   const bytes = transactionBytes(transaction)
-  return problem ?? (bytes > TRANSACTION_SIZE_BYTES_MAX ? { code: 'batch_too_large', what: 'bytes', count: bytes, countMax: TRANSACTION_SIZE_BYTES_MAX } : undefined)
+  return (
+    problem ??
+    (bytes > TRANSACTION_SIZE_BYTES_MAX
+      ? { code: 'batch_too_large', what: 'bytes', count: bytes, countMax: TRANSACTION_SIZE_BYTES_MAX }
+      : undefined)
+  )
 }
 
-function checkProblem (check: Check): KvErrorDetail | undefined {
+function checkProblem(check: Check): KvErrorDetail | undefined {
   if (check.kind === 'value') return valueProblem(check.value)
   if (check.kind !== 'revision') return undefined
-  if (!isWholeUpTo(check.revision, Number.MAX_SAFE_INTEGER)) return bad('revision', `${check.revision} is not a whole number from 0 to 2^53 - 1`)
+  if (!isWholeUpTo(check.revision, Number.MAX_SAFE_INTEGER))
+    return bad('revision', `${check.revision} is not a whole number from 0 to 2^53 - 1`)
   return typeof check.expiresAtMs === 'number' ? timeProblem('expiresAt', check.expiresAtMs) : undefined
 }
 
-function operationProblem (operation: Operation): KvErrorDetail | undefined {
-  if (operation.op === 'add' && (operation.by < INTEGER_MIN || operation.by > INTEGER_MAX)) return bad('by', `${operation.by} does not fit into a signed 64-bit integer`)
+function operationProblem(operation: Operation): KvErrorDetail | undefined {
+  if (operation.op === 'add' && (operation.by < INTEGER_MIN || operation.by > INTEGER_MAX))
+    return bad('by', `${operation.by} does not fit into a signed 64-bit integer`)
   const expiry = 'expiry' in operation ? operation.expiry : undefined
   // The types rule this out, but JavaScript callers have none. No replica could decode such an operation, and all would stop at its entry.
-  const isFitting = expiry === undefined ? operation.op !== 'expire' : operation.op === 'set' || (expiry !== 'keep' && (operation.op === 'add' || operation.op === 'expire'))
-  if (!isFitting) return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${operation.op}"`)
-  const problem = typeof expiry === 'object' ? timeProblem(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
+  const isFitting =
+    expiry === undefined
+      ? operation.op !== 'expire'
+      : operation.op === 'set' || (expiry !== 'keep' && (operation.op === 'add' || operation.op === 'expire'))
+  if (!isFitting)
+    return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${operation.op}"`)
+  const problem =
+    typeof expiry === 'object' ? timeProblem(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
   return problem ?? (operation.op === 'set' ? valueProblem(operation.value) : undefined)
 }
 

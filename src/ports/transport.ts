@@ -8,32 +8,43 @@ import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values'
 
 /** The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go away by waiting. */
-export const WRONG_SECRET = "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"
+export const WRONG_SECRET =
+  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"
 
 /** What the transport reports to the node. */
 export type TransportInput =
   /** A connection to the peer is open. Its frames are only reported after this. */
-  | { readonly kind: 'peer-connected', readonly peer: PeerId, readonly remote: Multiaddr }
+  | { readonly kind: 'peer-connected'; readonly peer: PeerId; readonly remote: Multiaddr }
   /** The last connection to the peer is closed. Frames that were queued for it are dropped. */
-  | { readonly kind: 'peer-disconnected', readonly peer: PeerId, readonly reason: string }
+  | { readonly kind: 'peer-disconnected'; readonly peer: PeerId; readonly reason: string }
   /**
    * A second process has connected with the identity of a peer that is still connected and alive. One of the two must be running on a copy of the
    * other's disk. Frames of the second process are ignored; `refuse` sends it one frame of the cluster channel and closes its connection.
    */
-  | { readonly kind: 'duplicate-connected', readonly peer: PeerId, readonly remote: Multiaddr, readonly refuse: (frame: Uint8Array) => void }
+  | {
+      readonly kind: 'duplicate-connected'
+      readonly peer: PeerId
+      readonly remote: Multiaddr
+      readonly refuse: (frame: Uint8Array) => void
+    }
   /**
    * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host refused the connection, which
    * shows that the peer's process is not running there.
    */
-  | { readonly kind: 'dial-failed', readonly target: PeerId | Multiaddr, readonly reason: string, readonly refused: boolean }
+  | {
+      readonly kind: 'dial-failed'
+      readonly target: PeerId | Multiaddr
+      readonly reason: string
+      readonly refused: boolean
+    }
   /** One frame from a peer. The node may keep its bytes, because the transport does not reuse them. */
-  | { readonly kind: 'frame', readonly peer: PeerId, readonly channel: ChannelName, readonly payload: Uint8Array }
+  | { readonly kind: 'frame'; readonly peer: PeerId; readonly channel: ChannelName; readonly payload: Uint8Array }
   /** The DHT returned addresses of a peer (an answer to `findAddresses` or `discover`). */
-  | { readonly kind: 'peer-found', readonly peer: PeerId, readonly multiaddrs: readonly Multiaddr[] }
+  | { readonly kind: 'peer-found'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
   /** A trusted peer opened a snapshot stream. Its frames follow one by one, each requested by `snapshotNext`. */
-  | { readonly kind: 'snapshot-opened', readonly stream: number, readonly peer: PeerId }
-  | { readonly kind: 'snapshot-frame', readonly stream: number, readonly payload: Uint8Array }
-  | { readonly kind: 'snapshot-closed', readonly stream: number, readonly error: string | undefined }
+  | { readonly kind: 'snapshot-opened'; readonly stream: number; readonly peer: PeerId }
+  | { readonly kind: 'snapshot-frame'; readonly stream: number; readonly payload: Uint8Array }
+  | { readonly kind: 'snapshot-closed'; readonly stream: number; readonly error: string | undefined }
 
 /**
  * The network, as a node uses it. The real transport and the simulated one pass the same tests (`test/transport/conformance`). A `TransportInput` is
@@ -42,28 +53,28 @@ export type TransportInput =
 export interface Transport {
   readonly self: PeerId
   /** The addresses at which this node can be dialled, with `/p2p/…`. */
-  multiaddrs (): readonly Multiaddr[]
+  multiaddrs(): readonly Multiaddr[]
   /**
    * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not guaranteed: a full queue or a
    * failed dial drops frames. The membership and replication protocols resend what was lost. The frame's bytes must not be changed afterwards.
    */
-  send (peer: PeerId, channel: ChannelName, frame: Bytes): void
+  send(peer: PeerId, channel: ChannelName, frame: Bytes): void
   /** True from `peer-connected` until `peer-disconnected`. */
-  isConnected (peer: PeerId): boolean
+  isConnected(peer: PeerId): boolean
   /**
    * A count that grows by the bytes that arrive from a peer on the channel `values`, even before their frame is complete. It may begin again at 0
    * after the peer has disconnected.
    */
-  arrivedValueBytes (peer: PeerId): number
+  arrivedValueBytes(peer: PeerId): number
   /** Replaces the addresses at which a peer is dialled. It is enough if one of them works. */
-  setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void
+  setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void
   /**
    * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being dialled already, both calls
    * share one answer. A peer that is connected is not dialled again.
    */
-  dial (multiaddr: Multiaddr): void
+  dial(multiaddr: Multiaddr): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */
-  hangUp (peer: PeerId): void
+  hangUp(peer: PeerId): void
   /**
    * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the cluster or that may send this node
    * the cluster map.
@@ -71,19 +82,24 @@ export interface Transport {
    * frames of all such peers share a fixed amount of memory, and further ones are dropped. So do the frames that wait to be sent to them.
    * Default: true
    */
-  trust (peer: PeerId, isMember?: boolean): void
+  trust(peer: PeerId, isMember?: boolean): void
   /** Searches the DHT for a peer's addresses. */
-  findAddresses (peer: PeerId): void
+  findAddresses(peer: PeerId): void
   /** Registers this node in the DHT under `rendezvous` (the cluster id), and reports other nodes that are registered there. */
-  discover (rendezvous: string): void
+  discover(rendezvous: string): void
   /**
    * Streams frames to a peer with backpressure. `done` is called without an error once the peer has read all of them.
    * @param isUrgent while it returns false, the stream pauses from time to time and waits until this node has no other work. If it is omitted, the
    * stream is never urgent
    */
-  sendSnapshot (peer: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void, isUrgent?: () => boolean): void
+  sendSnapshot(
+    peer: PeerId,
+    frames: AsyncIterable<Uint8Array>,
+    done: (error: string | undefined) => void,
+    isUrgent?: () => boolean
+  ): void
   /** Requests the next frame of an opened snapshot stream. */
-  snapshotNext (stream: number): void
+  snapshotNext(stream: number): void
   /** Ends a snapshot stream, normally or with an error. */
-  snapshotClose (stream: number, error: string | undefined): void
+  snapshotClose(stream: number, error: string | undefined): void
 }

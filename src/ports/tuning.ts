@@ -23,72 +23,111 @@ export interface TuningRow {
 export const TUNING = {
   heartbeatMs: {
     usedIn: 'src/replication/leadership.ts',
-    min: 10, max: 10_000, default: 100,
-    comment: 'Milliseconds between the heartbeats of a master, {min} to {max}, default {default}. Raising it saves a little traffic; lowering it allows a shorter election_timeout_ms.'
+    min: 10,
+    max: 10_000,
+    default: 100,
+    comment:
+      'Milliseconds between the heartbeats of a master, {min} to {max}, default {default}. Raising it saves a little traffic; lowering it allows a shorter election_timeout_ms.'
   },
   // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were measured, and longer ones on
   // two cores.
   electionTimeoutMs: {
     usedIn: 'src/replication/following.ts',
-    min: 50, max: 120_000, default: 1000,
-    comment: 'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
+    min: 50,
+    max: 120_000,
+    default: 1000,
+    comment:
+      'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
   },
   // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a little more than twice that.
   // Clocks whose speeds differ by more than `max` are broken.
   clockDriftPercentMax: {
     usedIn: 'src/replication/leases.ts',
-    min: 0, max: 20, default: 0,
-    comment: 'Percent by which one node\'s clock may run slower than another\'s, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts.'
+    min: 0,
+    max: 20,
+    default: 0,
+    comment:
+      "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
   },
   probeIntervalMs: {
     usedIn: 'src/membership/detector.ts',
-    min: 200, max: 10_000, default: 1000,
-    comment: 'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
+    min: 200,
+    max: 10_000,
+    default: 1000,
+    comment:
+      'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
   },
   probeTimeoutMs: {
     usedIn: 'src/membership/detector.ts',
-    min: 10, max: 5000, default: 500,
-    comment: 'Milliseconds to wait for a probe\'s answer before other nodes are asked to probe too, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner.'
+    min: 10,
+    max: 5000,
+    default: 500,
+    comment:
+      "Milliseconds to wait for a probe's answer before other nodes are asked to probe too, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner."
   },
   syncIntervalMs: {
     usedIn: 'src/membership/view-exchange.ts',
-    min: 200, max: 3_600_000, default: 30_000,
-    comment: 'Milliseconds between two exchanges of the whole member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
+    min: 200,
+    max: 3_600_000,
+    default: 30_000,
+    comment:
+      'Milliseconds between two exchanges of the whole member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
   },
   reconnectIntervalMs: {
     usedIn: 'src/membership/view-exchange.ts',
-    min: 200, max: 3_600_000, default: 10_000,
-    comment: 'Milliseconds between two attempts to reconnect to dead members, {min} to {max}, default {default}, at least probe_interval_ms. Raising it dials dead hosts less often; lowering it reunites the cluster sooner after a network cut.'
+    min: 200,
+    max: 3_600_000,
+    default: 10_000,
+    comment:
+      'Milliseconds between two attempts to reconnect to dead members, {min} to {max}, default {default}, at least probe_interval_ms. Raising it dials dead hosts less often; lowering it reunites the cluster sooner after a network cut.'
   },
   deadRememberedMs: {
     usedIn: 'src/membership/local-view.ts',
-    min: 2000, max: 2_592_000_000, default: 86_400_000,
-    comment: 'Milliseconds that a dead member stays in the member list, {min} to {max}, default {default} (a day), at least ten times sync_interval_ms. Raising it shows the member for longer; lowering it removes it sooner. Reconnection attempts continue for ever.'
+    min: 2000,
+    max: 2_592_000_000,
+    default: 86_400_000,
+    comment:
+      'Milliseconds that a dead member stays in the member list, {min} to {max}, default {default} (a day), at least ten times sync_interval_ms. Raising it shows the member for longer; lowering it removes it sooner. Reconnection attempts continue for ever.'
   },
   replaceAfterMs: {
     usedIn: 'src/node/presence/attendance.ts',
-    min: 1000, max: 2_592_000_000, default: 300_000,
-    comment: 'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the copies sooner.'
+    min: 1000,
+    max: 2_592_000_000,
+    default: 300_000,
+    comment:
+      'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the copies sooner.'
   },
   timeoutMsDefault: {
     usedIn: 'src/http/fields.ts',
-    min: 1, max: TIMEOUT_MS_MAX, default: 5000,
-    comment: 'Milliseconds that a request may take if it has no ?timeout= of its own, {min} to {max}, default {default}. Raising it lets requests wait for longer failovers; lowering it returns 503 and 504 sooner.'
+    min: 1,
+    max: TIMEOUT_MS_MAX,
+    default: 5000,
+    comment:
+      'Milliseconds that a request may take if it has no ?timeout= of its own, {min} to {max}, default {default}. Raising it lets requests wait for longer failovers; lowering it returns 503 and 504 sooner.'
   },
   requestsMax: {
     usedIn: 'src/node/requests/gateway.ts',
-    min: 1, max: 65_536, default: 10_000,
-    comment: 'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
+    min: 1,
+    max: 65_536,
+    default: 10_000,
+    comment:
+      'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
   },
   logRetainBytes: {
     usedIn: 'src/node/replicas/log-budget.ts',
-    min: 8 * 1024 * 1024, max: 1024 ** 3, default: 64 * 1024 * 1024,
-    comment: 'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such copies; lowering it saves space, and shortens a start while a slave is behind.'
+    min: 8 * 1024 * 1024,
+    max: 1024 ** 3,
+    default: 64 * 1024 * 1024,
+    comment:
+      'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such copies; lowering it saves space, and shortens a start while a slave is behind.'
   },
   historyBytes: {
     usedIn: 'src/node/watches/history.ts',
-    min: 1024 * 1024, max: 4 * 1024 ** 3, default: 256 * 1024 * 1024,
-    comment: 'Bytes of disk space for past changes, from which watches continue, {min} to {max}, default {default} (256 MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away for longer without a reset; lowering it saves space.'
+    min: 1024 * 1024,
+    max: 4 * 1024 ** 3,
+    default: 256 * 1024 * 1024,
+    comment:
+      'Bytes of disk space for past changes, from which watches continue, {min} to {max}, default {default} (256 MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away for longer without a reset; lowering it saves space.'
   }
 } as const satisfies Readonly<Record<string, TuningRow>>
 
@@ -187,7 +226,11 @@ const MEMORY_TUNING = {
 }
 
 /** Every number that a node runs with. */
-export interface NodeTuning extends Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>, Readonly<typeof FIXED_TUNING>, Readonly<typeof MEMORY_TUNING> {
+export interface NodeTuning
+  extends
+    Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>,
+    Readonly<typeof FIXED_TUNING>,
+    Readonly<typeof MEMORY_TUNING> {
   /** The `electionTimeoutMs` of the configuration. A slave waits for its master for a random time between this and `electionTimeoutMsMax`. */
   readonly electionTimeoutMsMin: number
   /** Twice the minimum, so that slaves rarely campaign at the same time and split the votes. */
@@ -195,22 +238,56 @@ export interface NodeTuning extends Omit<Tuning, 'electionTimeoutMs' | 'timeoutM
 }
 
 /** Maps each row to a value, under the row's name. */
-export function mapTuning<Value> (valueOf: (row: TuningRow, name: TuningName) => Value): { readonly [Name in TuningName]: Value } {
+export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => Value): {
+  readonly [Name in TuningName]: Value
+} {
   const names = Object.keys(TUNING) as TuningName[] // a constant table has no other keys than its type says
   return Object.fromEntries(names.map((name) => [name, valueOf(TUNING[name], name)])) as { [Name in TuningName]: Value }
 }
 
 /** All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has one. */
-export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning, budgets?: MemoryBudgets): NodeTuning {
+export function nodeTuningOf(
+  { electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning,
+  budgets?: MemoryBudgets
+): NodeTuning {
   const planStallMsMax = Math.max(FIXED_TUNING.planStallMsMax, 2 * tuning.replaceAfterMs)
-  const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planStallMsMax, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
+  const all = {
+    ...FIXED_TUNING,
+    ...MEMORY_TUNING,
+    ...tuning,
+    planStallMsMax,
+    electionTimeoutMsMin: electionTimeoutMs,
+    electionTimeoutMsMax: 2 * electionTimeoutMs
+  }
   if (budgets === undefined) return all
-  const { valueCacheBytes, logMemoryBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
+  const {
+    valueCacheBytes,
+    logMemoryBytes,
+    logBytesMin,
+    logBytesMax,
+    uncommittedBytesMax,
+    inflightBytesMax,
+    unroutedBytesMax,
+    snapshotInstallsMax,
+    turnReadBytesMax
+  } = budgets
   const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept
   return {
-    ...all, valueCacheBytes, logMemoryBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax,
-    watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax, requestsMax
+    ...all,
+    valueCacheBytes,
+    logMemoryBytes,
+    logBytesMin,
+    logBytesMax,
+    uncommittedBytesMax,
+    inflightBytesMax,
+    unroutedBytesMax,
+    snapshotInstallsMax,
+    turnReadBytesMax,
+    watchQueuesBytesMax,
+    watchesBytesMax,
+    historyMemoryBytesMax,
+    requestsMax
   }
 }
 

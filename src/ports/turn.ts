@@ -7,7 +7,7 @@ export interface Turn {
   /** Whether the node is stopping and accepts no new requests from other nodes. */
   readonly isStopping: boolean
   /** Queues an input for a later turn. May be called at any time, also between turns. */
-  input (input: NodeInput): void
+  input(input: NodeInput): void
   /** To be called when the node cannot continue: nothing is sent or answered from now on, and the process must exit. */
-  fatal (reason: string): void
+  fatal(reason: string): void
 }

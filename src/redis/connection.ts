@@ -31,14 +31,16 @@ const LINGER_MS = 1000
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 /** `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the node is not held against it. */
 export const STALLED_CHECK_COUNT = 8
-const STOPPED = new ErrorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
+const STOPPED = new ErrorReply(
+  'UNKNOWN this node stopped before the command was answered; it may or may not take effect'
+)
 
 /** Used by one connection at a time. */
 const writer = new ReplyWriter()
 /** The connections that have got replies in this tick of the event loop. Each writes them together afterwards. */
 let changed: Connection[] = []
 
-function flushChanged (): void {
+function flushChanged(): void {
   const connections = changed
   changed = []
   const nowMs = performance.now()
@@ -83,13 +85,19 @@ export class Connection implements ReplyListener {
    * @param unread the input that was read before the protocol was known
    * @param onGone is called once the socket is closed and all its commands have ended
    */
-  constructor (socket: Socket, server: ServerState, unread: Buffer, onGone: () => void) {
+  constructor(socket: Socket, server: ServerState, unread: Buffer, onGone: () => void) {
     this.#onGone = onGone
     this.#socket = socket
     this.#server = server
     const caller = callerOf(socket)
     const slot = new Slot(server.gate.limits, caller, this.#onEvicted, server.connections)
-    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, caller, slot, server)
+    this.#session = new Session(
+      ++server.connectionCount,
+      `${socket.remoteAddress}:${socket.remotePort}`,
+      caller,
+      slot,
+      server
+    )
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
     this.#ahead = new ReadAhead(server.readAhead)
@@ -99,18 +107,18 @@ export class Connection implements ReplyListener {
     this.#onData(unread)
   }
 
-  get isDrained (): boolean {
+  get isDrained(): boolean {
     return this.#unsentBytes === 0
   }
 
-  changed (): void {
+  changed(): void {
     if (this.#isChanged) return
     this.#isChanged = true
     if (changed.push(this) === 1) process.nextTick(flushChanged)
   }
 
   /** Sends the replies that are next, and goes on with the commands that waited for them. */
-  flush (nowMs: number): void {
+  flush(nowMs: number): void {
     const socket = this.#socket
     this.#isChanged = false
     this.#replies.take(socket.writable ? writer : undefined, nowMs)
@@ -128,18 +136,18 @@ export class Connection implements ReplyListener {
    * Reads no commands beyond the next such point, and closes the connection once those that were read have their replies. The client can safely send
    * the others elsewhere. ioredis does so, but not with the rest of a pipeline or `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
    */
-  endAt (point: EndPoint): void {
+  endAt(point: EndPoint): void {
     this.#endPoint = point
     this.changed()
   }
 
   /** Reads no more commands, and answers all now. */
-  giveUp (): void {
+  giveUp(): void {
     this.#end()
     this.#dispatcher.giveUp(STOPPED)
   }
 
-  destroy (): void {
+  destroy(): void {
     this.#socket.destroy()
   }
 
@@ -147,11 +155,14 @@ export class Connection implements ReplyListener {
    * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a connection without a token.
    * A client that reads slowly is not stalled, nor is one that reads later while its commands are still taken: that ends when its replies have no room.
    */
-  isStalled (nowMs: number): boolean {
+  isStalled(nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
     this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
     this.#progress = progress
-    return this.#sameCount >= STALLED_CHECK_COUNT || Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
+    return (
+      this.#sameCount >= STALLED_CHECK_COUNT ||
+      Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
+    )
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -184,15 +195,17 @@ export class Connection implements ReplyListener {
     this.#end()
   }
 
-  #end (): void {
+  #end(): void {
     this.#session.isEnding = true
     this.changed()
   }
 
   /** @param needsInput whether all that has arrived is taken */
-  #isAtEndPoint (needsInput: boolean): boolean {
+  #isAtEndPoint(needsInput: boolean): boolean {
     if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
-    return this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand && this.#socket.readableLength === 0)
+    return (
+      this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand && this.#socket.readableLength === 0)
+    )
   }
 
   readonly #onWaited = (): void => {
@@ -200,7 +213,7 @@ export class Connection implements ReplyListener {
     this.#read(performance.now())
   }
 
-  #read (nowMs: number): void {
+  #read(nowMs: number): void {
     const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
     let needsInput = !reader.hasUnread || this.#takeCommands()
     while (needsInput && this.#ahead.heldBytes > 0) {
@@ -213,7 +226,11 @@ export class Connection implements ReplyListener {
     if (session.isEnding) this.#ahead.clear()
     this.#countArriving(nowMs)
     if (session.isEnding && this.#replies.length === 0 && socket.writable) {
-      socket.end(() => { setTimeout(() => { socket.destroy() }, LINGER_MS).unref() })
+      socket.end(() => {
+        setTimeout(() => {
+          socket.destroy()
+        }, LINGER_MS).unref()
+      })
     }
     const pauses = !needsInput && !session.isEnding && !this.#readsAhead
     if (pauses === this.#isPaused) return
@@ -223,13 +240,18 @@ export class Connection implements ReplyListener {
   }
 
   /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
-  get #readsAhead (): boolean {
+  get #readsAhead(): boolean {
     const { room, nextOrder } = this.#replies
-    return !this.isDrained && this.#session.principal !== ANONYMOUS && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
+    return (
+      !this.isDrained &&
+      this.#session.principal !== ANONYMOUS &&
+      this.#ahead.hasRoom &&
+      (room.hasWaiting || !room.admits(nextOrder, 0))
+    )
   }
 
   /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
-  #takeCommands (): boolean {
+  #takeCommands(): boolean {
     const { slice } = this.#server.gate.limits
     let [needsInput, nowMs] = [false, performance.now()]
     while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#hasRoom) {
@@ -245,28 +267,32 @@ export class Connection implements ReplyListener {
   }
 
   /** Takes a run of `GET`s or `SET`s, or else one command. @returns whether the input is used up */
-  #takeRun (nowMs: number): boolean {
+  #takeRun(nowMs: number): boolean {
     const gets = this.#reader.nextGets(BURST_COUNT_MAX)
     if (gets !== undefined) return this.#takeGets(gets, nowMs)
     const maySet = this.#replies.length === 0 && this.#session.database === 0 && this.#session.principal !== ANONYMOUS
     const sets = maySet ? this.#reader.nextSets(SET_BURST_COUNT_MAX, this.#hasRoomFor) : undefined
     if (sets === undefined) return this.#takeCommand(nowMs)
     const shareBytes = Math.ceil(sets.sizeBytes / sets.keys.length)
-    this.#dispatcher.takeSets(sets, sets.keys.map(() => this.#replies.open(nowMs, shareBytes)))
+    this.#dispatcher.takeSets(
+      sets,
+      sets.keys.map(() => this.#replies.open(nowMs, shareBytes))
+    )
     return true
   }
 
   /** @returns whether the input is used up */
-  #takeGets ({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
+  #takeGets({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
     if (keys.length > 0) this.#dispatcher.takeGets(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
     return keys.length === 0 || !this.#reader.hasUnread
   }
 
   /** @returns whether the input is used up */
-  #takeCommand (nowMs: number): boolean {
+  #takeCommand(nowMs: number): boolean {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
-    else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) { // an inline command, which cannot be passed over
+    else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) {
+      // an inline command, which cannot be passed over
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
     }
@@ -277,13 +303,18 @@ export class Connection implements ReplyListener {
   }
 
   /** Whenever this is false, something is under way that calls `changed` in the end. */
-  get #hasRoom (): boolean {
+  get #hasRoom(): boolean {
     const replies = this.#replies
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
     const { principal } = this.#session
     if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
-    if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
+    if (
+      replies.length >= PIPELINE_COUNT_MAX ||
+      replies.unansweredBytes >= PIPELINE_BYTES_MAX ||
+      !replies.room.admits(replies.nextOrder, 0)
+    )
+      return false
     return replies.unansweredCount === 0 || this.#hasRoomFor(1, 1)
   }
 
@@ -291,10 +322,13 @@ export class Connection implements ReplyListener {
   readonly #hasRoomFor = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server
     const { client } = this.#session.slot
-    return gate.limits.requests.hasRoom(client, count, options.commandsMax) && commandBytes.hasRoom(client, sizeBytes, commandBytes.max / 2)
+    return (
+      gate.limits.requests.hasRoom(client, count, options.commandsMax) &&
+      commandBytes.hasRoom(client, sizeBytes, commandBytes.max / 2)
+    )
   }
 
-  #take (input: Input, nowMs: number): void {
+  #take(input: Input, nowMs: number): void {
     this.#crampedSinceMs = Infinity
     const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
     if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
@@ -308,15 +342,22 @@ export class Connection implements ReplyListener {
     this.#countArriving(nowMs)
   }
 
-  #isTooLargeForOutsider (sizeBytes: number): boolean {
-    return sizeBytes > OUTSIDER_BYTES_MAX && this.#session.principal === ANONYMOUS && this.#session.admissionProblem() !== undefined
+  #isTooLargeForOutsider(sizeBytes: number): boolean {
+    return (
+      sizeBytes > OUTSIDER_BYTES_MAX &&
+      this.#session.principal === ANONYMOUS &&
+      this.#session.admissionProblem() !== undefined
+    )
   }
 
-  #commandProblem (sizeBytes: number): ReturnType<CommandRoom> {
+  #commandProblem(sizeBytes: number): ReturnType<CommandRoom> {
     if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
-    const { commandBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
+    const {
+      commandBytes,
+      options: { commandsBytesMax, timeoutMs }
+    } = this.#server
     if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
     if (commandBytes.hasRoom(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
     const nowMs = performance.now()
@@ -324,15 +365,18 @@ export class Connection implements ReplyListener {
     return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'no_room'
   }
 
-  #countArriving (nowMs: number): void {
+  #countArriving(nowMs: number): void {
     const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
-    this.#session.slot.hold(this.#server.commandBytes, bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes)
+    this.#session.slot.hold(
+      this.#server.commandBytes,
+      bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes
+    )
     this.#arrivingBytes = bytes
     this.#aheadBytes = this.#ahead.heldBytes
     this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)
   }
 
-  #countUnsent (): void {
+  #countUnsent(): void {
     const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
     this.#replies.room.hold(bytes - this.#unsentBytes)
     this.#unsentBytes = bytes

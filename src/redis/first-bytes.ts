@@ -15,7 +15,7 @@ export const beginsCommand = (bytes: Buffer): boolean => /^[*a-z]/i.test(bytes.t
  * Bytes that can begin neither protocol are claimed, so that they get a protocol error (`beginsCommand`).
  * @param bytes at least one, from the first that is not a line break
  */
-export function beginsRedis (bytes: Buffer): boolean | undefined {
+export function beginsRedis(bytes: Buffer): boolean | undefined {
   if (bytes[0] === TLS_HANDSHAKE) return false
   if (bytes[0] === STAR) return true
   const text = bytes.toString('latin1', 0, LINE_BYTES_MAX)

@@ -3,11 +3,14 @@ import { TUNING } from '../ports/index.js'
 import type { NodeApi } from '../ports/index.js'
 
 /** What the Redis port needs from its node. */
-export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList'> {
+export interface RedisNode extends Pick<
+  NodeApi,
+  'store' | 'get' | 'getNearby' | 'write' | 'status' | 'measurements' | 'accessList'
+> {
   /** The node's estimate of the cluster's time, in ms since 1970. */
-  timeMs (): number
+  timeMs(): number
   /** The figures of the disk and the transport, for `INFO`. */
-  surroundings? (): Surroundings
+  surroundings?(): Surroundings
 }
 
 /** Limits and times of the Redis port. Start from `redisOptionsDefault`. */

@@ -18,32 +18,32 @@ export class ReadAhead {
   readonly #budget: ReadAheadBudget
   readonly #chunks: Buffer[] = []
 
-  constructor (budget: ReadAheadBudget) {
+  constructor(budget: ReadAheadBudget) {
     this.#budget = budget
   }
 
-  get hasRoom (): boolean {
+  get hasRoom(): boolean {
     return this.#budget.heldBytes < this.#budget.bytesMax
   }
 
-  add (chunk: Buffer): void {
+  add(chunk: Buffer): void {
     this.#chunks.push(...copies([chunk]))
     this.#hold(chunk.length + CHUNK_OVERHEAD_BYTES)
   }
 
   /** Removes the oldest chunk. */
-  take (): Buffer | undefined {
+  take(): Buffer | undefined {
     const chunk = this.#chunks.shift()
     if (chunk !== undefined) this.#hold(-chunk.length - CHUNK_OVERHEAD_BYTES)
     return chunk
   }
 
-  clear (): void {
+  clear(): void {
     this.#chunks.length = 0
     this.#hold(-this.heldBytes)
   }
 
-  #hold (bytes: number): void {
+  #hold(bytes: number): void {
     this.heldBytes += bytes
     this.#budget.heldBytes += bytes
   }

@@ -45,7 +45,7 @@ export class ServerState {
   commandCount = 0
   #slowCount = 0
 
-  constructor (node: RedisNode, options: RedisOptions, gate: Gate, log: Logger) {
+  constructor(node: RedisNode, options: RedisOptions, gate: Gate, log: Logger) {
     this.gate = gate
     this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
@@ -59,8 +59,15 @@ export class ServerState {
   }
 
   /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
-  noteSlow (name: string, ms: number, session: Session): void {
-    this.slowCommands.unshift([this.#slowCount++, Math.floor(this.node.timeMs() / 1000), Math.round(ms * 1000), [name], session.address, session.name])
+  noteSlow(name: string, ms: number, session: Session): void {
+    this.slowCommands.unshift([
+      this.#slowCount++,
+      Math.floor(this.node.timeMs() / 1000),
+      Math.round(ms * 1000),
+      [name],
+      session.address,
+      session.name
+    ])
     this.slowCommands.length = Math.min(SLOW_COUNT_MAX, this.slowCommands.length)
   }
 }

@@ -31,41 +31,46 @@ export class RedisServer implements OtherProtocol {
   #onEmpty: (() => void) | undefined
 
   /** @param gate says who a client is */
-  constructor (node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
+  constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
     this.#state = new ServerState(node, options, gate, log)
     this.#log = log
   }
 
-  get connectionCount (): number {
+  get connectionCount(): number {
     return this.#connections.size + this.#refusedCount
   }
 
   /** What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has answered. */
-  get held (): { readonly commandCount: number, readonly commandBytes: number, readonly replyBytes: number } {
+  get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
     const { gate, commandBytes, replies } = this.#state
     return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
   }
 
   /** Since the start. */
-  get counts (): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
+  get counts(): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
     return this.#state
   }
 
-  claims (bytes: Buffer): boolean | undefined {
+  claims(bytes: Buffer): boolean | undefined {
     return beginsRedis(bytes)
   }
 
-  open (socket: Socket, unread: Buffer): void {
+  open(socket: Socket, unread: Buffer): void {
     const { options } = this.#state
     socket.on('error', () => {}) // 'close' follows
     if (this.#stopped !== undefined) return void socket.destroy()
-    if (unread.length > 0 && !beginsCommand(unread)) return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
-    const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
+    if (unread.length > 0 && !beginsCommand(unread))
+      return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
+    const connection: Connection = new Connection(socket, this.#state, unread, () => {
+      this.#forget(connection)
+    })
     this.#connections.add(connection)
-    this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
+    this.#checkTimer ??= setInterval(() => {
+      this.#closeStalled()
+    }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
   }
 
-  plainRefusal (): string {
+  plainRefusal(): string {
     return '-ERR this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
   }
 
@@ -75,8 +80,16 @@ export class RedisServer implements OtherProtocol {
    * @returns the port's number
    * @throws {ListenError}
    */
-  async listen (host: string, port: number, admit = (socket: Socket, to: Destination): void => { to.open(socket, NOTHING) }): Promise<number> {
-    this.#listener = createServer({ allowHalfOpen: true }, (socket) => { admit(socket, this) })
+  async listen(
+    host: string,
+    port: number,
+    admit = (socket: Socket, to: Destination): void => {
+      to.open(socket, NOTHING)
+    }
+  ): Promise<number> {
+    this.#listener = createServer({ allowHalfOpen: true }, (socket) => {
+      admit(socket, this)
+    })
     return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
   }
 
@@ -85,14 +98,18 @@ export class RedisServer implements OtherProtocol {
    * After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send them again if the connection were just closed.
    * A second call returns the same promise.
    */
-  stop (graceMs: number): Promise<void> {
+  stop(graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
       this.#listener?.close()
       if (this.#connections.size === 0) return resolve()
-      const hurry = setTimeout(() => { for (const connection of this.#connections) connection.endAt('command') }, PIPELINE_SHARE * graceMs)
+      const hurry = setTimeout(() => {
+        for (const connection of this.#connections) connection.endAt('command')
+      }, PIPELINE_SHARE * graceMs)
       let timer = setTimeout(() => {
         for (const connection of this.#connections) connection.giveUp()
-        timer = setTimeout(() => { for (const connection of this.#connections) connection.destroy() }, LAST_REPLIES_MS)
+        timer = setTimeout(() => {
+          for (const connection of this.#connections) connection.destroy()
+        }, LAST_REPLIES_MS)
       }, graceMs)
       this.#onEmpty = () => {
         clearTimeout(hurry)
@@ -104,7 +121,7 @@ export class RedisServer implements OtherProtocol {
     return this.#stopped
   }
 
-  #refuse (socket: Socket, error: string): void {
+  #refuse(socket: Socket, error: string): void {
     writeDirectly(socket, `-${error}\r\n`)
     if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
     this.#refusedCount++
@@ -115,7 +132,7 @@ export class RedisServer implements OtherProtocol {
     }, LAST_REPLIES_MS)
   }
 
-  #forget (connection: Connection): void {
+  #forget(connection: Connection): void {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
     clearInterval(this.#checkTimer)
@@ -123,10 +140,14 @@ export class RedisServer implements OtherProtocol {
     this.#onEmpty?.()
   }
 
-  #closeStalled (): void {
+  #closeStalled(): void {
     const nowMs = performance.now()
     const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
-    if (stalled.length > 0) this.#log.warn('redis clients that read no replies, did not finish a large command, or have no valid token are disconnected', { count: stalled.length })
+    if (stalled.length > 0)
+      this.#log.warn(
+        'redis clients that read no replies, did not finish a large command, or have no valid token are disconnected',
+        { count: stalled.length }
+      )
     for (const connection of stalled) connection.destroy()
   }
 }

@@ -61,7 +61,7 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor (id: number, address: string, caller: Caller, slot: Slot, server: SessionHost) {
+  constructor(id: number, address: string, caller: Caller, slot: Slot, server: SessionHost) {
     this.slot = slot
     this.caller = caller
     this.#server = server
@@ -72,14 +72,14 @@ export class Session {
   }
 
   /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
-  admissionProblem (): KvErrorDetail | undefined {
+  admissionProblem(): KvErrorDetail | undefined {
     if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
     const found = this.#refusal ?? this.#server.gate.identify(this.caller, {})
     return found instanceof Principal ? this.admit(found) : found
   }
 
   /** @returns the error if the client may not have another connection. That ends the rights that the connection had */
-  admit (principal: Principal): KvErrorDetail | undefined {
+  admit(principal: Principal): KvErrorDetail | undefined {
     const problem = this.slot.assign(principal)
     this.principal = problem === undefined ? principal : ANONYMOUS
     this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester)
@@ -88,52 +88,55 @@ export class Session {
   }
 
   /** Whether the client was refused because it has too many connections. */
-  get isSurplus (): boolean {
+  get isSurplus(): boolean {
     return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
   }
 
   /** The client has shown a token that does not count. What it has pipelined behind that must not run with the rights that it had before, or without one. */
-  refuseToken (reason: string): void {
+  refuseToken(reason: string): void {
     this.principal = ANONYMOUS
     this.#refusal = { code: 'unauthorized', reason }
   }
 
   /** An `AUTH` has failed, for whichever reason. */
-  signInFailed (): void {
-    if (this.principal !== ANONYMOUS || this.#refusal === undefined) this.refuseToken('the last AUTH on this connection was refused; send one with a valid token, or connect without a password')
+  signInFailed(): void {
+    if (this.principal !== ANONYMOUS || this.#refusal === undefined)
+      this.refuseToken(
+        'the last AUTH on this connection was refused; send one with a valid token, or connect without a password'
+      )
   }
 
   /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
-  audit (act: string, outcome: string): void {
+  audit(act: string, outcome: string): void {
     this.#server.gate.audit(this.principal, this.caller.address, act, outcome)
   }
 
   /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
-  anonymousMs (nowMs: number): number {
+  anonymousMs(nowMs: number): number {
     if (this.admissionProblem() === undefined) this.#admittedMs = nowMs
     return nowMs - this.#admittedMs
   }
 
   /** The memory of the watched keys and the queued commands, in bytes. */
-  get transactionBytes (): number {
+  get transactionBytes(): number {
     return (this.watched?.sizeBytes ?? 0) + (this.queued?.sizeBytes ?? 0)
   }
 
   /** Whether `WATCH` or `MULTI` has begun something that `EXEC` has not ended. */
-  get isInTransaction (): boolean {
+  get isInTransaction(): boolean {
     return this.queued !== undefined || this.watched !== undefined
   }
 
-  beginWatching (): Watched {
-    return this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false }
+  beginWatching(): Watched {
+    return (this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false })
   }
 
-  endTransaction (): void {
+  endTransaction(): void {
     this.queued = undefined
     this.watched = undefined
   }
 
-  reset (): void {
+  reset(): void {
     this.endTransaction()
     this.principal = ANONYMOUS
     this.#refusal = undefined

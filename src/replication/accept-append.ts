@@ -9,16 +9,16 @@ export type AppendMessage = Extract<ReplicationMessage, { kind: 'append' }>
 /** The outcome of an append. */
 export type AppendOutcome =
   /** The log agrees with the leader's up to `index`. */
-  | { readonly kind: 'accepted', readonly index: LogIndex }
+  | { readonly kind: 'accepted'; readonly index: LogIndex }
   /** The log has no entry matching `prevIndex` and `prevTerm`. `index` and `hintTerm` are the last position at which the two logs might agree. */
-  | { readonly kind: 'refused', readonly index: LogIndex, readonly hintTerm: Term }
+  | { readonly kind: 'refused'; readonly index: LogIndex; readonly hintTerm: Term }
   /** No correct leader sends this. */
-  | { readonly kind: 'anomaly', readonly reason: string }
+  | { readonly kind: 'anomaly'; readonly reason: string }
   /** The leader's log lacks an entry that is committed here. This only happens after the disks of a majority were rolled back. */
-  | { readonly kind: 'contradiction', readonly reason: string }
+  | { readonly kind: 'contradiction'; readonly reason: string }
 
 /** Handles an append of the current term: steps 2 to 5 of the AppendEntries receiver (Raft thesis, figure 3.1). */
-export function acceptAppend (state: ReplicaState, message: AppendMessage): AppendOutcome {
+export function acceptAppend(state: ReplicaState, message: AppendMessage): AppendOutcome {
   const { log } = state
   const malformed = findMalformation(message)
   if (malformed !== undefined) return { kind: 'anomaly', reason: malformed }
@@ -27,7 +27,8 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
   let at = 0
   if (prevIndex >= log.startIndex) {
     if (!log.has(prevIndex, prevTerm)) {
-      if (prevIndex <= state.commitIndex) return { kind: 'contradiction', reason: `an append contradicts the committed entry ${prevIndex}` }
+      if (prevIndex <= state.commitIndex)
+        return { kind: 'contradiction', reason: `an append contradicts the committed entry ${prevIndex}` }
       const index = log.lastIndexWithTermAtMost(prevIndex, prevTerm)
       return { kind: 'refused', index, hintTerm: log.termAt(index) ?? toTerm(0) }
     }
@@ -35,7 +36,8 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
     // Compacted entries are committed, so every later leader's log has them too.
     at = Math.min(entries.length, log.startIndex - prevIndex)
     const known = entries[log.startIndex - prevIndex - 1]
-    if (known !== undefined && known.term !== log.start.term) return { kind: 'contradiction', reason: `an append contradicts the compacted entry ${known.index}` }
+    if (known !== undefined && known.term !== log.start.term)
+      return { kind: 'contradiction', reason: `an append contradicts the compacted entry ${known.index}` }
   }
   for (; at < entries.length; at++) {
     const entry = entries[at]
@@ -43,7 +45,8 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
     if (entry.index > log.lastIndex) {
       state.append(entry)
     } else if (log.termAt(entry.index) !== entry.term) {
-      if (entry.index <= state.commitIndex) return { kind: 'contradiction', reason: `an append contradicts the committed entry ${entry.index}` }
+      if (entry.index <= state.commitIndex)
+        return { kind: 'contradiction', reason: `an append contradicts the committed entry ${entry.index}` }
       state.truncateFrom(entry.index)
       state.append(entry)
     }
@@ -58,22 +61,25 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
  * Returns why an append is malformed, or undefined if it is well-formed. The decoder already rejects most malformed appends. This function catches
  * the rest, so that they are not reported as a `contradiction`.
  */
-function findMalformation ({ term, prevIndex, prevTerm, entries }: AppendMessage): string | undefined {
-  if (prevTerm > term || (prevIndex === 0 && prevTerm !== 0)) return `an append of term ${term} follows entry ${prevIndex} of term ${prevTerm}`
+function findMalformation({ term, prevIndex, prevTerm, entries }: AppendMessage): string | undefined {
+  if (prevTerm > term || (prevIndex === 0 && prevTerm !== 0))
+    return `an append of term ${term} follows entry ${prevIndex} of term ${prevTerm}`
   let lastTerm: number = prevTerm
   for (let at = 0; at < entries.length; at++) {
     const entry = entries[at]
     if (entry === undefined) break
     if (entry.index !== prevIndex + 1 + at) return `an append brings entry ${entry.index} out of place`
-    if (entry.term < lastTerm || entry.term > term || entry.term === 0) return `an append of term ${term} brings term ${entry.term} after term ${lastTerm}`
+    if (entry.term < lastTerm || entry.term > term || entry.term === 0)
+      return `an append of term ${term} brings term ${entry.term} after term ${lastTerm}`
     lastTerm = entry.term
-    if (entry.kind === 'configuration' && !isReadable(entry.payload)) return `an append brings a configuration at entry ${entry.index} that cannot be read`
+    if (entry.kind === 'configuration' && !isReadable(entry.payload))
+      return `an append brings a configuration at entry ${entry.index} that cannot be read`
   }
   return undefined
 }
 
 /** Whether a configuration can be decoded. An unreadable one must not be appended, because the replica would not know its group's voters. */
-function isReadable (configuration: Uint8Array): boolean {
+function isReadable(configuration: Uint8Array): boolean {
   try {
     decodeConfiguration(configuration)
     return true

@@ -46,7 +46,7 @@ export class AppendSender {
   /** If the last call of `send` had to hold entries back, the time at which to call it again for that follower. Otherwise Infinity. */
   retryAtMs = Infinity
 
-  constructor (state: ReplicaState, rounds: Rounds) {
+  constructor(state: ReplicaState, rounds: Rounds) {
     this.#state = state
     this.#rounds = rounds
   }
@@ -55,7 +55,7 @@ export class AppendSender {
    * Sends the entries that may be sent now. If there are none and `mustSend` is true, sends an empty append.
    * @returns whether the follower still has to be told a higher commit index, which would let it apply more entries
    */
-  send (progress: Progress, mustSend: boolean): boolean {
+  send(progress: Progress, mustSend: boolean): boolean {
     const { log, commitIndex, nowMs, partition, options, windows } = this.#state
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
     // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it no longer count as in flight, and sending more
@@ -77,7 +77,11 @@ export class AppendSender {
       return false
     }
     let isSent = this.#sendReleased(progress, window, isIgnored)
-    while (this.#takesEntries(progress) && progress.nextIndex > log.releasedIndex && progress.nextIndex <= log.lastIndex) {
+    while (
+      this.#takesEntries(progress) &&
+      progress.nextIndex > log.releasedIndex &&
+      progress.nextIndex <= log.lastIndex
+    ) {
       const entries = this.#batch(progress)
       const bytes = bytesOf(entries)
       if ((progress.inflight.count > 0 || bytes > SMALL_BYTES) && (isIgnored || !window.admits(partition, nowMs))) {
@@ -88,7 +92,8 @@ export class AppendSender {
       isSent = true
     }
     if (isSent) return false
-    if (!mustSend) return progress.mode === 'replicate' && progress.commitSent < Math.min(commitIndex, progress.nextIndex - 1)
+    if (!mustSend)
+      return progress.mode === 'replicate' && progress.commitSent < Math.min(commitIndex, progress.nextIndex - 1)
     this.#append(progress, this.#lastSent(progress), noEntries)
     return false
   }
@@ -98,7 +103,7 @@ export class AppendSender {
    * read are compacted, and the follower gets a snapshot.
    * @returns whether anything was sent
    */
-  #sendReleased (progress: Progress, window: SendWindow, isIgnored: boolean): boolean {
+  #sendReleased(progress: Progress, window: SendWindow, isIgnored: boolean): boolean {
     const { log, nowMs, partition, options } = this.#state
     let count = 0
     while (progress.nextIndex <= log.releasedIndex && this.#takesEntries(progress)) {
@@ -119,11 +124,11 @@ export class AppendSender {
     return count > 0
   }
 
-  #takesEntries (progress: Progress): boolean {
+  #takesEntries(progress: Progress): boolean {
     return progress.mode === 'replicate' && !this.#isSkipped(progress) && !progress.inflight.isFull
   }
 
-  #sendNext (progress: Progress, window: SendWindow, entries: readonly LogEntry[], bytes: number): void {
+  #sendNext(progress: Progress, window: SendWindow, entries: readonly LogEntry[], bytes: number): void {
     const { partition, nowMs } = this.#state
     const prevIndex = toLogIndex(progress.nextIndex - 1)
     progress.sent(toLogIndex(prevIndex + entries.length), bytes)
@@ -132,7 +137,7 @@ export class AppendSender {
   }
 
   /** The `prevIndex` for a regular empty append. Such an append arrives after all earlier ones, so it can refer to the last entry that was sent. */
-  #lastSent ({ mode, nextIndex }: Progress): LogIndex {
+  #lastSent({ mode, nextIndex }: Progress): LogIndex {
     return mode === 'snapshot' ? this.#state.log.startIndex : toLogIndex(nextIndex - 1)
   }
 
@@ -140,27 +145,30 @@ export class AppendSender {
    * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where it may overtake this group's
    * entries. So the heartbeat's `prevIndex` must be a position that the follower is certain to have, or the follower would refuse the heartbeat.
    */
-  #overtakeIfLate (progress: Progress, window: SendWindow): void {
+  #overtakeIfLate(progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state
     progress.askedMs = Math.min(progress.askedMs, nowMs)
     if (progress.isLate(nowMs - progress.askedMs)) window.heartbeatOverdue(progress.askedMs, nowMs)
     if (!window.isOvertaking(nowMs)) return
     const prevIndex = progress.inflight.count > 0 ? progress.matchIndex : this.#lastSent(progress)
     const prevTerm = log.termAt(prevIndex)
-    effects.sendUrgent(progress.member, this.#message(progress, prevTerm === undefined ? LOG_BEGINNING : { index: prevIndex, term: prevTerm }, noEntries))
+    effects.sendUrgent(
+      progress.member,
+      this.#message(progress, prevTerm === undefined ? LOG_BEGINNING : { index: prevIndex, term: prevTerm }, noEntries)
+    )
   }
 
-  #isSkipped ({ isFull }: Progress): boolean {
+  #isSkipped({ isFull }: Progress): boolean {
     return isFull && this.skipsFull
   }
 
-  #batch (progress: Progress): readonly LogEntry[] {
+  #batch(progress: Progress): readonly LogEntry[] {
     const { log, options } = this.#state
     if (progress.nextIndex > log.lastIndex || this.#isSkipped(progress)) return noEntries
     return log.batch(progress.nextIndex, options.appendEntriesMax, options.appendBytesMax)
   }
 
-  #append (progress: Progress, prevIndex: LogIndex, entries: readonly LogEntry[]): void {
+  #append(progress: Progress, prevIndex: LogIndex, entries: readonly LogEntry[]): void {
     const { effects, commitIndex, log } = this.#state
     const prevTerm = log.termAt(prevIndex)
     assert(prevTerm !== undefined, 'the leader must know the term of the entry at prevIndex')
@@ -169,16 +177,36 @@ export class AppendSender {
     if (commitSent > progress.commitSent) progress.commitSent = commitSent
   }
 
-  #message (progress: Progress, { index: prevIndex, term: prevTerm }: LogPosition, entries: readonly LogEntry[]): ReplicationMessage {
+  #message(
+    progress: Progress,
+    { index: prevIndex, term: prevTerm }: LogPosition,
+    entries: readonly LogEntry[]
+  ): ReplicationMessage {
     const { partition, term, commitIndex, liveness, nowMs } = this.#state
-    const quiesceSession = this.offersQuiescence && (progress.isQuiescent || !progress.isUnreachable(nowMs)) ? liveness.offerQuiescence(progress.member, partition, term, nowMs) : 0
+    const quiesceSession =
+      this.offersQuiescence && (progress.isQuiescent || !progress.isUnreachable(nowMs))
+        ? liveness.offerQuiescence(progress.member, partition, term, nowMs)
+        : 0
     const heardRound = this.quorumContactMs === undefined ? 0 : progress.echoedRound
-    const quorumAgeMs = heardRound === 0 ? 0 : Math.max(0, Math.ceil(progress.echoedMs - (this.quorumContactMs as number)))
-    return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }
+    const quorumAgeMs =
+      heardRound === 0 ? 0 : Math.max(0, Math.ceil(progress.echoedMs - (this.quorumContactMs as number)))
+    return {
+      kind: 'append',
+      partition,
+      term,
+      prevIndex,
+      prevTerm,
+      commitIndex,
+      round: this.#rounds.newest,
+      entries,
+      quiesceSession,
+      heardRound,
+      quorumAgeMs
+    }
   }
 }
 
-function bytesOf (entries: readonly LogEntry[]): number {
+function bytesOf(entries: readonly LogEntry[]): number {
   let bytes = 0
   for (const entry of entries) bytes += entryBytes(entry)
   return bytes

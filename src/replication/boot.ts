@@ -44,11 +44,15 @@ export interface GroupBoot {
  * Describes an inconsistency in the records on disk, or returns undefined if there is none. A replica with inconsistent records must not run, because
  * it would vote as if lost entries had never existed. If `configuration` is undefined, only the other records are checked.
  */
-export function findBootProblem (boot: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }): string | undefined {
+export function findBootProblem(
+  boot: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
+): string | undefined {
   const { hardState, logStart, configuration, entries, appliedIndex, installing } = boot
   const configurationProblem = configuration === undefined ? undefined : findConfigurationProblem(configuration)
-  if (configurationProblem !== undefined) return `the configuration at entry ${configuration?.index} ${configurationProblem}`
-  if (configuration !== undefined && configuration.index > logStart.index) return `the log begins after ${logStart.index}, but with the configuration of entry ${configuration.index}`
+  if (configurationProblem !== undefined)
+    return `the configuration at entry ${configuration?.index} ${configurationProblem}`
+  if (configuration !== undefined && configuration.index > logStart.index)
+    return `the log begins after ${logStart.index}, but with the configuration of entry ${configuration.index}`
   let lastIndex: number = logStart.index
   let lastTerm: number = logStart.term
   for (const { index, term, kind, payload } of entries) {
@@ -65,11 +69,16 @@ export function findBootProblem (boot: Omit<GroupBoot, 'configuration'> & { read
     lastIndex = index
     lastTerm = term
   }
-  if (lastTerm > hardState.term) return `the log has an entry of term ${lastTerm}, but the replica never entered a term above ${hardState.term}`
-  if (hardState.commitIndex > lastIndex) return `entries up to ${hardState.commitIndex} were committed, but the log ends at ${lastIndex}`
-  if (hardState.commitIndex < logStart.index) return `the log begins after ${logStart.index}, but only ${hardState.commitIndex} is committed`
+  if (lastTerm > hardState.term)
+    return `the log has an entry of term ${lastTerm}, but the replica never entered a term above ${hardState.term}`
+  if (hardState.commitIndex > lastIndex)
+    return `entries up to ${hardState.commitIndex} were committed, but the log ends at ${lastIndex}`
+  if (hardState.commitIndex < logStart.index)
+    return `the log begins after ${logStart.index}, but only ${hardState.commitIndex} is committed`
   if (installing) return undefined
-  if (appliedIndex < logStart.index) return `the log begins after ${logStart.index}, but only ${appliedIndex} is applied`
-  if (appliedIndex > hardState.commitIndex) return `${appliedIndex} is applied, but only ${hardState.commitIndex} is committed`
+  if (appliedIndex < logStart.index)
+    return `the log begins after ${logStart.index}, but only ${appliedIndex} is applied`
+  if (appliedIndex > hardState.commitIndex)
+    return `${appliedIndex} is applied, but only ${hardState.commitIndex} is committed`
   return undefined
 }

@@ -38,7 +38,12 @@ export class Candidacy {
    * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed elections have lengthened that
    * timeout
    */
-  constructor (state: ReplicaState, role: 'pre-candidate' | 'candidate', transfer: boolean, wait: { readonly electionMs: number, readonly backoff: number }) {
+  constructor(
+    state: ReplicaState,
+    role: 'pre-candidate' | 'candidate',
+    transfer: boolean,
+    wait: { readonly electionMs: number; readonly backoff: number }
+  ) {
     this.#state = state
     this.role = role
     this.#transfer = transfer
@@ -50,11 +55,11 @@ export class Candidacy {
   }
 
   /** The time at which this candidate gives up and starts over. */
-  get electionMs (): number {
+  get electionMs(): number {
     return this.#electionMs
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return Math.min(this.#electionMs, this.#repeatMs)
   }
 
@@ -62,23 +67,23 @@ export class Candidacy {
    * To be called when another candidate asks for votes in the same term. The votes are then split, and neither candidate gains anything by waiting
    * for a whole timeout. Both start over soon, at random times, and whichever starts first gets the other's pre-vote.
    */
-  onRival (): void {
+  onRival(): void {
     const { nowMs, random, options } = this.#state
     const soonMs = nowMs + options.heartbeatMs + this.#backoff * random.between(0, 2 * options.leaderLostDelayMsMax)
     if (soonMs < this.#electionMs) this.#electionMs = soonMs
   }
 
-  get verdict (): Verdict {
+  get verdict(): Verdict {
     // This replica's own vote only counts once it is durable, like the votes of others.
     if (this.role === 'pre-candidate' || this.#state.durability.isVoteDurable) this.#answers.set(this.#state.self, true)
     return this.#state.voters.verdict(this.#answers)
   }
 
-  answered (from: MemberId, granted: boolean): void {
+  answered(from: MemberId, granted: boolean): void {
     if (!this.#answers.has(from)) this.#answers.set(from, granted)
   }
 
-  repeatIfDue (): void {
+  repeatIfDue(): void {
     if (this.#state.nowMs < this.#repeatMs) return
     this.#repeatAfterMs = Math.min(2 * this.#repeatAfterMs, REPEAT_BEATS_MAX * this.#state.options.heartbeatMs)
     this.#repeatMs = this.#state.nowMs + this.#repeatAfterMs
@@ -89,19 +94,25 @@ export class Candidacy {
    * To be called when a connection to this member opened. The member is asked for its vote one heartbeat interval later, because it may notice the
    * connection a little later than this node.
    */
-  memberConnected (member: MemberId): void {
+  memberConnected(member: MemberId): void {
     const { nowMs, options, voters } = this.#state
-    if (!this.#answers.has(member) && voters.includes(member)) this.#repeatMs = Math.min(this.#repeatMs, nowMs + options.heartbeatMs)
+    if (!this.#answers.has(member) && voters.includes(member))
+      this.#repeatMs = Math.min(this.#repeatMs, nowMs + options.heartbeatMs)
   }
 
   /** Asks every voter that has not answered. */
-  ask (): void {
+  ask(): void {
     const { partition, log, voters, effects } = this.#state
     for (const member of voters.others) {
       if (this.#answers.has(member)) continue
       effects.sendAfter(member, {
-        kind: 'vote-request', partition, term: this.term, preVote: this.role === 'pre-candidate', transfer: this.#transfer,
-        lastIndex: log.lastIndex, lastTerm: log.lastTerm
+        kind: 'vote-request',
+        partition,
+        term: this.term,
+        preVote: this.role === 'pre-candidate',
+        transfer: this.#transfer,
+        lastIndex: log.lastIndex,
+        lastTerm: log.lastTerm
       })
     }
   }

@@ -16,7 +16,7 @@ export class CheckQuorum {
   /** Whether the leader has stopped its heartbeats, because the group is quiescent (idle). */
   #isSuspended = false
 
-  constructor (options: GroupTuning, nowMs: number) {
+  constructor(options: GroupTuning, nowMs: number) {
     this.#options = options
     this.#seenContactMs = nowMs
     this.#endsAtMs = nowMs + options.electionTimeoutMsMin
@@ -27,7 +27,7 @@ export class CheckQuorum {
    * @param contactMs the last contact with a quorum: the latest time at which a quorum is known to have still accepted this leader
    * @param lateMs how long ago the heartbeat was due
    */
-  onHeartbeat (contactMs: number, lateMs: number, nowMs: number): void {
+  onHeartbeat(contactMs: number, lateMs: number, nowMs: number): void {
     const { heartbeatMs, electionTimeoutMsMin } = this.#options
     if (lateMs >= electionTimeoutMsMin) this.#endsAtMs = nowMs
     else if (this.#isSuspended || contactMs > this.#seenContactMs) this.#endsAtMs = nowMs + electionTimeoutMsMin
@@ -40,7 +40,7 @@ export class CheckQuorum {
    * To be called when the group becomes quiescent. The leader stops sending heartbeats. When it resumes, its followers get a whole election timeout
    * to answer.
    */
-  suspend (): void {
+  suspend(): void {
     this.#isSuspended = true
   }
 
@@ -52,13 +52,13 @@ export class CheckQuorum {
    * @param heardMs the time at which messages from a quorum last arrived
    * @param contactMs the time at which the leader sent the newest heartbeat that a quorum has acknowledged
    */
-  mayLeadQuiescent (heardMs: number, contactMs: number, nowMs: number): boolean {
+  mayLeadQuiescent(heardMs: number, contactMs: number, nowMs: number): boolean {
     const { electionTimeoutMsMin } = this.#options
     return this.#isSuspended && nowMs - heardMs < electionTimeoutMsMin && nowMs - contactMs < 2 * electionTimeoutMsMin
   }
 
   /** Whether the leader stays in office even without a recent answer from a quorum. */
-  mayLead (nowMs: number): boolean {
+  mayLead(nowMs: number): boolean {
     return nowMs < this.#endsAtMs
   }
 }

@@ -19,7 +19,7 @@ export class DamagedReplica {
   #retiredIndex: LogIndex | undefined
 
   /** @param known the newest term and the vote in it, as far as the disk still has them */
-  constructor (partition: PartitionId, known: { readonly term: Term, readonly vote: MemberId | undefined }) {
+  constructor(partition: PartitionId, known: { readonly term: Term; readonly vote: MemberId | undefined }) {
     this.#partition = partition
     this.#term = known.term
     this.#vote = known.vote
@@ -29,17 +29,17 @@ export class DamagedReplica {
    * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a term, this term and vote
    * prevent the replacement from helping to elect a second leader in that term.
    */
-  get hardState (): HardState {
+  get hardState(): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: toLogIndex(0) }
   }
 
   /** The committed log position at which the group has removed this replica, or undefined if no removal is known. */
-  get retiredIndex (): LogIndex | undefined {
+  get retiredIndex(): LogIndex | undefined {
     return this.#retiredIndex
   }
 
   /** @returns the answer, if any */
-  step (from: MemberId, message: ReplicationMessage): ReplicationMessage | undefined {
+  step(from: MemberId, message: ReplicationMessage): ReplicationMessage | undefined {
     if (message.kind === 'removal-notice' && message.index > this.#heardIndex) this.#retiredIndex = message.index
     if (message.kind !== 'append') return undefined
     const { prevIndex, entries, term } = message
@@ -56,9 +56,17 @@ export class DamagedReplica {
    * replica of the partition to this node. Otherwise a member that lags behind could report a removal, because it does not know yet that this replica
    * was added.
    */
-  askIfRemoved (members: readonly MemberId[]): ReadonlyArray<{ readonly to: MemberId, readonly message: ReplicationMessage }> {
+  askIfRemoved(
+    members: readonly MemberId[]
+  ): ReadonlyArray<{ readonly to: MemberId; readonly message: ReplicationMessage }> {
     const message: ReplicationMessage = {
-      kind: 'vote-request', partition: this.#partition, term: toTerm(this.#term + 1), preVote: true, transfer: false, lastIndex: toLogIndex(0), lastTerm: toTerm(0)
+      kind: 'vote-request',
+      partition: this.#partition,
+      term: toTerm(this.#term + 1),
+      preVote: true,
+      transfer: false,
+      lastIndex: toLogIndex(0),
+      lastTerm: toTerm(0)
     }
     return members.map((to) => ({ to, message }))
   }

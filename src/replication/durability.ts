@@ -37,42 +37,42 @@ export class Durability {
   #voteToken = 0
 
   /** @param durableIndex the last entry on the disk at start */
-  constructor (durableIndex: LogIndex) {
+  constructor(durableIndex: LogIndex) {
     this.#handedIndex = durableIndex
     this.#durableIndex = durableIndex
   }
 
   /** Entries up to this index are durable, and are the same on the disk as in the in-memory log. */
-  get durableIndex (): LogIndex {
+  get durableIndex(): LogIndex {
     return this.#durableIndex
   }
 
   /** Whether the current term and vote are durable. */
-  get isVoteDurable (): boolean {
+  get isVoteDurable(): boolean {
     return this.#unsavedChange !== 'vote' && this.#voteToken <= this.#durableToken
   }
 
   /** Whether everything that was handed to the disk is durable. */
-  get isIdle (): boolean {
+  get isIdle(): boolean {
     return this.#pending.length === 0
   }
 
-  voteChanged (): void {
+  voteChanged(): void {
     this.#unsavedChange = 'vote'
   }
 
-  commitChanged (): void {
+  commitChanged(): void {
     if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'
   }
 
   /** To be called when the log's start has moved. Entries before the new start that were not handed to the disk yet are never stored. */
-  compacted (log: RetainedLog): void {
+  compacted(log: RetainedLog): void {
     this.#logStartChanged = true
     if (this.#handedIndex < log.startIndex) this.#handedIndex = log.startIndex
   }
 
   /** To be called when the log has dropped entry `from` and all later ones. */
-  truncated (from: LogIndex, log: RetainedLog): void {
+  truncated(from: LogIndex, log: RetainedLog): void {
     if (from <= this.#handedIndex) {
       if (this.#truncateFrom === undefined || from < this.#truncateFrom) this.#truncateFrom = from
       this.#handedIndex = toLogIndex(from - 1)
@@ -81,16 +81,17 @@ export class Durability {
   }
 
   /** To be called when the whole log was replaced by an empty one with a new start. */
-  replaced (log: RetainedLog): void {
+  replaced(log: RetainedLog): void {
     const from = toLogIndex(log.startIndex + 1)
-    if (this.#handedIndex >= from && (this.#truncateFrom === undefined || from < this.#truncateFrom)) this.#truncateFrom = from
+    if (this.#handedIndex >= from && (this.#truncateFrom === undefined || from < this.#truncateFrom))
+      this.#truncateFrom = from
     this.#handedIndex = log.startIndex
     this.#logStartChanged = true
     this.#limit(toLogIndex(0), log)
   }
 
   /** Records that entries after `to` were truncated, so that no pending persist proves them durable any more. */
-  #limit (to: LogIndex, log: RetainedLog): void {
+  #limit(to: LogIndex, log: RetainedLog): void {
     if (this.#durableIndex > to) this.#durableIndex = to
     for (const pending of this.#pending) {
       if (pending.lastIndex <= to) continue
@@ -100,9 +101,15 @@ export class Durability {
   }
 
   /** Returns all changes that were not handed to the disk yet, or undefined if there are none. */
-  take (log: RetainedLog, base: LoggedConfiguration, hardState: () => HardState): PersistEffect | undefined {
+  take(log: RetainedLog, base: LoggedConfiguration, hardState: () => HardState): PersistEffect | undefined {
     const { lastIndex } = log
-    if (this.#unsavedChange === 'nothing' && this.#handedIndex === lastIndex && this.#truncateFrom === undefined && !this.#logStartChanged) return undefined
+    if (
+      this.#unsavedChange === 'nothing' &&
+      this.#handedIndex === lastIndex &&
+      this.#truncateFrom === undefined &&
+      !this.#logStartChanged
+    )
+      return undefined
     const token = ++this.#newestToken
     if (this.#unsavedChange === 'vote') this.#voteToken = token
     const persist: PersistEffect = {
@@ -121,7 +128,7 @@ export class Durability {
   }
 
   /** The persist `token` and all before it are durable. */
-  persisted (token: number, log: RetainedLog): void {
+  persisted(token: number, log: RetainedLog): void {
     assert(token > this.#durableToken && token <= this.#newestToken, 'tokens become durable once, in order')
     this.#durableToken = token
     let proved: Pending | undefined
@@ -134,7 +141,10 @@ export class Durability {
     if (count === 1) this.#pending.shift()
     else this.#pending.splice(0, count)
     if (proved === undefined || proved.lastIndex <= this.#durableIndex) return
-    assert(proved.lastIndex < log.startIndex || log.has(proved.lastIndex, proved.lastTerm), 'a flush proves only entries that are still in the log')
+    assert(
+      proved.lastIndex < log.startIndex || log.has(proved.lastIndex, proved.lastTerm),
+      'a flush proves only entries that are still in the log'
+    )
     this.#durableIndex = proved.lastIndex
   }
 }

@@ -59,8 +59,16 @@ const emptyList: readonly never[] = Object.freeze([])
 
 /** The effects of an idle group. */
 export const noEffects: GroupEffects = Object.freeze({
-  persist: undefined, sendNow: emptyList, sendAfter: emptyList, steppedDown: false, becameLeader: false, committed: emptyList,
-  readsReady: emptyList, readsRefused: emptyList, snapshotsWanted: emptyList, anomalies: emptyList
+  persist: undefined,
+  sendNow: emptyList,
+  sendAfter: emptyList,
+  steppedDown: false,
+  becameLeader: false,
+  committed: emptyList,
+  readsReady: emptyList,
+  readsRefused: emptyList,
+  snapshotsWanted: emptyList,
+  anomalies: emptyList
 })
 
 /**
@@ -80,21 +88,21 @@ export class GroupEffectCollector {
   becameLeader = false
 
   /** Sends a message that remains valid after a crash of this node. */
-  sendNow (to: MemberId, message: ReplicationMessage): void {
+  sendNow(to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message })
   }
 
   /** As `sendNow`, for a heartbeat that should bypass the entries that are still in flight. */
-  sendUrgent (to: MemberId, message: ReplicationMessage): void {
+  sendUrgent(to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message, isUrgent: true })
   }
 
   /** Sends a message once all earlier changes to this replica's log and hard state are durable. */
-  sendAfter (to: MemberId, message: ReplicationMessage): void {
+  sendAfter(to: MemberId, message: ReplicationMessage): void {
     this.after.push({ to, message })
   }
 
-  anomaly (reason: string): void {
+  anomaly(reason: string): void {
     if (this.anomalies.length < ANOMALIES_MAX) this.anomalies.push(reason)
   }
 }

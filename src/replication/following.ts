@@ -32,7 +32,7 @@ export class Following {
   /** The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number in their answers. */
   #round = 0
   /** The refusal to be sent to the leader, if any. */
-  #refusal: { readonly index: LogIndex, readonly hintTerm: Term } | undefined
+  #refusal: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
   /** Whether to answer even if `#matchedIndex` and `#round` are the same as in the last answer. */
   #mustAnswer = false
   /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
@@ -42,33 +42,36 @@ export class Following {
   #answeredRound = 0
 
   /** @param electionMs the time at which this replica campaigns, unless it hears from a leader first */
-  constructor (state: ReplicaState, reads: ForwardedReads, electionMs: number) {
+  constructor(state: ReplicaState, reads: ForwardedReads, electionMs: number) {
     this.#state = state
     this.reads = reads
     this.#electionMs = electionMs
   }
 
-  get leader (): MemberId | undefined {
+  get leader(): MemberId | undefined {
     return this.#leader
   }
 
-  get electionMs (): number {
+  get electionMs(): number {
     return this.#isQuiescent ? Infinity : Math.max(this.#electionMs, this.#state.promisedUntilMs)
   }
 
   /** The time at which this replica last heard from a leader, directly or through heartbeats of the leader's node. -Infinity if it never has. */
-  get contactMs (): number {
+  get contactMs(): number {
     const { leaderContactMs, liveness, partition } = this.#state
-    return this.#isQuiescent && this.#leader !== undefined ? Math.max(leaderContactMs, liveness.heardMs(this.#leader, partition)) : leaderContactMs
+    return this.#isQuiescent && this.#leader !== undefined
+      ? Math.max(leaderContactMs, liveness.heardMs(this.#leader, partition))
+      : leaderContactMs
   }
 
   /**
    * The latest time as of which the applied state is known to be up to date (`Freshness`). In a quiescent group, this time comes from node heartbeats
    * instead of appends.
    */
-  get asOfMs (): number {
+  get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
-    if (this.#isQuiescent && this.#leader !== undefined) freshness.reached(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
+    if (this.#isQuiescent && this.#leader !== undefined)
+      freshness.reached(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
     return freshness.asOfMs(appliedIndex)
   }
 
@@ -76,25 +79,29 @@ export class Following {
    * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A replaced leader notices
    * within an election timeout, so the state is up to date as of one election timeout before the last contact.
    */
-  #quiescentAsOfMs (contactMs: number): number {
+  #quiescentAsOfMs(contactMs: number): number {
     const { appliedIndex, commitIndex, options } = this.#state
     return appliedIndex === commitIndex ? contactMs - options.electionTimeoutMsMax : -Infinity
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return Math.min(this.electionMs, this.reads.repeatMs)
   }
 
   /** Whether a leader was heard recently enough to refuse elections. */
-  get hearsLeader (): boolean {
-    return this.#leader !== undefined && this.#isTrusted && this.#state.nowMs - this.contactMs < this.#state.options.electionTimeoutMsMin
+  get hearsLeader(): boolean {
+    return (
+      this.#leader !== undefined &&
+      this.#isTrusted &&
+      this.#state.nowMs - this.contactMs < this.#state.options.electionTimeoutMsMin
+    )
   }
 
   /**
    * Ends quiescence and tells the leader. The election timer then counts from the last contact with the leader, as if the group had never been
    * quiescent.
    */
-  wake (): void {
+  wake(): void {
     if (!this.#isQuiescent || this.#leader === undefined) return
     const heardMs = this.contactMs
     const contactMs = this.#state.liveness.contactMs(this.#leader, this.#state.partition)
@@ -107,7 +114,7 @@ export class Following {
    * @param heardMs the time at which the leader's node was last heard
    * @param contactMs the send time of this node's newest heartbeat that was echoed by the leader's node
    */
-  woken (heardMs: number, contactMs: number): void {
+  woken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
     // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that case, the leader still counts
@@ -116,27 +123,28 @@ export class Following {
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
     if (heardMs > this.#state.leaderContactMs) this.#state.leaderContactMs = heardMs
-    this.#electionMs = this.#state.leaderContactMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
+    this.#electionMs =
+      this.#state.leaderContactMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
   }
 
   /** Starts a new random election timeout. */
-  resetElectionTimer (): void {
+  resetElectionTimer(): void {
     const { options, random, nowMs } = this.#state
     this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
   }
 
   /** Leaves this election to other candidates. This replica campaigns `ms` later if there is still no leader. */
-  defer (ms: number): void {
+  defer(ms: number): void {
     this.#electionMs = this.#state.nowMs + ms
   }
 
   /** Moves the next campaign to this time, unless it is due earlier anyway. */
-  campaignBy (electionMs: number): void {
+  campaignBy(electionMs: number): void {
     if (electionMs < this.#electionMs) this.#electionMs = electionMs
   }
 
   /** Repeats read requests that may be lost. */
-  repeatIfDue (): void {
+  repeatIfDue(): void {
     if (this.#leader !== undefined && this.#state.nowMs >= this.reads.repeatMs) this.reads.repeat(this.#leader)
   }
 
@@ -144,7 +152,7 @@ export class Following {
    * Records a message from the leader of the current term. Returns false if another member already leads that term, which never happens in a correct
    * group.
    */
-  acceptLeader (leader: MemberId): boolean {
+  acceptLeader(leader: MemberId): boolean {
     if (this.#leader !== undefined && this.#leader !== leader) {
       this.#state.effects.anomaly(`members ${this.#leader} and ${leader} both lead term ${this.#state.term}`)
       return false
@@ -160,14 +168,14 @@ export class Following {
   }
 
   /** To be called on a hint that the leader is lost. This replica campaigns early, and no longer refuses votes because of that leader. */
-  leaderLost (): void {
+  leaderLost(): void {
     this.wake()
     const { promiseEndMs, random, options } = this.#state
     this.#isTrusted = false
     this.campaignBy(promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
   }
 
-  onAppend (message: AppendMessage): void {
+  onAppend(message: AppendMessage): void {
     const outcome = acceptAppend(this.#state, message)
     if (outcome.kind === 'contradiction') this.#state.isContradicted = true
     if (outcome.kind === 'anomaly' || outcome.kind === 'contradiction') {
@@ -175,7 +183,13 @@ export class Following {
       return
     }
     if (message.round > this.#round) this.#round = message.round
-    this.#state.freshness.heard(message.term, message.heardRound, message.commitIndex, message.quorumAgeMs, this.#state.appliedIndex)
+    this.#state.freshness.heard(
+      message.term,
+      message.heardRound,
+      message.commitIndex,
+      message.quorumAgeMs,
+      this.#state.appliedIndex
+    )
     // An append without a quiescence offer wakes this replica. An append from an old round does not, because it may be older than the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
@@ -185,7 +199,8 @@ export class Following {
     }
     // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the leader may have appended entries
     // since.
-    if (message.commitIndex <= outcome.index && message.round === this.#round) this.#offeredSession = message.quiesceSession
+    if (message.commitIndex <= outcome.index && message.round === this.#round)
+      this.#offeredSession = message.quiesceSession
     this.#matched(outcome.index)
     this.#commitConfirmed()
     // A repeated append is answered again, since the first answer may be lost. An empty append that only brings a new commit index needs no answer.
@@ -197,11 +212,11 @@ export class Following {
   }
 
   /** To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers even if nothing else is due. */
-  roomChanged (): void {
+  roomChanged(): void {
     this.#mustAnswer = true
   }
 
-  onReadReply (message: ReadReply): void {
+  onReadReply(message: ReadReply): void {
     this.reads.answered(message.id, message.accepted, message.index)
     if (!message.accepted || message.index <= this.#confirmedIndex) return
     this.#confirmedIndex = message.index
@@ -209,13 +224,13 @@ export class Following {
   }
 
   /** Commits up to the leader's read index, so that the read need not wait for the next append. Never commits past `#matchedIndex`. */
-  #commitConfirmed (): void {
+  #commitConfirmed(): void {
     const index = this.#confirmedIndex < this.#matchedIndex ? this.#confirmedIndex : this.#matchedIndex
     if (!this.#state.installing) this.#state.commitTo(index)
   }
 
   /** A snapshot of the state up to `index` was installed. All entries in it are committed, so every leader's log agrees with it. */
-  installed (index: LogIndex): void {
+  installed(index: LogIndex): void {
     this.#matched(index)
     this.#mustAnswer = true
   }
@@ -224,7 +239,7 @@ export class Following {
    * Records that the log agrees with the leader's up to `index`. The matched index only decreases if a faulty leader has made this replica truncate
    * entries that the same leader sent earlier.
    */
-  #matched (index: LogIndex): void {
+  #matched(index: LogIndex): void {
     if (index > this.#matchedIndex || this.#matchedIndex > this.#state.log.lastIndex) this.#matchedIndex = index
   }
 
@@ -232,7 +247,7 @@ export class Following {
    * Answers the appends that were received since the last call. A new round is answered at once, because reads and check-quorum need the
    * answer and should not wait for a disk. That answer confirms only the entries that are already durable; the rest are confirmed once they are.
    */
-  collect (): void {
+  collect(): void {
     if (this.#leader === undefined) return
     this.reads.ask(this.#leader)
     const { durability, log } = this.#state
@@ -251,20 +266,44 @@ export class Following {
     } else {
       const isEchoed = this.#round > this.#answeredRound && durability.isVoteDurable
       if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))
-      if (!isEchoed || this.#matchedIndex > this.#answeredIndex || this.#mustAnswer) this.#answer(false, true, this.#matchedIndex, toTerm(0))
+      if (!isEchoed || this.#matchedIndex > this.#answeredIndex || this.#mustAnswer)
+        this.#answer(false, true, this.#matchedIndex, toTerm(0))
     }
     this.#answeredIndex = this.#matchedIndex
     this.#answeredRound = this.#round
     this.#mustAnswer = false
   }
 
-  #answer (isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
-    const { effects, partition, term, installing, isContradicted, promiseMs, nowMs, isUnfit, room, isLogFull, freshness } = this.#state
+  #answer(isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
+    const {
+      effects,
+      partition,
+      term,
+      installing,
+      isContradicted,
+      promiseMs,
+      nowMs,
+      isUnfit,
+      room,
+      isLogFull,
+      freshness
+    } = this.#state
     if (this.#leader === undefined) return
     freshness.answered(term, this.#round, nowMs)
     const quiesceSession = isDurable && accepted ? this.#quiesce(index) : 0
     const message = {
-      kind: 'append-reply', partition, term, accepted, index, hintTerm, round: this.#round, snapshotWanted: installing || isContradicted, quiesceSession, promiseMs, unfit: isUnfit, room,
+      kind: 'append-reply',
+      partition,
+      term,
+      accepted,
+      index,
+      hintTerm,
+      round: this.#round,
+      snapshotWanted: installing || isContradicted,
+      quiesceSession,
+      promiseMs,
+      unfit: isUnfit,
+      room,
       logFull: installing && isLogFull
     } as const
     if (isDurable) effects.sendNow(this.#leader, message)
@@ -275,9 +314,16 @@ export class Following {
    * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and committed. Returns the session id to
    * send in the answer, or 0 if this replica stays awake.
    */
-  #quiesce (index: LogIndex): number {
+  #quiesce(index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state
-    if (this.#leader === undefined || this.#offeredSession === 0 || installing || index !== log.lastIndex || index !== commitIndex) return 0
+    if (
+      this.#leader === undefined ||
+      this.#offeredSession === 0 ||
+      installing ||
+      index !== log.lastIndex ||
+      index !== commitIndex
+    )
+      return 0
     this.#isQuiescent = true
     return liveness.acceptQuiescence(this.#leader, this.#offeredSession, partition, term, nowMs)
   }

@@ -17,7 +17,7 @@ export class ForwardedReads {
   #nextRequest: number
   #repeatMs = Infinity
 
-  constructor (state: ReplicaState) {
+  constructor(state: ReplicaState) {
     this.#state = state
     // Request numbers start at a random multiple of 2^16 below 2^48. If the processes before and after a restart send up to 2^16 requests each, their
     // numbers collide with a probability of 2^-32.
@@ -25,21 +25,21 @@ export class ForwardedReads {
   }
 
   /** The time at which unanswered requests are repeated; Infinity if there are none. */
-  get repeatMs (): number {
+  get repeatMs(): number {
     return this.#requests.size > 0 ? this.#repeatMs : Infinity
   }
 
   /** The number of reads not sent yet, plus the number of unanswered requests. */
-  get count (): number {
+  get count(): number {
     return this.#unsentReads.length + this.#requests.size
   }
 
-  add (id: number): void {
+  add(id: number): void {
     this.#unsentReads.push(id)
   }
 
   /** Sends one request for the collected reads. */
-  ask (leader: MemberId): void {
+  ask(leader: MemberId): void {
     if (this.#unsentReads.length === 0 || this.#requests.size >= REQUESTS_MAX) return
     const request = this.#nextRequest++
     if (this.#requests.size === 0) this.#repeatMs = this.#state.nowMs + this.#state.options.heartbeatMs
@@ -48,19 +48,19 @@ export class ForwardedReads {
     this.#send(leader, request)
   }
 
-  repeat (leader: MemberId): void {
+  repeat(leader: MemberId): void {
     this.#repeatMs = this.#state.nowMs + this.#state.options.heartbeatMs
     for (const request of this.#requests.keys()) this.#send(leader, request)
   }
 
-  #send (leader: MemberId, id: number): void {
+  #send(leader: MemberId, id: number): void {
     const { effects, partition, term, durability } = this.#state
     const message = { kind: 'read-request', partition, term, id } as const
     if (durability.isVoteDurable) effects.sendNow(leader, message)
     else effects.sendAfter(leader, message)
   }
 
-  answered (request: number, accepted: boolean, index: LogIndex): void {
+  answered(request: number, accepted: boolean, index: LogIndex): void {
     const ids = this.#requests.get(request)
     if (ids === undefined) return
     this.#requests.delete(request)
@@ -69,7 +69,7 @@ export class ForwardedReads {
   }
 
   /** Refuses all reads, because the leader to which the requests were sent no longer leads. */
-  refuseAll (): void {
+  refuseAll(): void {
     const { readsRefused } = this.#state.effects
     for (const ids of this.#requests.values()) readsRefused.push(...ids)
     readsRefused.push(...this.#unsentReads)

@@ -13,7 +13,7 @@ import type { LogIndex, Term } from '../base/index.js'
 export class Freshness {
   #asOfMs = -Infinity
   /** Once everything up to `index` is applied, the state contains everything that was committed at `asOfMs`. */
-  #next: { readonly index: LogIndex, readonly asOfMs: number } | undefined
+  #next: { readonly index: LogIndex; readonly asOfMs: number } | undefined
   /** The term that the rounds below belong to. */
   #term = 0
   /**
@@ -22,10 +22,10 @@ export class Freshness {
    */
   #answeredRound = 0
   /** A round that this replica has answered, and when. Kept until an append shows that the leader got the answer. Only one is tracked at a time. */
-  #timed: { readonly round: number, readonly atMs: number } | undefined
+  #timed: { readonly round: number; readonly atMs: number } | undefined
 
   /** To be called when this replica answers a round of the leader of `term`. */
-  answered (term: Term, round: number, nowMs: number): void {
+  answered(term: Term, round: number, nowMs: number): void {
     this.#enter(term)
     if (round <= this.#answeredRound) return
     this.#answeredRound = round
@@ -37,7 +37,7 @@ export class Freshness {
    * commit index `index` into the append.
    * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that answer
    */
-  heard (term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
+  heard(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
     this.#enter(term)
     if (this.#timed !== undefined && round >= this.#timed.round) {
       this.#settle(appliedIndex)
@@ -51,7 +51,7 @@ export class Freshness {
     if (round > this.#answeredRound) this.#answeredRound = round
   }
 
-  #enter (term: Term): void {
+  #enter(term: Term): void {
     if (term === this.#term) return
     this.#term = term
     this.#answeredRound = 0
@@ -59,17 +59,17 @@ export class Freshness {
   }
 
   /** Records that the applied state contains everything that was committed at this time. */
-  reached (asOfMs: number): void {
+  reached(asOfMs: number): void {
     if (asOfMs > this.#asOfMs) this.#asOfMs = asOfMs
   }
 
   /** The latest time as of which the state is known to be up to date, or -Infinity if no such time is known yet. */
-  asOfMs (appliedIndex: LogIndex): number {
+  asOfMs(appliedIndex: LogIndex): number {
     this.#settle(appliedIndex)
     return this.#asOfMs
   }
 
-  #settle (appliedIndex: LogIndex): void {
+  #settle(appliedIndex: LogIndex): void {
     if (this.#next === undefined || appliedIndex < this.#next.index) return
     this.reached(this.#next.asOfMs)
     this.#next = undefined

@@ -11,45 +11,45 @@ export class GroupView {
   readonly #state: ReplicaState
   readonly #roles: Roles
 
-  constructor (state: ReplicaState, roles: Roles) {
+  constructor(state: ReplicaState, roles: Roles) {
     this.#state = state
     this.#roles = roles
   }
 
-  get role (): 'leader' | 'follower' | 'candidate' | 'pre-candidate' {
+  get role(): 'leader' | 'follower' | 'candidate' | 'pre-candidate' {
     return this.#roles.current.role
   }
 
-  get term (): Term {
+  get term(): Term {
     return this.#state.term
   }
 
   /** The member this replica voted for in the current term, or undefined if it has not voted. */
-  get vote (): MemberId | undefined {
+  get vote(): MemberId | undefined {
     return this.#state.vote
   }
 
   /** The leader of the current term, or undefined if this replica knows of none. */
-  get leader (): MemberId | undefined {
+  get leader(): MemberId | undefined {
     return this.#roles.current.leader
   }
 
   /** The configuration in force, which is the newest in the log. Each change yields a new object, so callers can compare by identity. */
-  get configuration (): LoggedConfiguration {
+  get configuration(): LoggedConfiguration {
     return this.#state.configurations.current
   }
 
-  get isConfigurationCommitted (): boolean {
+  get isConfigurationCommitted(): boolean {
     return this.#state.configurations.current.index <= this.#state.commitIndex
   }
 
   /** The configuration at `index`, which must not be before the start of the log. Used for a snapshot of the state at that position. */
-  configurationAt (index: LogIndex): LoggedConfiguration {
+  configurationAt(index: LogIndex): LoggedConfiguration {
     return this.#state.configurations.at(index)
   }
 
   /** The committed log position at which the group has removed this replica, or undefined if no removal is known. */
-  get retiredIndex (): LogIndex | undefined {
+  get retiredIndex(): LogIndex | undefined {
     return this.#state.retiredIndex
   }
 
@@ -57,75 +57,75 @@ export class GroupView {
    * Whether this replica may vote and campaign. Its log must first reach a certain index, the vote floor (`GroupBoot.voteFloor`), because an earlier
    * replica of the partition on this node may have acknowledged entries up to that index.
    */
-  get mayVote (): boolean {
+  get mayVote(): boolean {
     return this.#state.mayVote
   }
 
   /** Whether this replica is a voter in the configuration in force. */
-  get isVoter (): boolean {
+  get isVoter(): boolean {
     return this.#state.isVoter
   }
 
   /** Whether this replica is in the configuration in force. */
-  get isMember (): boolean {
+  get isMember(): boolean {
     return isMember(this.#state.configurations.current, this.#state.self)
   }
 
-  get commitIndex (): LogIndex {
+  get commitIndex(): LogIndex {
     return this.#state.commitIndex
   }
 
   /** The last log index that was handed out to be applied (`GroupEffects.committed`), or that an installed snapshot covers. */
-  get appliedIndex (): LogIndex {
+  get appliedIndex(): LogIndex {
     return this.#state.appliedIndex
   }
 
   /** Whether `takeEffects` could hand out committed entries. */
-  get hasUnapplied (): boolean {
+  get hasUnapplied(): boolean {
     return !this.#state.installing && this.#state.appliedIndex < this.#state.commitIndex
   }
 
   /** Entries up to this index are durable on this replica's disk. */
-  get durableIndex (): LogIndex {
+  get durableIndex(): LogIndex {
     return this.#state.durability.durableIndex
   }
 
-  get firstIndex (): LogIndex {
+  get firstIndex(): LogIndex {
     return this.#state.log.firstIndex
   }
 
-  get lastIndex (): LogIndex {
+  get lastIndex(): LogIndex {
     return this.#state.log.lastIndex
   }
 
   /** Bytes of the log kept in memory. */
-  get logBytes (): number {
+  get logBytes(): number {
     return this.#state.log.bytes
   }
 
   /** The term of the entry at a position, or undefined if the position is outside the log. */
-  termAt (index: LogIndex): Term | undefined {
+  termAt(index: LogIndex): Term | undefined {
     return this.#state.log.termAt(index)
   }
 
   /** Whether this replica has no state until a snapshot is installed. */
-  get isInstalling (): boolean {
+  get isInstalling(): boolean {
     return this.#state.installing
   }
 
   /** Number of reads that wait for a read index, or for that index to be applied. A leader's own reads that wait for a quorum are not counted. */
-  get readCount (): number {
+  get readCount(): number {
     return this.#roles.forwarded.count + this.#state.reads.count
   }
 
   /** Whether this replica leads and has committed an entry of its term. From then on, it knows the group's commit index. */
-  get isLeaderReady (): boolean {
+  get isLeaderReady(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.isReady
   }
 
   /** How fresh the applied state is: it is known to contain everything that was committed up to this time. -Infinity if no such time is known. */
-  get asOfMs (): number {
+  get asOfMs(): number {
     const role = this.#roles.current
     const { freshness, appliedIndex } = this.#state
     if (role.role === 'leader' && role.includesEarlierTerms(appliedIndex)) return role.quorumContactMs
@@ -133,14 +133,17 @@ export class GroupView {
   }
 
   /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
-  get lastLeaderContactMs (): number {
+  get lastLeaderContactMs(): number {
     const role = this.#roles.current
     return role.role === 'follower' ? role.contactMs : this.#state.leaderContactMs
   }
 
   /** Followers still need the entries after this position. It is `lastIndex` if they need none. Followers with full disks do not count. */
-  get neededIndex (): LogIndex {
-    const { log: { lastIndex, startIndex }, nowMs } = this.#state
+  get neededIndex(): LogIndex {
+    const {
+      log: { lastIndex, startIndex },
+      nowMs
+    } = this.#state
     const role = this.#roles.current
     let needed = lastIndex
     if (role.role !== 'leader') return needed
@@ -152,23 +155,33 @@ export class GroupView {
   }
 
   /** The follower that determines `neededIndex`, or undefined if no follower needs any entry. */
-  get neededBy (): MemberId | undefined {
-    const { log: { startIndex, lastIndex }, nowMs } = this.#state
+  get neededBy(): MemberId | undefined {
+    const {
+      log: { startIndex, lastIndex },
+      nowMs
+    } = this.#state
     const role = this.#roles.current
     const { neededIndex } = this
-    return role.role !== 'leader' || neededIndex === lastIndex ? undefined : [...role.followers].find((follower) => follower.neededFrom(startIndex, nowMs) === neededIndex)?.member
+    return role.role !== 'leader' || neededIndex === lastIndex
+      ? undefined
+      : [...role.followers].find((follower) => follower.neededFrom(startIndex, nowMs) === neededIndex)?.member
   }
 
   /** Whether a follower that has answered within an election timeout still needs entries up to `index`. */
-  isNeededByAnswering (index: LogIndex): boolean {
-    const { log: { startIndex }, nowMs } = this.#state
+  isNeededByAnswering(index: LogIndex): boolean {
+    const {
+      log: { startIndex },
+      nowMs
+    } = this.#state
     const role = this.#roles.current
     if (role.role !== 'leader') return false
-    return [...role.followers].some((follower) => !follower.isUnreachable(nowMs) && (follower.neededFrom(startIndex, nowMs) ?? index) < index)
+    return [...role.followers].some(
+      (follower) => !follower.isUnreachable(nowMs) && (follower.neededFrom(startIndex, nowMs) ?? index) < index
+    )
   }
 
   /** The members, including this one, whose disks this leader knows to be nearly full. Empty if this replica does not lead. */
-  get fullMembers (): readonly MemberId[] {
+  get fullMembers(): readonly MemberId[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
     const full = [...role.followers].filter(({ room }) => room !== 'ample').map(({ member }) => member)
@@ -176,31 +189,33 @@ export class GroupView {
   }
 
   /** Whether a leader's log contradicted entries that are committed here. In this case, one of the two logs will be lost. */
-  get isContradicted (): boolean {
+  get isContradicted(): boolean {
     return this.#state.isContradicted
   }
 
   /** Whether this leader knows of a member that has lost its log or its votes. */
-  get isAnyLogLost (): boolean {
+  get isAnyLogLost(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.isAnyLogLost
   }
 
   /** What this leader knows of its followers. Empty if this replica does not lead. */
-  get followers (): readonly FollowerView[] {
+  get followers(): readonly FollowerView[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
     const { learners } = this.#state
-    return [...role.followers].map((progress) => followerView(progress, learners.includes(progress.member), role.isCaughtUp(progress)))
+    return [...role.followers].map((progress) =>
+      followerView(progress, learners.includes(progress.member), role.isCaughtUp(progress))
+    )
   }
 
   /** Whether this replica leads and is handing leadership over. It then accepts no proposals. */
-  get isHandingOver (): boolean {
+  get isHandingOver(): boolean {
     return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
   }
 
   /** Whether this replica leads, and both it and a quorum have enough disk space for new values. Deletions are always allowed. */
-  get hasRoom (): boolean {
+  get hasRoom(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.hasRoom
   }
@@ -209,13 +224,13 @@ export class GroupView {
    * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a quorum. Clients' writes must
    * then be refused.
    */
-  get needsFullLog (): boolean {
+  get needsFullLog(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.needsFullLog
   }
 
   /** Whether this leader is sending a snapshot to a follower, which will need the log entries after the snapshot. */
-  get isSendingSnapshot (): boolean {
+  get isSendingSnapshot(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.isSendingSnapshot
   }
@@ -224,7 +239,7 @@ export class GroupView {
    * Whether a snapshot received from the leader agrees with the entries that have been committed here by now. The two can only disagree if the
    * leader is faulty.
    */
-  agreesWith ({ lastIndex, lastTerm }: SnapshotPosition): boolean {
+  agreesWith({ lastIndex, lastTerm }: SnapshotPosition): boolean {
     return lastIndex > this.#state.commitIndex || this.#state.log.has(lastIndex, lastTerm)
   }
 }

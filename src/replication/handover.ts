@@ -45,12 +45,12 @@ export class Handover {
   #seen = { index: toLogIndex(0), atMs: -Infinity }
   #hasSentTimeoutNow = false
 
-  constructor (state: ReplicaState, followers: ReadonlyMap<MemberId, Progress>) {
+  constructor(state: ReplicaState, followers: ReadonlyMap<MemberId, Progress>) {
     this.#state = state
     this.#followers = followers
   }
 
-  get isUnderWay (): boolean {
+  get isUnderWay(): boolean {
     return this.#transfer !== undefined
   }
 
@@ -58,12 +58,12 @@ export class Handover {
    * Whether this leader has ever told a voter to campaign. The message may arrive at any later time, and the others may then elect that voter even
    * though they still hear from this leader.
    */
-  get hasSentTimeoutNow (): boolean {
+  get hasSentTimeoutNow(): boolean {
     return this.#hasSentTimeoutNow
   }
 
   /** Whether leadership is to move to another voter, now or soon. */
-  get isPending (): boolean {
+  get isPending(): boolean {
     return this.#transfer !== undefined || this.returnMs <= this.#state.nowMs
   }
 
@@ -72,14 +72,20 @@ export class Handover {
    * Infinity if no return is planned, for example because the preferred voter is unreachable. Quiescence does not prevent a later return, because
    * even a quiescent leader notices when that voter can be reached again.
    */
-  get returnMs (): number {
+  get returnMs(): number {
     const { preferred, voters, nowMs, returnDelay } = this.#state
     const successor = preferred === undefined ? undefined : this.#followers.get(preferred)
-    if (successor === undefined || !voters.includes(successor.member) || successor.isUnreachable(nowMs) || successor.isUnfit) return Infinity
+    if (
+      successor === undefined ||
+      !voters.includes(successor.member) ||
+      successor.isUnreachable(nowMs) ||
+      successor.isUnfit
+    )
+      return Infinity
     return returnDelay.endMs(successor.member)
   }
 
-  get deadlineMs (): number {
+  get deadlineMs(): number {
     return this.#transfer?.deadlineMs ?? Infinity
   }
 
@@ -87,7 +93,7 @@ export class Handover {
    * Begins a handover to the voter `to`. A node that is stopping passes undefined, which selects the voter with the most complete log.
    * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not stopping
    */
-  begin (to: MemberId | undefined, reason: Transfer['reason'] = 'requested'): boolean {
+  begin(to: MemberId | undefined, reason: Transfer['reason'] = 'requested'): boolean {
     if (to === undefined && this.#transfer !== undefined) return true
     const target = to === undefined ? this.mostCompleteVoter() : this.#followers.get(to)
     if (target === undefined || !this.#state.voters.includes(target.member)) return false
@@ -102,7 +108,7 @@ export class Handover {
    * Hands over from an unfit node, if the other voters that are fit form a quorum. To count as fit, a voter must have stored everything that was in
    * the log at the previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
    */
-  handOverIfUnfit (): boolean {
+  handOverIfUnfit(): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
     const { index, atMs } = this.#seen
     this.#seen = { index: log.lastIndex, atMs: nowMs }
@@ -112,21 +118,28 @@ export class Handover {
       return progress?.isFitToLead(nowMs) === true && progress.matchIndex >= index
     })
     // Different partitions of this node choose different successors, so that no single node takes over all these partitions.
-    return able.length >= voters.quorumCount && this.begin(able[(partition + this.#unfitHandoversFailed) % able.length], 'unfit')
+    return (
+      able.length >= voters.quorumCount &&
+      this.begin(able[(partition + this.#unfitHandoversFailed) % able.length], 'unfit')
+    )
   }
 
   /** The voter with the most complete log, apart from this leader. An unfit voter is only returned if all are unfit. */
-  mostCompleteVoter (): Progress | undefined {
+  mostCompleteVoter(): Progress | undefined {
     let best: Progress | undefined
     for (const progress of this.#followers.values()) {
       if (!this.#state.voters.includes(progress.member) || !progress.isFollowing(this.#state.nowMs)) continue
-      if (best === undefined || (progress.isUnfit === best.isUnfit ? progress.matchIndex > best.matchIndex : best.isUnfit)) best = progress
+      if (
+        best === undefined ||
+        (progress.isUnfit === best.isUnfit ? progress.matchIndex > best.matchIndex : best.isUnfit)
+      )
+        best = progress
     }
     return best
   }
 
   /** Gives up a handover that has taken too long. No proposals were accepted during the attempt, so the next attempt must not follow soon. */
-  giveUpIfDue (): void {
+  giveUpIfDue(): void {
     const { nowMs, options, self } = this.#state
     if (this.#transfer === undefined || nowMs < this.#transfer.deadlineMs) return
     if (this.#transfer.reason === 'return') {
@@ -139,7 +152,7 @@ export class Handover {
   }
 
   /** To be called at every heartbeat once this leader has committed an entry of its term. */
-  onHeartbeat (): void {
+  onHeartbeat(): void {
     if (this.#transfer !== undefined) this.#transfer.isDue = true
     const { nowMs, options, commitIndex, isStopping, voters, returnDelay } = this.#state
     const preferred = this.#state.preferred === undefined ? undefined : this.#followers.get(this.#state.preferred)
@@ -151,14 +164,20 @@ export class Handover {
     if (!isCaughtUp) this.#caughtUpSinceMs = Infinity
     else if (this.#caughtUpSinceMs === Infinity) this.#caughtUpSinceMs = nowMs
     if (preferred.isUnreachable(nowMs)) returnDelay.unreachable(preferred.member, nowMs)
-    if (isStopping || this.#transfer !== undefined || nowMs < returnDelay.endMs(preferred.member) || this.#isFillingLearner) return
+    if (
+      isStopping ||
+      this.#transfer !== undefined ||
+      nowMs < returnDelay.endMs(preferred.member) ||
+      this.#isFillingLearner
+    )
+      return
     if (nowMs - this.#caughtUpSinceMs < options.transferBackAfterMs) return
     this.begin(preferred.member, 'return')
     this.#state.leaderKnown(preferred.member)
   }
 
   /** Whether this leader is sending a learner its initial copy of the state. Another leader would have to start again from the beginning. */
-  get #isFillingLearner (): boolean {
+  get #isFillingLearner(): boolean {
     const { learners, nowMs } = this.#state
     return learners.some((member) => {
       const progress = this.#followers.get(member)
@@ -167,10 +186,11 @@ export class Handover {
   }
 
   /** Tells the target to campaign once it has the whole log. */
-  collect (): void {
+  collect(): void {
     const { effects, log, partition, term } = this.#state
     const transfer = this.#transfer
-    if (transfer === undefined || !transfer.isDue || this.#followers.get(transfer.to)?.matchIndex !== log.lastIndex) return
+    if (transfer === undefined || !transfer.isDue || this.#followers.get(transfer.to)?.matchIndex !== log.lastIndex)
+      return
     transfer.isDue = false
     this.#hasSentTimeoutNow = true
     effects.sendNow(transfer.to, { kind: 'timeout-now', partition, term })

@@ -9,23 +9,23 @@ export class InflightWindow {
   #count = 0
   #bytes = 0
 
-  constructor (appendsMax: number) {
+  constructor(appendsMax: number) {
     this.#appendsMax = appendsMax
   }
 
-  get count (): number {
+  get count(): number {
     return this.#count
   }
 
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.#count >= this.#appendsMax
   }
 
-  add (lastIndex: LogIndex, bytes: number): void {
+  add(lastIndex: LogIndex, bytes: number): void {
     const slot = (this.#head + this.#count) % this.#appendsMax
     this.#lastIndexes[slot] = lastIndex
     this.#sizes[slot] = bytes
@@ -34,7 +34,7 @@ export class InflightWindow {
   }
 
   /** Removes the appends whose entries all have an index of at most `index`, because the follower has confirmed them. */
-  freeUpTo (index: LogIndex): void {
+  freeUpTo(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndexes[this.#head] as LogIndex) <= index) {
       this.#bytes -= this.#sizes[this.#head] as number
       this.#head = (this.#head + 1) % this.#appendsMax
@@ -42,7 +42,7 @@ export class InflightWindow {
     }
   }
 
-  clear (): void {
+  clear(): void {
     this.#head = 0
     this.#count = 0
     this.#bytes = 0

@@ -22,7 +22,7 @@ interface Batch {
   /** The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been committed by then. */
   index: LogIndex | undefined
   readonly ids: number[]
-  readonly requests: Array<{ readonly from: MemberId, readonly id: number }>
+  readonly requests: Array<{ readonly from: MemberId; readonly id: number }>
 }
 
 /**
@@ -38,33 +38,36 @@ export class LeaderReads {
   /** Whether the collected reads have waited for `GATHER_MS`. */
   #isDue = false
 
-  constructor (state: ReplicaState) {
+  constructor(state: ReplicaState) {
     this.#state = state
   }
 
   /** Whether a new round must begin, because there are reads that came after the last round had begun. */
-  get needsRound (): boolean {
-    return this.#newest?.round === Infinity && (this.#batches.length === 1 || this.#isDue || this.#state.nowMs >= this.#beganMs + GATHER_MS)
+  get needsRound(): boolean {
+    return (
+      this.#newest?.round === Infinity &&
+      (this.#batches.length === 1 || this.#isDue || this.#state.nowMs >= this.#beganMs + GATHER_MS)
+    )
   }
 
   /** When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or their round is already due. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity
   }
 
-  tick (): void {
+  tick(): void {
     if (this.#state.nowMs >= this.nextDeadlineMs) this.#isDue = true
   }
 
-  get isWaiting (): boolean {
+  get isWaiting(): boolean {
     return this.#batches.length > 0
   }
 
-  get #newest (): Batch | undefined {
+  get #newest(): Batch | undefined {
     return this.#batches.at(-1)
   }
 
-  #join (isReady: boolean): Batch {
+  #join(isReady: boolean): Batch {
     let batch = this.#newest
     if (batch === undefined || (batch.round !== Infinity && this.#batches.length < BATCHES_MAX)) {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
@@ -76,17 +79,17 @@ export class LeaderReads {
     return batch
   }
 
-  add (id: number, isReady: boolean): void {
+  add(id: number, isReady: boolean): void {
     this.#join(isReady).ids.push(id)
   }
 
-  addRequest (from: MemberId, id: number, isReady: boolean): void {
+  addRequest(from: MemberId, id: number, isReady: boolean): void {
     if (this.#requestCount >= FOLLOWER_REQUESTS_MAX) return
     this.#requestCount++
     this.#join(isReady).requests.push({ from, id })
   }
 
-  roundBegan (round: number): void {
+  roundBegan(round: number): void {
     const batch = this.#newest
     if (batch?.round !== Infinity) return
     batch.round = round
@@ -99,7 +102,7 @@ export class LeaderReads {
    * @param round the answered round, or Infinity if the leader has a lease and needs no round
    * @returns whether this confirms any read
    */
-  confirm (round: number): boolean {
+  confirm(round: number): boolean {
     let count = 0
     for (const batch of this.#batches) {
       if (batch.round > round) break
@@ -110,7 +113,7 @@ export class LeaderReads {
     return count > 0
   }
 
-  #confirmed ({ index, ids, requests }: Batch): void {
+  #confirmed({ index, ids, requests }: Batch): void {
     const { reads, effects, partition, term, commitIndex } = this.#state
     const readIndex = index ?? toLogIndex(commitIndex)
     reads.add(readIndex, ids)
@@ -124,7 +127,7 @@ export class LeaderReads {
    * To be called when the leadership ends. Refuses this replica's own reads. Followers need no answer, because they notice the change of leader
    * themselves.
    */
-  refuseAll (): void {
+  refuseAll(): void {
     for (const { ids } of this.#batches) this.#state.effects.readsRefused.push(...ids)
     this.#batches = []
     this.#requestCount = 0

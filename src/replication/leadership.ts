@@ -48,7 +48,7 @@ export class Leadership {
   readonly #termStartIndex: LogIndex
   #uncommittedBytes = 0
   /** Removed members, with the index of their removal and their last match index. Each gets a removal notice once its removal is committed. */
-  readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex, readonly matchIndex: LogIndex }>()
+  readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex; readonly matchIndex: LogIndex }>()
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
   /** When the next heartbeat is due. While the group is quiescent (no heartbeats): when to hand over to the preferred leader, or Infinity. */
@@ -66,7 +66,7 @@ export class Leadership {
   /** Whether every follower must be sent an append, because a heartbeat is due, or the quickest followers have not confirmed the waiting reads. */
   #mustSend = true
 
-  constructor (state: ReplicaState) {
+  constructor(state: ReplicaState) {
     const { options, log, nowMs } = state
     this.#state = state
     this.reads = new LeaderReads(state)
@@ -76,51 +76,63 @@ export class Leadership {
     this.#room = new FollowersRoom(state, this.#progress)
     this.handover = new Handover(state, this.#progress)
     this.#updateFollowers()
-    for (let index = state.commitIndex + 1; index <= log.lastIndex; index++) this.#uncommittedBytes += entryBytes(log.entryAt(toLogIndex(index)))
+    for (let index = state.commitIndex + 1; index <= log.lastIndex; index++)
+      this.#uncommittedBytes += entryBytes(log.entryAt(toLogIndex(index)))
     this.#termStartIndex = this.#append('noop', noPayload)
     this.#rounds.beginTimed(nowMs)
     this.#nextHeartbeatMs = this.#nextBeat()
     this.#checkQuorum = new CheckQuorum(options, nowMs)
   }
 
-  get leader (): MemberId {
+  get leader(): MemberId {
     return this.#state.self
   }
 
   /** Whether an entry of this term is committed. From then on this leader knows which entries are committed. */
-  get isReady (): boolean {
+  get isReady(): boolean {
     return this.#state.commitIndex >= this.#termStartIndex
   }
 
   /** Whether a state applied up to `appliedIndex` contains everything that earlier leaders committed. */
-  includesEarlierTerms (appliedIndex: LogIndex): boolean {
+  includesEarlierTerms(appliedIndex: LogIndex): boolean {
     return appliedIndex >= this.#termStartIndex
   }
 
-  get followers (): Iterable<Progress> {
+  get followers(): Iterable<Progress> {
     this.#readLiveness()
     return this.#progress.values()
   }
 
-  get nextDeadlineMs (): number {
-    return Math.min(this.#nextHeartbeatMs, this.#commitNoticeMs, this.#deferredEntriesMs, this.#askAllMs, this.reads.nextDeadlineMs, this.handover.deadlineMs)
+  get nextDeadlineMs(): number {
+    return Math.min(
+      this.#nextHeartbeatMs,
+      this.#commitNoticeMs,
+      this.#deferredEntriesMs,
+      this.#askAllMs,
+      this.reads.nextDeadlineMs,
+      this.handover.deadlineMs
+    )
   }
 
   /** The time at which a quorum last followed this leader, or Infinity if this replica alone is a quorum. */
-  get quorumContactMs (): number {
+  get quorumContactMs(): number {
     this.#readLiveness()
     return this.#state.voters.quorumValue(this.#contactOf)
   }
 
-  get #hasFreshQuorum (): boolean {
+  get #hasFreshQuorum(): boolean {
     const { nowMs, options } = this.#state
     return nowMs - this.quorumContactMs < options.electionTimeoutMsMin
   }
 
   /** Whether this leader has heard from a quorum recently enough to remain the leader, and to refuse elections. */
-  get hearsLeader (): boolean {
+  get hearsLeader(): boolean {
     const { nowMs, voters } = this.#state
-    return this.#checkQuorum.mayLead(nowMs) || this.#hasFreshQuorum || this.#checkQuorum.mayLeadQuiescent(voters.quorumValue(this.#heardOf), this.quorumContactMs, nowMs)
+    return (
+      this.#checkQuorum.mayLead(nowMs) ||
+      this.#hasFreshQuorum ||
+      this.#checkQuorum.mayLeadQuiescent(voters.quorumValue(this.#heardOf), this.quorumContactMs, nowMs)
+    )
   }
 
   /**
@@ -128,9 +140,13 @@ export class Leadership {
    * another leader, and the promises must still be valid on every clock within the configured drift. The lease ends once this leader has told
    * a member to campaign, because that member may be elected in spite of the promises.
    */
-  get #isLeased (): boolean {
+  get #isLeased(): boolean {
     const { options, nowMs, voters } = this.#state
-    return options.clockDriftPercentMax > 0 && !this.handover.hasSentTimeoutNow && nowMs < voters.quorumValue(this.#promiseOf)
+    return (
+      options.clockDriftPercentMax > 0 &&
+      !this.handover.hasSentTimeoutNow &&
+      nowMs < voters.quorumValue(this.#promiseOf)
+    )
   }
 
   readonly #contactOf = (member: MemberId): number => this.#progress.get(member)?.contactMs ?? Infinity
@@ -138,51 +154,58 @@ export class Leadership {
   readonly #promiseOf = (member: MemberId): number => this.#progress.get(member)?.promisedUntilMs ?? Infinity
   readonly #roundOf = (member: MemberId): number => this.#progress.get(member)?.echoedRound ?? this.#rounds.newest
   /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
-  readonly #matchOf = (member: MemberId): number => this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
+  readonly #matchOf = (member: MemberId): number =>
+    this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
 
   /** Whether this leader and a quorum have enough disk space to accept all writes, not just deletions. */
-  get hasRoom (): boolean {
+  get hasRoom(): boolean {
     if (this.#room.isAnyShort) this.#readLiveness()
     return this.#room.isAmple
   }
 
   /** Whether no quorum can be formed without a follower whose log has reached its size limit (`FollowersRoom.needsFullLog`). */
-  get needsFullLog (): boolean {
+  get needsFullLog(): boolean {
     return this.#room.needsFullLog
   }
 
   /** Updates what is known of quiescent followers. They send no answers; instead, their nodes exchange heartbeats with this node (`NodeLiveness`). */
-  #readLiveness (): void {
+  #readLiveness(): void {
     const { liveness, partition } = this.#state
     for (const progress of this.#progress.values()) {
-      if (progress.isQuiescent) progress.heardByNodeHeartbeat(liveness.heardMs(progress.member, partition), liveness.contactMs(progress.member, partition))
+      if (progress.isQuiescent)
+        progress.heardByNodeHeartbeat(
+          liveness.heardMs(progress.member, partition),
+          liveness.contactMs(progress.member, partition)
+        )
     }
   }
 
   /** Whether every reachable follower has the whole log, all of it is committed, and no handover is pending. */
-  get #isIdle (): boolean {
+  get #isIdle(): boolean {
     const { log, commitIndex, nowMs } = this.#state
     if (!this.isReady || commitIndex !== log.lastIndex || this.handover.isPending) return false
     for (const progress of this.#progress.values()) {
-      if (!progress.isUnreachable(nowMs) && (progress.matchIndex !== log.lastIndex || !progress.isFollowing(nowMs))) return false
+      if (!progress.isUnreachable(nowMs) && (progress.matchIndex !== log.lastIndex || !progress.isFollowing(nowMs)))
+        return false
     }
     return true
   }
 
   /** Offers quiescence to the followers, or wakes them if there is work. Returns whether all reachable followers are quiescent. */
-  #tryQuiesce (): boolean {
+  #tryQuiesce(): boolean {
     if (!this.#isIdle) {
       this.wake()
       return false
     }
     this.#sender.offersQuiescence = true
     if (this.reads.isWaiting || !this.#hasFreshQuorum) return false
-    for (const progress of this.#progress.values()) if (!progress.isQuiescent && !progress.isUnreachable(this.#state.nowMs)) return false
+    for (const progress of this.#progress.values())
+      if (!progress.isQuiescent && !progress.isUnreachable(this.#state.nowMs)) return false
     return true
   }
 
   /** Ends quiescence: there is work, or this leadership ends. */
-  wake (): void {
+  wake(): void {
     if (!this.#sender.offersQuiescence) return
     this.#sender.offersQuiescence = false
     this.#readLiveness()
@@ -193,17 +216,17 @@ export class Leadership {
     this.scheduleHeartbeat()
   }
 
-  scheduleHeartbeat (): void {
+  scheduleHeartbeat(): void {
     this.#nextHeartbeatMs = Math.min(this.#nextHeartbeatMs, this.#nextBeat())
   }
 
-  memberConnected (member: MemberId): void {
+  memberConnected(member: MemberId): void {
     this.#progress.get(member)?.snapshots.retry()
     this.followerWoken(member)
   }
 
   /** To be called when a follower is no longer quiescent, or its node's heartbeats no longer confirm that it follows this leader. */
-  followerWoken (member: MemberId, heardMs = -Infinity, contactMs = -Infinity): void {
+  followerWoken(member: MemberId, heardMs = -Infinity, contactMs = -Infinity): void {
     const progress = this.#progress.get(member)
     if (progress === undefined) return
     progress.heardByNodeHeartbeat(heardMs, contactMs)
@@ -212,12 +235,15 @@ export class Leadership {
   }
 
   /** Heartbeats fall on multiples of the interval, so that all groups of a node send theirs in one pass of the main loop and share frames. */
-  #nextBeat (): number {
-    const { nowMs, options: { heartbeatMs } } = this.#state
+  #nextBeat(): number {
+    const {
+      nowMs,
+      options: { heartbeatMs }
+    } = this.#state
     return (Math.floor(nowMs / heartbeatMs) + 1) * heartbeatMs
   }
 
-  #append (kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex {
+  #append(kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex {
     const { log, term } = this.#state
     const entry = { term, index: toLogIndex(log.lastIndex + 1), kind, payload }
     this.#state.append(entry)
@@ -227,12 +253,13 @@ export class Leadership {
   }
 
   /** Adds and removes followers to match the current Raft configuration: every voter and learner except this leader. */
-  #updateFollowers (): void {
+  #updateFollowers(): void {
     const { voters, learners, self, options, log, nowMs, configurations } = this.#state
     const members = [...voters.others, ...learners.filter((member) => member !== self)]
     for (const member of members) {
       this.#removedMembers.delete(member)
-      if (!this.#progress.has(member)) this.#progress.set(member, new Progress(member, options, toLogIndex(log.lastIndex + 1), nowMs))
+      if (!this.#progress.has(member))
+        this.#progress.set(member, new Progress(member, options, toLogIndex(log.lastIndex + 1), nowMs))
     }
     for (const [member, { matchIndex }] of this.#progress) {
       if (members.includes(member)) continue
@@ -247,32 +274,42 @@ export class Leadership {
    * members that will never be reachable. If the previous configuration seems to have a quorum, it is appended again (DESIGN.md, "Membership
    * changes"). No follower gets this entry before it is durable here.
    */
-  #revertConfiguration (): void {
-    const { configurations: { current }, configurations, commitIndex, log, term, self, nowMs, options } = this.#state
+  #revertConfiguration(): void {
+    const {
+      configurations: { current },
+      configurations,
+      commitIndex,
+      log,
+      term,
+      self,
+      nowMs,
+      options
+    } = this.#state
     const { voters, learners } = configurations.at(commitIndex)
     if (this.handover.isUnderWay || log.termAt(current.index) !== term || hasSameVoters(current.voters, voters)) return
     const contactMs = new VoterSet(voters, self).quorumValue(this.#contactOf)
-    if (nowMs - contactMs < options.electionTimeoutMsMin) this.#append('configuration', encodeConfiguration({ voters, learners }))
+    if (nowMs - contactMs < options.electionTimeoutMsMin)
+      this.#append('configuration', encodeConfiguration({ voters, learners }))
   }
 
   /** Whether this leader has to step down, because it is not a voter in the newest configuration, and this configuration is committed. */
-  get isRemoved (): boolean {
+  get isRemoved(): boolean {
     const { configurations, commitIndex, self } = this.#state
     return configurations.current.index <= commitIndex && !isVoter(configurations.current, self)
   }
 
   /** Whether a member's log is durable up to `index`. */
-  hasConfirmed (member: MemberId, index: LogIndex): boolean {
+  hasConfirmed(member: MemberId, index: LogIndex): boolean {
     return (this.#progress.get(member)?.matchIndex ?? -1) >= index
   }
 
   /** Whether a member answers, and has all entries that were committed at the last heartbeat. */
-  isCaughtUp (progress: Progress): boolean {
+  isCaughtUp(progress: Progress): boolean {
     return progress.isFollowing(this.#state.nowMs) && progress.matchIndex >= this.#previousCommitIndex
   }
 
   /** Returns the new entry's index, or undefined if too many bytes are uncommitted. */
-  propose (kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex | undefined {
+  propose(kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex | undefined {
     assert(!this.handover.isUnderWay, 'a leader that hands over takes no proposals')
     this.wake()
     const { uncommittedBytesMax } = this.#state.options
@@ -282,7 +319,7 @@ export class Leadership {
     return index
   }
 
-  onAppendReply (from: MemberId, reply: AppendReply): void {
+  onAppendReply(from: MemberId, reply: AppendReply): void {
     const progress = this.#progress.get(from)
     const { log, effects, nowMs, learners, liveness, partition, options } = this.#state
     if (progress === undefined) return
@@ -304,10 +341,16 @@ export class Leadership {
       progress.contactMs = Math.max(progress.contactMs, beganMs)
       // The follower's promise to elect no other leader runs from when it received the round. The round began before that, so `beganMs` is safe.
       progress.promisedUntilMs = Math.max(progress.promisedUntilMs, beganMs + leaseMsOf(reply.promiseMs, options))
-      if (this.#rounds.isTimed(reply.round)) this.#state.windows.of(from, options.inflightBytesMax, nowMs).adapt(progress.repliedAfter(nowMs - beganMs), beganMs, nowMs)
+      if (this.#rounds.isTimed(reply.round))
+        this.#state.windows
+          .of(from, options.inflightBytesMax, nowMs)
+          .adapt(progress.repliedAfter(nowMs - beganMs), beganMs, nowMs)
     }
     if (reply.round === progress.echoedRound) {
-      progress.isQuiescent = this.#sender.offersQuiescence && reply.quiesceSession !== 0 && liveness.quiescenceAccepted(from, reply.quiesceSession, partition, nowMs)
+      progress.isQuiescent =
+        this.#sender.offersQuiescence &&
+        reply.quiesceSession !== 0 &&
+        liveness.quiescenceAccepted(from, reply.quiesceSession, partition, nowMs)
       if (!progress.isQuiescent) this.scheduleHeartbeat()
     }
     if (!reply.accepted) {
@@ -329,26 +372,30 @@ export class Leadership {
    * voters. So this leader sends them the whole log again, and they remain voters. That is safe for two reasons: this leader has everything that was
    * committed, and no voter can be in a newer term while all of them answer this leader.
    */
-  get #mustRestoreVoters (): boolean {
+  get #mustRestoreVoters(): boolean {
     const { voters, nowMs } = this.#state
     const isReachable = (member: MemberId): boolean => this.#progress.get(member)?.isUnreachable(nowMs) === false
-    return this.isReady && voters.quorumValue((member) => this.#progress.get(member)?.hasLostLog === true ? 0 : 1) === 0 && voters.others.every(isReachable)
+    return (
+      this.isReady &&
+      voters.quorumValue((member) => (this.#progress.get(member)?.hasLostLog === true ? 0 : 1)) === 0 &&
+      voters.others.every(isReachable)
+    )
   }
 
   /** A member reports that its log or its votes are damaged. It has to be removed from the group. */
-  onLost (from: MemberId): void {
+  onLost(from: MemberId): void {
     const progress = this.#progress.get(from)
     if (progress !== undefined) progress.hasLostLog = true
   }
 
   /** Whether the log or the votes of any member are damaged. */
-  get isAnyLogLost (): boolean {
+  get isAnyLogLost(): boolean {
     for (const { hasLostLog } of this.#progress.values()) if (hasLostLog) return true
     return false
   }
 
   /** Commits the entries that a quorum has, if the last one is of this term. An older entry might still be overwritten (Raft paper, figure 8). */
-  advanceCommit (): void {
+  advanceCommit(): void {
     const { voters, log, term, commitIndex } = this.#state
     const index = toLogIndex(voters.quorumValue(this.#matchOf))
     if (index <= commitIndex || log.termAt(index) !== term) return
@@ -361,35 +408,35 @@ export class Leadership {
     }
   }
 
-  read (id: number): void {
+  read(id: number): void {
     this.reads.add(id, this.isReady)
   }
 
-  onReadRequest (from: MemberId, request: ReadRequest): void {
+  onReadRequest(from: MemberId, request: ReadRequest): void {
     this.#thriftyQuorum.hurry()
     this.reads.addRequest(from, request.id, this.isReady)
   }
 
   /** Starts a handover. See `Handover.begin`. */
-  handOver (to: MemberId | undefined): boolean {
+  handOver(to: MemberId | undefined): boolean {
     this.#readLiveness()
     this.scheduleHeartbeat()
     return this.handover.begin(to)
   }
 
   /** To be called if this node is unfit (its disk or event loop is too slow). Hands over if the other voters on fit nodes form a quorum. */
-  handOverIfUnfit (): void {
+  handOverIfUnfit(): void {
     this.#readLiveness()
     if (this.isReady && this.handover.handOverIfUnfit()) this.scheduleHeartbeat()
   }
 
   /** To be called when the connection to a follower closed, because messages under way are then lost. */
-  memberDisconnected (member: MemberId): void {
+  memberDisconnected(member: MemberId): void {
     this.#progress.get(member)?.probeAgain()
     this.followerWoken(member)
   }
 
-  snapshotSent (to: MemberId, ok: boolean): void {
+  snapshotSent(to: MemberId, ok: boolean): void {
     const progress = this.#progress.get(to)
     if (progress === undefined) return
     const failure = progress.room === 'ample' ? 'failed' : 'no-room'
@@ -397,18 +444,18 @@ export class Leadership {
   }
 
   /** Whether a snapshot is being sent to some follower, which will need the log entries after the snapshot. */
-  get isSendingSnapshot (): boolean {
+  get isSendingSnapshot(): boolean {
     for (const { snapshots } of this.#progress.values()) if (snapshots.needsLog(this.#state.nowMs)) return true
     return false
   }
 
   /** To be called when the state machine's data has become much smaller. Snapshots that failed may now fit on the followers' disks. */
-  stateShrank (): void {
+  stateShrank(): void {
     for (const { snapshots } of this.#progress.values()) snapshots.retry()
   }
 
   /** Acts on deadlines that have passed. Returns false if this leader must step down, because no quorum follows it any more. */
-  tick (): boolean {
+  tick(): boolean {
     const { nowMs } = this.#state
     this.handover.giveUpIfDue()
     this.reads.tick()
@@ -441,12 +488,14 @@ export class Leadership {
     this.#mustSendToAwake = [...this.#progress.values()].some(({ isQuiescent }) => !isQuiescent)
     // A new round is needed, because a follower answers each round only once, and its last answer may have been lost.
     if (this.#mustSendToAwake) this.#rounds.beginTimed(nowMs)
-    this.#nextHeartbeatMs = this.#mustSendToAwake ? this.#nextBeat() + UNREACHABLE_BEATS * this.#state.options.heartbeatMs : this.handover.returnMs
+    this.#nextHeartbeatMs = this.#mustSendToAwake
+      ? this.#nextBeat() + UNREACHABLE_BEATS * this.#state.options.heartbeatMs
+      : this.handover.returnMs
     return true
   }
 
   /** Sends what is due, and confirms reads. */
-  collect (): void {
+  collect(): void {
     const { effects, log, nowMs, options } = this.#state
     this.#confirmReads()
     const mustAsk = this.reads.needsRound
@@ -481,7 +530,9 @@ export class Leadership {
         effects.snapshotsWanted.push(progress.member)
       }
     }
-    this.#commitNoticeMs = isNoticePending ? Math.min(this.#commitNoticeMs, nowMs + options.heartbeatMs / NOTICES_PER_BEAT) : Infinity
+    this.#commitNoticeMs = isNoticePending
+      ? Math.min(this.#commitNoticeMs, nowMs + options.heartbeatMs / NOTICES_PER_BEAT)
+      : Infinity
     this.#mustSend = false
     this.#mustSendToAwake = false
     this.#mustNotifyCommit = false
@@ -489,10 +540,11 @@ export class Leadership {
     if (mustAsk) this.#confirmReads() // a single voter needs no answers
   }
 
-  #confirmReads (): void {
+  #confirmReads(): void {
     if (!this.isReady || !this.reads.isWaiting) return
     const { nowMs, voters, options } = this.#state
     const isAnswered = this.reads.confirm(this.#isLeased ? Infinity : voters.quorumValue(this.#roundOf))
-    if (isAnswered && this.#askAllMs !== Infinity) this.#askAllMs = this.reads.isWaiting ? nowMs + options.thriftyDelayMs : Infinity
+    if (isAnswered && this.#askAllMs !== Infinity)
+      this.#askAllMs = this.reads.isWaiting ? nowMs + options.thriftyDelayMs : Infinity
   }
 }

@@ -13,7 +13,7 @@ type LeaseTuning = Pick<GroupTuning, 'heartbeatMs' | 'clockDriftPercentMax'>
  * After each contact with its leader, a follower promises not to help elect another leader for this many ms of its own clock. The result is 0 (no
  * promise) if no bound on clock drift is configured.
  */
-export function promiseMsOf ({ heartbeatMs, clockDriftPercentMax }: LeaseTuning): number {
+export function promiseMsOf({ heartbeatMs, clockDriftPercentMax }: LeaseTuning): number {
   return clockDriftPercentMax === 0 ? 0 : PROMISE_BEATS * heartbeatMs
 }
 
@@ -21,6 +21,6 @@ export function promiseMsOf ({ heartbeatMs, clockDriftPercentMax }: LeaseTuning)
  * How long a promise of `promiseMs` is certain to hold, in ms of the leader's clock. It assumes the worst case: that the follower's clock runs
  * fast by the maximum drift.
  */
-export function leaseMsOf (promiseMs: number, { clockDriftPercentMax }: LeaseTuning): number {
-  return promiseMs * (100 - clockDriftPercentMax) / 100
+export function leaseMsOf(promiseMs: number, { clockDriftPercentMax }: LeaseTuning): number {
+  return (promiseMs * (100 - clockDriftPercentMax)) / 100
 }

@@ -29,7 +29,7 @@ const SLAB_BYTES = 8 * 1024
 let slab = new Uint8Array(0)
 let slabUsed = 0
 
-function withOwnPayload (entry: LogEntry): LogEntry {
+function withOwnPayload(entry: LogEntry): LogEntry {
   const { payload } = entry
   if (payload.length === 0 || payload.length > COPIED_BYTES_MAX) return entry
   if (slabUsed + payload.length > slab.length) {
@@ -58,7 +58,7 @@ export class RetainedLog {
   #lastIndex: LogIndex
   #bytes = 0
 
-  constructor (start: LogPosition, entries: readonly LogEntry[], reader?: LogReader) {
+  constructor(start: LogPosition, entries: readonly LogEntry[], reader?: LogReader) {
     this.#released = new ReleasedEntries(reader)
     this.#releasedIndex = start.index
     this.#start = start
@@ -68,55 +68,55 @@ export class RetainedLog {
   }
 
   /** The position before the first kept entry. Everything up to here is committed, applied and compacted. In a new group, index and term are 0. */
-  get start (): LogPosition {
+  get start(): LogPosition {
     return this.#start
   }
 
-  get startIndex (): LogIndex {
+  get startIndex(): LogIndex {
     return this.#start.index
   }
 
-  get firstIndex (): LogIndex {
+  get firstIndex(): LogIndex {
     return toLogIndex(this.#start.index + 1)
   }
 
   /** The entries after this index are in memory. It is never below `startIndex`. */
-  get releasedIndex (): LogIndex {
+  get releasedIndex(): LogIndex {
     return this.#releasedIndex
   }
 
-  get lastIndex (): LogIndex {
+  get lastIndex(): LogIndex {
     return this.#lastIndex
   }
 
-  get lastTerm (): Term {
+  get lastTerm(): Term {
     return this.termAt(this.#lastIndex) as Term
   }
 
   /** Bytes of the entries in memory, overhead included. */
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
   /** An entry that is in memory. */
-  entryAt (index: LogIndex): LogEntry {
+  entryAt(index: LogIndex): LogEntry {
     const entry = index > this.#releasedIndex && index <= this.#lastIndex ? this.#slots[this.#slot(index)] : undefined
     assert(entry !== undefined && entry.index === index, 'the log does not contain the requested entry')
     return entry
   }
 
-  #slot (index: number): number {
+  #slot(index: number): number {
     return index - this.#releasedIndex - 1 + this.#head
   }
 
   /** The term at a position, which may be the log's start. Undefined if the position is outside this log. */
-  termAt (index: LogIndex): Term | undefined {
+  termAt(index: LogIndex): Term | undefined {
     if (index === this.#start.index) return this.#start.term
     if (index < this.#start.index || index > this.#lastIndex) return undefined
     return index > this.#releasedIndex ? this.entryAt(index).term : this.#released.termAt(index)
   }
 
-  has (index: LogIndex, term: Term): boolean {
+  has(index: LogIndex, term: Term): boolean {
     return this.termAt(index) === term
   }
 
@@ -124,11 +124,11 @@ export class RetainedLog {
    * Whether a log that ends at the given position is at least as up to date as this one, so that its replica may get this replica's vote (thesis
    * section 3.6.1).
    */
-  isCoveredBy ({ lastIndex, lastTerm }: { readonly lastIndex: LogIndex, readonly lastTerm: Term }): boolean {
+  isCoveredBy({ lastIndex, lastTerm }: { readonly lastIndex: LogIndex; readonly lastTerm: Term }): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.#lastIndex)
   }
 
-  append (entry: LogEntry): void {
+  append(entry: LogEntry): void {
     assert(entry.index === this.#lastIndex + 1, 'an appended entry follows the last one')
     assert(entry.term >= this.lastTerm, 'terms never fall along a log')
     this.#slots.push(withOwnPayload(entry))
@@ -137,7 +137,7 @@ export class RetainedLog {
   }
 
   /** Drops `from` and everything after it. */
-  truncateFrom (from: LogIndex): void {
+  truncateFrom(from: LogIndex): void {
     assert(from > this.#releasedIndex, 'compacted or released entries cannot be truncated')
     if (from > this.#lastIndex) return
     const keep = this.#slot(from)
@@ -147,7 +147,7 @@ export class RetainedLog {
   }
 
   /** Drops entries up to and including `to`. */
-  compact (to: LogIndex): void {
+  compact(to: LogIndex): void {
     const term = this.termAt(to)
     assert(term !== undefined, 'a log is compacted to a position it holds')
     this.release(to)
@@ -156,7 +156,7 @@ export class RetainedLog {
   }
 
   /** Frees the memory of the entries up to and including `to`. They stay in the log. */
-  release (to: LogIndex): void {
+  release(to: LogIndex): void {
     assert(to <= this.#lastIndex, 'only entries in the log are released')
     const count = to - this.#releasedIndex
     if (count <= 0) return
@@ -174,7 +174,7 @@ export class RetainedLog {
   }
 
   /** Replaces the whole log by an empty one that begins after `start`. */
-  reset (start: LogPosition): void {
+  reset(start: LogPosition): void {
     this.#released.clear()
     this.#releasedIndex = start.index
     this.#slots = []
@@ -185,13 +185,13 @@ export class RetainedLog {
   }
 
   /** Entries `from` to `to`, both included, which must be in memory. */
-  slice (from: LogIndex, to: LogIndex): LogEntry[] {
+  slice(from: LogIndex, to: LogIndex): LogEntry[] {
     assert(from > this.#releasedIndex && to <= this.#lastIndex, 'the log does not contain the requested entries')
     return this.#slots.slice(this.#slot(from), this.#slot(to) + 1)
   }
 
   /** Entries in memory from `from` on, as many as the limits allow, but at least one if there is any. */
-  batch (from: LogIndex, entriesMax: number, bytesMax: number): LogEntry[] {
+  batch(from: LogIndex, entriesMax: number, bytesMax: number): LogEntry[] {
     assert(from > this.#releasedIndex, 'released entries have to be read')
     let to = this.#slot(from)
     const end = Math.min(to + entriesMax, this.#slots.length)
@@ -206,7 +206,7 @@ export class RetainedLog {
   }
 
   /** Like `batch`, for released entries. Ends before a record that cannot be read; if that is the first, returns its last index and no entries. */
-  readBatch (from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
+  readBatch(from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
     assert(from > this.#start.index && from <= this.#releasedIndex, 'only released entries are read')
     const to = toLogIndex(Math.min(this.#releasedIndex, from + entriesMax - 1))
     const entries: LogEntry[] = []
@@ -229,7 +229,7 @@ export class RetainedLog {
    * cases. If `index` is before the start, the result is `index`. Otherwise, if the start's term is above `term`, the result is the index just before
    * the start.
    */
-  lastIndexWithTermAtMost (index: LogIndex, term: Term): LogIndex {
+  lastIndexWithTermAtMost(index: LogIndex, term: Term): LogIndex {
     if (index < this.#start.index) return index
     if (this.#start.term > term) return toLogIndex(Math.max(0, this.#start.index - 1))
     let low: number = this.#start.index

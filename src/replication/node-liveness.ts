@@ -17,7 +17,7 @@ export interface WakeUp {
 
 /** What `NodeLiveness` requests from its caller. */
 export interface LivenessEffects {
-  readonly heartbeats: ReadonlyArray<{ readonly to: MemberId, readonly heartbeat: NodeHeartbeat }>
+  readonly heartbeats: ReadonlyArray<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }>
   /** To be passed to `ReplicationGroup.woken` of each group. */
   readonly wakeUps: readonly WakeUp[]
 }
@@ -52,7 +52,7 @@ class Link {
    * Groups that this node has woken. `round` is the sequence number of the first heartbeat that lists the group as woken. Later heartbeats list the
    * group too, until the peer echoes a heartbeat that lists it.
    */
-  readonly woken = new Map<PartitionId, { readonly term: Term, readonly round: number }>()
+  readonly woken = new Map<PartitionId, { readonly term: Term; readonly round: number }>()
   readonly rounds: Rounds
   heardRound = 0
   /**
@@ -65,7 +65,7 @@ class Link {
   /** The time at which the next heartbeat is due. */
   dueMs: number
 
-  constructor (session: number, rounds: Rounds, nowMs: number, dueMs: number) {
+  constructor(session: number, rounds: Rounds, nowMs: number, dueMs: number) {
     this.session = session
     this.rounds = rounds
     this.heardMs = nowMs
@@ -73,12 +73,12 @@ class Link {
   }
 
   /** Whether this node answers the peer's heartbeats instead of sending first. The node with the greater session sends first. */
-  get isAnswering (): boolean {
+  get isAnswering(): boolean {
     return this.session < this.peerSession
   }
 
   /** Whether the peer depends on heartbeats of this node. */
-  get isNeeded (): boolean {
+  get isNeeded(): boolean {
     return this.quiescent.size > 0 || this.woken.size > 0 || this.mustEcho
   }
 }
@@ -96,31 +96,40 @@ export class NodeLiveness {
   readonly #silenceMsMax: number
   readonly #random: Prng
   readonly #links = new Map<MemberId, Link>()
-  #heartbeats: Array<{ readonly to: MemberId, readonly heartbeat: NodeHeartbeat }> = []
+  #heartbeats: Array<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }> = []
   #wakeUps: WakeUp[] = []
 
-  constructor ({ heartbeatMs, electionTimeoutMsMin }: Pick<GroupTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>, random: Prng) {
-    this.#intervalMs = heartbeatMs * Math.max(1, Math.floor(electionTimeoutMsMin / heartbeatMs / NODE_HEARTBEATS_PER_TIMEOUT))
+  constructor(
+    { heartbeatMs, electionTimeoutMsMin }: Pick<GroupTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>,
+    random: Prng
+  ) {
+    this.#intervalMs =
+      heartbeatMs * Math.max(1, Math.floor(electionTimeoutMsMin / heartbeatMs / NODE_HEARTBEATS_PER_TIMEOUT))
     this.#silenceMsMax = electionTimeoutMsMin
     this.#random = random
   }
 
-  #open (member: MemberId, nowMs: number): Link {
+  #open(member: MemberId, nowMs: number): Link {
     let link = this.#links.get(member)
     if (link === undefined) {
-      link = new Link(1 + this.#random.uint32(), new Rounds(this.#silenceMsMax + this.#intervalMs), nowMs, this.#nextBeatMs(nowMs))
+      link = new Link(
+        1 + this.#random.uint32(),
+        new Rounds(this.#silenceMsMax + this.#intervalMs),
+        nowMs,
+        this.#nextBeatMs(nowMs)
+      )
       this.#links.set(member, link)
     }
     return link
   }
 
   /** The next multiple of the interval. Active groups align their Raft heartbeats in the same way, so both kinds often share a network frame. */
-  #nextBeatMs (nowMs: number): number {
+  #nextBeatMs(nowMs: number): number {
     return (Math.floor(nowMs / this.#intervalMs) + 1) * this.#intervalMs
   }
 
   /** A leader offers quiescence to a follower. Returns the session to send with the offer. */
-  offerQuiescence (member: MemberId, partition: PartitionId, term: Term, nowMs: number): number {
+  offerQuiescence(member: MemberId, partition: PartitionId, term: Term, nowMs: number): number {
     const link = this.#open(member, nowMs)
     link.quiescent.set(partition, term)
     link.woken.delete(partition)
@@ -128,7 +137,7 @@ export class NodeLiveness {
   }
 
   /** A follower accepts its leader's offer. Returns the session to send with the answer. */
-  acceptQuiescence (member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
+  acceptQuiescence(member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
     // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes it, so drop it.
     this.#wakeUps = this.#wakeUps.filter((each) => each.member !== member || each.partition !== partition)
@@ -136,7 +145,7 @@ export class NodeLiveness {
   }
 
   /** A follower accepted the offer. Returns whether the heartbeats of its node vouch for the group from now on. */
-  quiescenceAccepted (member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
+  quiescenceAccepted(member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
     const link = this.#links.get(member)
     if (link === undefined) return false
     this.#enterSession(member, link, peerSession, nowMs)
@@ -150,7 +159,7 @@ export class NodeLiveness {
    * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica has handled the message, and
    * even if that replica has stopped. A follower calls this when it wakes, to take back its own acceptance.
    */
-  checkAcceptance (member: MemberId, partition: PartitionId, term: Term): void {
+  checkAcceptance(member: MemberId, partition: PartitionId, term: Term): void {
     const link = this.#links.get(member)
     if (link === undefined || link.quiescent.has(partition) || term < (link.woken.get(partition)?.term ?? 0)) return
     link.woken.set(partition, { term, round: link.rounds.newest + 1 })
@@ -160,7 +169,7 @@ export class NodeLiveness {
    * If the peer's session is new, voids everything that was agreed in the previous one. `link.woken` is kept: the peer may have accepted earlier
    * offers of quiescence for those groups, and must still learn that they have woken.
    */
-  #enterSession (member: MemberId, link: Link, peerSession: number, nowMs: number): void {
+  #enterSession(member: MemberId, link: Link, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
     if (link.peerSession !== 0) this.#wakeAll(member, link)
     link.peerSession = peerSession
@@ -170,7 +179,7 @@ export class NodeLiveness {
   }
 
   /** To be called when this node's replica wakes, or no longer leads or follows as before. The next heartbeats tell the member. */
-  announceWake (member: MemberId, partition: PartitionId): void {
+  announceWake(member: MemberId, partition: PartitionId): void {
     const link = this.#links.get(member)
     const term = link?.quiescent.get(partition)
     if (link === undefined || term === undefined) return
@@ -179,19 +188,19 @@ export class NodeLiveness {
   }
 
   /** The time at which the member's heartbeats last vouched for a group, or -Infinity if they do not vouch for it. */
-  heardMs (member: MemberId, partition: PartitionId): number {
+  heardMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
     return link?.quiescent.has(partition) === true ? link.heardMs : -Infinity
   }
 
   /** The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the member does not vouch for the group. */
-  contactMs (member: MemberId, partition: PartitionId): number {
+  contactMs(member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
     return link?.quiescent.has(partition) === true ? link.contactMs : -Infinity
   }
 
   /** Handles a member's heartbeat. It is ignored if it belongs to another session, or if a later heartbeat has already arrived. */
-  step (from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
+  step(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     const link = this.#links.get(from)
     if (link === undefined || heartbeat.session !== link.peerSession || heartbeat.peerSession !== link.session) return
     if (heartbeat.round <= link.heardRound || heartbeat.echo > link.rounds.newest) return
@@ -207,24 +216,25 @@ export class NodeLiveness {
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }
 
-  #send (to: MemberId, link: Link, nowMs: number): void {
+  #send(to: MemberId, link: Link, nowMs: number): void {
     link.sentMs = nowMs
-    const beatMs = this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
+    const beatMs =
+      this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
     link.dueMs = Math.min(beatMs, nowMs + GAP_MAX * this.#intervalMs)
     this.#heartbeats.push({ to, heartbeat: heartbeatOf(link, nowMs) })
   }
 
-  #wake (member: MemberId, link: Link, partition: PartitionId): void {
+  #wake(member: MemberId, link: Link, partition: PartitionId): void {
     link.quiescent.delete(partition)
     this.#wakeUps.push({ partition, member, heardMs: link.heardMs, contactMs: link.contactMs })
   }
 
-  #wakeAll (member: MemberId, link: Link): void {
+  #wakeAll(member: MemberId, link: Link): void {
     for (const partition of link.quiescent.keys()) this.#wake(member, link, partition)
   }
 
   /** The connection to a member closed. */
-  disconnected (member: MemberId): void {
+  disconnected(member: MemberId): void {
     const link = this.#links.get(member)
     if (link === undefined) return
     this.#wakeAll(member, link)
@@ -232,14 +242,14 @@ export class NodeLiveness {
   }
 
   /** The time by which `tick` must be called. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     let next = Infinity
     for (const { heardMs, dueMs } of this.#links.values()) next = Math.min(next, dueMs, heardMs + this.#silenceMsMax)
     return next
   }
 
   /** Sends the heartbeats that are due. If a peer is silent, wakes all groups that are shared with it. */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     for (const [member, link] of this.#links) {
       if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)
       else if (nowMs < link.dueMs) continue
@@ -249,7 +259,7 @@ export class NodeLiveness {
   }
 
   /** The effects of all inputs since the last call. */
-  takeEffects (): LivenessEffects {
+  takeEffects(): LivenessEffects {
     const effects = { heartbeats: this.#heartbeats, wakeUps: this.#wakeUps }
     if (effects.heartbeats.length > 0) this.#heartbeats = []
     if (effects.wakeUps.length > 0) this.#wakeUps = []
@@ -257,7 +267,7 @@ export class NodeLiveness {
   }
 }
 
-function heartbeatOf (link: Link, nowMs: number): NodeHeartbeat {
+function heartbeatOf(link: Link, nowMs: number): NodeHeartbeat {
   const { session, peerSession, heardRound } = link
   link.mustEcho = false
   const woken = Array.from(link.woken, ([partition, { term }]) => ({ partition, term }))

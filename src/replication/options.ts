@@ -105,14 +105,26 @@ export const defaultGroupOptions: GroupTuning = {
 }
 
 /** Throws if options contradict each other. That would be a bug, because the node's settings have already been validated. */
-export function assertGroupOptions (options: GroupOptions): void {
+export function assertGroupOptions(options: GroupOptions): void {
   assert(options.heartbeatMs > 0, 'heartbeatMs is positive')
   assert(options.heartbeatMs * 2 <= options.electionTimeoutMsMin, 'electionTimeoutMsMin is at least two heartbeats')
-  assert(options.electionTimeoutMsMin <= options.electionTimeoutMsMax, 'electionTimeoutMsMin is at most electionTimeoutMsMax')
+  assert(
+    options.electionTimeoutMsMin <= options.electionTimeoutMsMax,
+    'electionTimeoutMsMin is at most electionTimeoutMsMax'
+  )
   assert(options.leaderLostDelayMsMax >= 0 && options.transferBackAfterMs >= 0, 'delays are not negative')
-  assert(options.clockDriftPercentMax >= 0 && options.clockDriftPercentMax < 100, 'clockDriftPercentMax is at least 0 and below 100')
-  assert(options.thriftyDelayMs >= 0 && options.thriftyDelayMs <= options.heartbeatMs, 'entries are held back for a heartbeat at most')
-  assert(options.inflightAppendsMax >= 1 && options.inflightBytesMax >= 1, 'the in-flight limits allow at least one append')
+  assert(
+    options.clockDriftPercentMax >= 0 && options.clockDriftPercentMax < 100,
+    'clockDriftPercentMax is at least 0 and below 100'
+  )
+  assert(
+    options.thriftyDelayMs >= 0 && options.thriftyDelayMs <= options.heartbeatMs,
+    'entries are held back for a heartbeat at most'
+  )
+  assert(
+    options.inflightAppendsMax >= 1 && options.inflightBytesMax >= 1,
+    'the in-flight limits allow at least one append'
+  )
   assert(options.appendBytesMax >= 1 && options.appendEntriesMax >= 1, 'an append has room for an entry')
   assert(options.uncommittedBytesMax >= 1 && options.snapshotTimeoutMs > 0, 'limits are positive')
 }

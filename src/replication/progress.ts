@@ -95,7 +95,7 @@ export class Progress {
   hasLog = false
   readonly snapshots: SnapshotSchedule
 
-  constructor (member: MemberId, options: GroupOptions, nextIndex: LogIndex, nowMs: number) {
+  constructor(member: MemberId, options: GroupOptions, nextIndex: LogIndex, nowMs: number) {
     this.member = member
     this.inflight = new InflightWindow(options.inflightAppendsMax)
     this.snapshots = new SnapshotSchedule(options)
@@ -107,20 +107,20 @@ export class Progress {
     this.answeredMs = nowMs
   }
 
-  get mode (): ProgressMode {
+  get mode(): ProgressMode {
     return this.#mode
   }
 
-  get matchIndex (): LogIndex {
+  get matchIndex(): LogIndex {
     return this.#matchIndex
   }
 
-  get nextIndex (): LogIndex {
+  get nextIndex(): LogIndex {
     return this.#nextIndex
   }
 
   /** Whether the follower has no room for more entries, on its disk or in its log. */
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.room === 'none' || this.isLogFull
   }
 
@@ -128,7 +128,14 @@ export class Progress {
    * Records what an answer says about the follower itself, unless a later round was answered already. Answers can overtake each other, and in a
    * quiescent group no further one would correct an outdated report.
    */
-  takeCondition ({ round, index, snapshotWanted, unfit, room, logFull }: ReplicationMessage & { readonly kind: 'append-reply' }): void {
+  takeCondition({
+    round,
+    index,
+    snapshotWanted,
+    unfit,
+    room,
+    logFull
+  }: ReplicationMessage & { readonly kind: 'append-reply' }): void {
     if (round < this.echoedRound) return
     this.wantsSnapshot = snapshotWanted
     this.hasLog = index > 0
@@ -143,19 +150,19 @@ export class Progress {
    * @returns whether the answer came in time. If it was late, the caller has to lower the limit on bytes in flight. Otherwise heartbeats could be
    * delayed so much that the follower considers its leader lost.
    */
-  repliedAfter (ms: number): boolean {
+  repliedAfter(ms: number): boolean {
     this.#roundTripMs = Math.min(ms, this.#roundTripMs * ROUND_TRIP_GROWTH)
     this.replyMs += (ms - this.replyMs) / REPLIES_AVERAGED
     return !this.isLate(ms)
   }
 
   /** Whether an answer that takes `ms` is much later than a plain round trip. */
-  isLate (ms: number): boolean {
+  isLate(ms: number): boolean {
     return ms - (this.#roundTripMs === Infinity ? 0 : this.#roundTripMs) >= this.#silentAfterMs / 2
   }
 
   /** Records what heartbeats of the follower's node show: it was alive at `heardMs`, and still followed this leader at `contactMs`. */
-  heardByNodeHeartbeat (heardMs: number, contactMs: number): void {
+  heardByNodeHeartbeat(heardMs: number, contactMs: number): void {
     if (heardMs > this.answeredMs) {
       this.answeredMs = heardMs
       this.hasAnswered = true
@@ -164,27 +171,27 @@ export class Progress {
   }
 
   /** Whether an answer is overdue. A quiescent follower gets more time, because node heartbeats are less frequent than the group's own. */
-  isSilent (nowMs: number): boolean {
+  isSilent(nowMs: number): boolean {
     return nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs)
   }
 
   /** Whether the follower has been silent for an election timeout. The group then becomes quiescent without waiting for it. */
-  isUnreachable (nowMs: number): boolean {
+  isUnreachable(nowMs: number): boolean {
     return nowMs - this.answeredMs > this.#unreachableAfterMs
   }
 
   /** Whether the follower answers, replicates and has the partition's state. */
-  isFollowing (nowMs: number): boolean {
+  isFollowing(nowMs: number): boolean {
     return this.#mode === 'replicate' && !this.wantsSnapshot && !this.isSilent(nowMs)
   }
 
   /** Whether `isFollowing` is true, and the follower's node can do a leader's work. */
-  isFitToLead (nowMs: number): boolean {
+  isFitToLead(nowMs: number): boolean {
     return !this.isUnfit && this.isFollowing(nowMs)
   }
 
   /** The follower has confirmed that its log is durable up to `index`, in an answer to `round`. Returns whether that is more than before. */
-  accepted (index: LogIndex, round: number, startIndex: LogIndex): boolean {
+  accepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
     if (round > this.#acceptedRound) this.#acceptedRound = round
     const isNews = index > this.#matchIndex
     if (isNews) {
@@ -194,12 +201,13 @@ export class Progress {
     if (this.#matchIndex >= this.#nextIndex) this.#nextIndex = toLogIndex(this.#matchIndex + 1)
     // An accepted probe shows that the logs agree up to the probed position, so probing ends. This holds even if `index` is below the probed
     // position, because `index` only counts the entries that are already durable on the follower.
-    if (this.#mode === 'probe' || (this.#mode === 'snapshot' && this.#matchIndex >= startIndex)) this.#enter('replicate')
+    if (this.#mode === 'probe' || (this.#mode === 'snapshot' && this.#matchIndex >= startIndex))
+      this.#enter('replicate')
     return isNews
   }
 
   /** An append was refused; `agreedIndex` is the next position worth trying. Duplicate and late refusals change nothing. */
-  refused (agreedIndex: LogIndex): void {
+  refused(agreedIndex: LogIndex): void {
     if (this.#mode === 'snapshot' || agreedIndex < this.#matchIndex) return
     const nextIndex = toLogIndex(agreedIndex + 1)
     // A refusal names an earlier position than the append that it refuses, so each probe starts earlier than the one before, until the logs agree. A
@@ -213,18 +221,18 @@ export class Progress {
    * Whether a refusal shows that the follower has lost entries that it had confirmed. A position below `#matchIndex` is not enough to show this,
    * because the refusal may be an old one that was delayed. So its round must also be newer than any round in which the follower accepted an append.
    */
-  hasRegressed (agreedIndex: LogIndex, round: number): boolean {
+  hasRegressed(agreedIndex: LogIndex, round: number): boolean {
     return agreedIndex < this.#matchIndex && round > this.#acceptedRound
   }
 
   /** To be called when the follower has lost its log, so that nothing is known about what it has. */
-  reset (): void {
+  reset(): void {
     this.#matchIndex = toLogIndex(0)
     this.#enter('probe')
   }
 
   /** Probes again after the last confirmed entry, because the appends in flight are probably lost. */
-  probeAgain (): void {
+  probeAgain(): void {
     if (this.#mode !== 'replicate') return
     this.#nextIndex = toLogIndex(this.#matchIndex + 1)
     this.#enter('probe')
@@ -234,12 +242,12 @@ export class Progress {
    * Whether only a snapshot can bring the follower up to date. A follower that gets no entries because its disk or log is full (`isSkipped`) also
    * counts as needing one. The reason: if the partition's data has shrunk, a snapshot may fit on its disk even though the missed entries do not.
    */
-  get needsSnapshot (): boolean {
+  get needsSnapshot(): boolean {
     return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped
   }
 
   /** The position after which the follower still needs the log. Undefined if it needs no entries, or if the log no longer has them. */
-  neededFrom (startIndex: LogIndex, nowMs: number): LogIndex | undefined {
+  neededFrom(startIndex: LogIndex, nowMs: number): LogIndex | undefined {
     if (this.room === 'none') return undefined
     const snapshotFrom = this.snapshots.neededFrom(nowMs)
     if (snapshotFrom !== undefined) return snapshotFrom
@@ -248,17 +256,20 @@ export class Progress {
     return this.isUnreachable(nowMs) ? undefined : startIndex // it is not known yet up to where the logs agree
   }
 
-  awaitSnapshot (): void {
+  awaitSnapshot(): void {
     this.#enter('snapshot')
   }
 
-  sent (lastIndex: LogIndex, bytes: number): void {
-    assert(this.#mode === 'replicate' && lastIndex >= this.#nextIndex, 'sent() requires replicate mode and an append with new entries')
+  sent(lastIndex: LogIndex, bytes: number): void {
+    assert(
+      this.#mode === 'replicate' && lastIndex >= this.#nextIndex,
+      'sent() requires replicate mode and an append with new entries'
+    )
     this.inflight.add(lastIndex, bytes)
     this.#nextIndex = toLogIndex(lastIndex + 1)
   }
 
-  #enter (mode: ProgressMode): void {
+  #enter(mode: ProgressMode): void {
     if (mode === 'snapshot') this.#nextIndex = toLogIndex(this.#matchIndex + 1)
     this.#mode = mode
     this.isProbeSent = false
@@ -295,5 +306,32 @@ export interface FollowerView {
   readonly isUnfit: boolean
 }
 
-export const followerView = ({ member, matchIndex, mode, hasAnswered, answeredMs, wantsSnapshot, hasLog, hasLostLog, isUnfit, snapshots }: Progress, isLearner: boolean, isCaughtUp: boolean): FollowerView =>
-  ({ member, matchIndex, mode, answeredMs: hasAnswered ? answeredMs : -Infinity, silentSinceMs: answeredMs, isLearner, isCaughtUp, hasState: !wantsSnapshot, hasOldCopy: hasLog && !wantsSnapshot && !isCaughtUp, isBeingFilled: snapshots.isUnderWay, hasLostLog, isUnfit })
+export const followerView = (
+  {
+    member,
+    matchIndex,
+    mode,
+    hasAnswered,
+    answeredMs,
+    wantsSnapshot,
+    hasLog,
+    hasLostLog,
+    isUnfit,
+    snapshots
+  }: Progress,
+  isLearner: boolean,
+  isCaughtUp: boolean
+): FollowerView => ({
+  member,
+  matchIndex,
+  mode,
+  answeredMs: hasAnswered ? answeredMs : -Infinity,
+  silentSinceMs: answeredMs,
+  isLearner,
+  isCaughtUp,
+  hasState: !wantsSnapshot,
+  hasOldCopy: hasLog && !wantsSnapshot && !isCaughtUp,
+  isBeingFilled: snapshots.isUnderWay,
+  hasLostLog,
+  isUnfit
+})

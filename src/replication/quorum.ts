@@ -17,23 +17,23 @@ export class VoterSet {
   readonly quorumCount: number
   readonly #scratch: number[]
 
-  constructor (members: readonly MemberId[], self: MemberId) {
+  constructor(members: readonly MemberId[], self: MemberId) {
     this.members = [...members]
     this.others = members.filter((member) => member !== self)
     this.quorumCount = quorumOf(members.length)
     this.#scratch = members.map(() => 0)
   }
 
-  get size (): number {
+  get size(): number {
     return this.members.length
   }
 
-  includes (member: MemberId): boolean {
+  includes(member: MemberId): boolean {
     return this.members.includes(member)
   }
 
   /** The greatest value that a quorum has reached: the greatest `v` such that `valueOf(voter) >= v` for at least `quorumCount` voters. */
-  quorumValue (valueOf: (member: MemberId) => number): number {
+  quorumValue(valueOf: (member: MemberId) => number): number {
     const sorted = this.#scratch
     let count = 0
     for (const member of this.members) {
@@ -49,7 +49,7 @@ export class VoterSet {
   }
 
   /** The result of an election so far. `answers`: the voters that have answered, and whether each granted its vote. */
-  verdict (answers: ReadonlyMap<MemberId, boolean>): Verdict {
+  verdict(answers: ReadonlyMap<MemberId, boolean>): Verdict {
     let granted = 0
     let refused = 0
     for (const member of this.members) {

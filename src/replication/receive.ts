@@ -10,7 +10,7 @@ import type { Roles } from './roles.js'
  * replica's configuration are handled too, since those members may have a newer configuration (thesis section 4.2.2). Such members are not counted
  * for quorums.
  */
-export function receive (state: ReplicaState, roles: Roles, from: MemberId, message: ReplicationMessage): void {
+export function receive(state: ReplicaState, roles: Roles, from: MemberId, message: ReplicationMessage): void {
   if (message.term > ReplicaState.termMax) {
     state.effects.anomaly(`member ${from} names term ${message.term}`)
     return
@@ -20,7 +20,8 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
     // The notice says that the group has removed this replica. Before the replica is deleted, it applies the entries that the notice shows to be
     // committed. One of them may split the partition, which creates a replica of a new partition on this node. The new partition may need that
     // replica for its quorum (found by the simulator with `--scaling`, seed 50095).
-    if (roles.current.role !== 'leader' && !installing && log.has(message.agreedIndex, message.agreedTerm)) state.commitTo(message.agreedIndex)
+    if (roles.current.role !== 'leader' && !installing && log.has(message.agreedIndex, message.agreedTerm))
+      state.commitTo(message.agreedIndex)
     state.learnRemoval(message.index)
     return
   }
@@ -67,7 +68,15 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
       break
     case 'read-request':
       if (role.role === 'leader' && isMember(state.configurations.current, from)) role.onReadRequest(from, message)
-      else effects.sendAfter(from, { kind: 'read-reply', partition, term, id: message.id, index: commitIndex, accepted: false })
+      else
+        effects.sendAfter(from, {
+          kind: 'read-reply',
+          partition,
+          term,
+          id: message.id,
+          index: commitIndex,
+          accepted: false
+        })
       break
     case 'read-reply':
       if (role.role === 'follower' && role.leader === from) role.onReadReply(message)
@@ -78,7 +87,7 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
 }
 
 /** Enters the newer term of a message, except for pre-vote requests and granted pre-votes. Returns false if the message is to be ignored. */
-function enterNewerTerm (roles: Roles, message: ReplicationMessage): boolean {
+function enterNewerTerm(roles: Roles, message: ReplicationMessage): boolean {
   // A replica that hears from a leader ignores candidates and their terms. Otherwise a member that returns, or that is only partly connected, could
   // end a working leadership (thesis section 4.2.3).
   if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false

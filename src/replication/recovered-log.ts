@@ -19,8 +19,14 @@ const TERMS_AHEAD = 2 ** 20
  * @param copies the replicas that are left
  * @param earlier the term of the group's last recovery, or 0 if there was none
  */
-export function recoveryTerm (copies: ReadonlyArray<{ readonly term: Term, readonly lastIndex: LogIndex }>, earlier: Term): Term {
-  const reached = [earlier, ...copies.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))]
+export function recoveryTerm(
+  copies: ReadonlyArray<{ readonly term: Term; readonly lastIndex: LogIndex }>,
+  earlier: Term
+): Term {
+  const reached = [
+    earlier,
+    ...copies.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))
+  ]
   return toTerm(Math.max(0, ...reached.filter((term) => term <= ReplicaState.termMax)) + TERMS_AHEAD) // only a faulty member reports a higher term
 }
 
@@ -39,4 +45,5 @@ export const recoveredStart = (term: Term): LogPosition => ({ index: toLogIndex(
  * An upper bound on the term of the last recovery before this log index, or 0 if there was no recovery. The result exceeds that term by 1 for every
  * `INDEXES_PER_TERM` entries since the recovery.
  */
-export const recoveredTermAt = (index: LogIndex): Term => toTerm(index < TERMS_AHEAD * INDEXES_PER_TERM ? 0 : Math.floor(index / INDEXES_PER_TERM))
+export const recoveredTermAt = (index: LogIndex): Term =>
+  toTerm(index < TERMS_AHEAD * INDEXES_PER_TERM ? 0 : Math.floor(index / INDEXES_PER_TERM))

@@ -1,6 +1,12 @@
 import { assert, toLogIndex, toTerm } from '../base/index.js'
 import type { LogIndex, MemberId, PartitionId, Prng, Term } from '../base/index.js'
-import type { DiskRoom, HardState, LogEntry, LoggedConfiguration, ReplicationMessage } from '../../protocols/replication/index.js'
+import type {
+  DiskRoom,
+  HardState,
+  LogEntry,
+  LoggedConfiguration,
+  ReplicationMessage
+} from '../../protocols/replication/index.js'
 import { findBootProblem } from './boot.js'
 import type { GroupBoot } from './boot.js'
 import { Configurations, isMember, isVoter } from './configurations.js'
@@ -78,7 +84,14 @@ export class ReplicaState {
   /** The voters of the configuration in force, or undefined if they must be recomputed. */
   #voters: VoterSet | undefined
 
-  constructor (options: GroupOptions, boot: GroupBoot, random: Prng, nowMs: number, liveness: NodeLiveness, windows: SendWindows) {
+  constructor(
+    options: GroupOptions,
+    boot: GroupBoot,
+    random: Prng,
+    nowMs: number,
+    liveness: NodeLiveness,
+    windows: SendWindows
+  ) {
     const problem = findBootProblem(boot)
     assert(problem === undefined, `partition ${options.partition} cannot start: ${problem}`)
     this.options = options
@@ -105,17 +118,17 @@ export class ReplicaState {
   }
 
   /** The voters of the configuration in force. */
-  get voters (): VoterSet {
+  get voters(): VoterSet {
     this.#voters ??= new VoterSet(this.configurations.current.voters, this.self)
     return this.#voters
   }
 
-  get learners (): readonly MemberId[] {
+  get learners(): readonly MemberId[] {
     return this.configurations.current.learners
   }
 
   /** Whether this replica is a voter in the configuration in force. */
-  get isVoter (): boolean {
+  get isVoter(): boolean {
     return isVoter(this.configurations.current, this.self)
   }
 
@@ -124,12 +137,12 @@ export class ReplicaState {
    * not committed, the voters of the committed one may lead too, because one of them may be the only replica with the newest log (thesis section
    * 4.2.2). But a replica only counts its own vote if it is a voter in the configuration in force.
    */
-  get isEligible (): boolean {
+  get isEligible(): boolean {
     return this.isVoter || isVoter(this.configurations.at(this.#commitIndex), this.self)
   }
 
   /** Whether a member is in the committed configuration, as far as this replica knows it. */
-  isCommittedMember (member: MemberId): boolean {
+  isCommittedMember(member: MemberId): boolean {
     return isMember(this.configurations.at(this.#commitIndex), member)
   }
 
@@ -147,7 +160,7 @@ export class ReplicaState {
    * reaches that index. The floor must cover everything that earlier replicas on this node acknowledged, so the returned index is never below this
    * replica's own floor.
    */
-  get retiredIndex (): LogIndex | undefined {
+  get retiredIndex(): LogIndex | undefined {
     const index = this.#removalIndex
     if (index === undefined || index < this.configurations.current.index) return undefined
     return index < this.voteFloor ? this.voteFloor : index
@@ -157,81 +170,82 @@ export class ReplicaState {
    * The message that tells a member that it is removed, and how much of its log is committed.
    * @param lastIndex the last position at which the member's log may agree with this one
    */
-  removalNoticeTo (lastIndex: LogIndex): ReplicationMessage {
+  removalNoticeTo(lastIndex: LogIndex): ReplicationMessage {
     const { partition, log } = this
     const agreedIndex = toLogIndex(Math.min(lastIndex, this.#commitIndex))
     const agreedTerm = log.termAt(agreedIndex)
-    const agreed = agreedTerm === undefined ? { agreedIndex: toLogIndex(0), agreedTerm: toTerm(0) } : { agreedIndex, agreedTerm }
+    const agreed =
+      agreedTerm === undefined ? { agreedIndex: toLogIndex(0), agreedTerm: toTerm(0) } : { agreedIndex, agreedTerm }
     return { kind: 'removal-notice', partition, term: this.#term, index: this.#commitIndex, ...agreed }
   }
 
   /** Handles a removal notice for this replica. */
-  learnRemoval (index: LogIndex): void {
+  learnRemoval(index: LogIndex): void {
     if (this.#removalIndex === undefined || index > this.#removalIndex) this.#removalIndex = index
   }
 
   /** Whether this replica should not become the leader now: its node is stopping or cannot do a leader's work, or it has much to apply. */
-  get isUnfit (): boolean {
+  get isUnfit(): boolean {
     return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
   }
 
   /** Whether this replica may vote and campaign, because its log reaches the vote floor. */
-  get mayVote (): boolean {
+  get mayVote(): boolean {
     return this.log.lastIndex >= this.voteFloor
   }
 
-  get term (): Term {
+  get term(): Term {
     return this.#term
   }
 
-  get vote (): MemberId | undefined {
+  get vote(): MemberId | undefined {
     return this.#vote
   }
 
-  get commitIndex (): LogIndex {
+  get commitIndex(): LogIndex {
     return this.#commitIndex
   }
 
   /** The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this index keeps its last value. */
-  get appliedIndex (): LogIndex {
+  get appliedIndex(): LogIndex {
     return this.#appliedIndex
   }
 
   /** Whether a lease promise forbids this replica to vote and to campaign. */
-  get isBoundByPromise (): boolean {
+  get isBoundByPromise(): boolean {
     return this.nowMs < this.promisedUntilMs
   }
 
   /** The time at which the lease promise ends, or the current time if there is none. */
-  get promiseEndMs (): number {
+  get promiseEndMs(): number {
     return Math.max(this.nowMs, this.promisedUntilMs)
   }
 
   /** To be called when the leader of a new term is known (`ReturnDelay`). */
-  leaderKnown (leader: MemberId): void {
+  leaderKnown(leader: MemberId): void {
     this.returnDelay.ledBy(leader, this.preferred, this.nowMs)
   }
 
-  enterTerm (term: Term): void {
+  enterTerm(term: Term): void {
     assert(term > this.#term, 'terms only grow')
     this.#term = term
     this.#vote = undefined
     this.durability.voteChanged()
   }
 
-  voteFor (member: MemberId): void {
+  voteFor(member: MemberId): void {
     if (this.#vote === member) return
     assert(this.#vote === undefined, 'one vote in a term')
     this.#vote = member
     this.durability.voteChanged()
   }
 
-  append (entry: LogEntry): void {
+  append(entry: LogEntry): void {
     this.log.append(entry)
     if (this.configurations.appended(entry)) this.#voters = undefined
   }
 
-  truncateFrom (from: LogIndex): void {
+  truncateFrom(from: LogIndex): void {
     assert(from > this.#commitIndex, 'committed entries are never truncated')
     this.log.truncateFrom(from)
     if (this.configurations.truncatedFrom(from)) this.#voters = undefined
@@ -239,7 +253,7 @@ export class ReplicaState {
   }
 
   /** Raises the commit index; a lower one changes nothing. */
-  commitTo (index: LogIndex): void {
+  commitTo(index: LogIndex): void {
     if (index <= this.#commitIndex) return
     assert(index <= this.log.lastIndex, 'only entries in the log can be committed')
     this.#commitIndex = index
@@ -247,7 +261,7 @@ export class ReplicaState {
   }
 
   /** Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while `installing`. */
-  compact (to: LogIndex): void {
+  compact(to: LogIndex): void {
     assert(to <= this.#appliedIndex, 'only applied entries are compacted')
     if (this.installing || to <= this.log.startIndex) return
     this.log.compact(to)
@@ -256,14 +270,17 @@ export class ReplicaState {
   }
 
   /** Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while `installing`. */
-  release (to: LogIndex): void {
+  release(to: LogIndex): void {
     if (!this.installing) this.log.release(toLogIndex(Math.min(to, this.#appliedIndex, this.durability.durableIndex)))
   }
 
   /** Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term (Raft paper, figure 13). */
-  install (lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
+  install(lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
     assert(this.installing, 'a snapshot is installed after it was offered')
-    assert(lastIndex >= this.#appliedIndex && lastIndex >= this.log.startIndex, 'a snapshot is never older than the applied state or the start of the log')
+    assert(
+      lastIndex >= this.#appliedIndex && lastIndex >= this.log.startIndex,
+      'a snapshot is never older than the applied state or the start of the log'
+    )
     if (this.log.has(lastIndex, lastTerm)) {
       this.log.compact(lastIndex)
       this.configurations.compactedTo(lastIndex)
@@ -281,8 +298,11 @@ export class ReplicaState {
   }
 
   /** Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log. */
-  rebase (start: LogPosition, configuration: LoggedConfiguration): void {
-    assert(!this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex, 'a rebase starts past the end of a fully applied log')
+  rebase(start: LogPosition, configuration: LoggedConfiguration): void {
+    assert(
+      !this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex,
+      'a rebase starts past the end of a fully applied log'
+    )
     this.log.reset(start)
     this.configurations.reset(configuration)
     this.#voters = undefined
@@ -295,14 +315,17 @@ export class ReplicaState {
    * To be called when the lost state was recovered without a snapshot. The state contains the entries up to `appliedIndex`; the log must have all
    * later ones.
    */
-  restore (appliedIndex: LogIndex): void {
-    assert(this.installing && appliedIndex >= this.log.releasedIndex && appliedIndex <= this.#commitIndex, 'a restored state must be one from which the log continues')
+  restore(appliedIndex: LogIndex): void {
+    assert(
+      this.installing && appliedIndex >= this.log.releasedIndex && appliedIndex <= this.#commitIndex,
+      'a restored state must be one from which the log continues'
+    )
     this.installing = false
     this.#appliedIndex = appliedIndex
   }
 
   /** Returns the collected effects, and marks what is committed as applied, but nothing beyond `appliedIndexMax`. */
-  takeEffects (appliedIndexMax: number): GroupEffects {
+  takeEffects(appliedIndexMax: number): GroupEffects {
     const { effects, log, durability } = this
     this.effects = new GroupEffectCollector()
     const persist = durability.take(log, this.configurations.base, () => this.#hardState())
@@ -332,18 +355,18 @@ export class ReplicaState {
     }
   }
 
-  #hardState (): HardState {
+  #hardState(): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: this.#commitIndex }
   }
 
-  #check (): void {
+  #check(): void {
     const { log } = this
     assert(this.#commitIndex <= log.lastIndex, 'commit ≤ last')
     assert(this.installing || this.#appliedIndex <= this.#commitIndex, 'applied ≤ commit')
     assert(log.startIndex <= this.#commitIndex, 'start ≤ commit')
     assert(this.installing || log.releasedIndex <= this.#appliedIndex, 'released ≤ applied')
     assert(this.durability.durableIndex <= log.lastIndex, 'durable ≤ last')
-    assert(log.lastTerm <= this.#term, 'the term of an entry is never above the replica\'s')
+    assert(log.lastTerm <= this.#term, "the term of an entry is never above the replica's")
   }
 
   /**

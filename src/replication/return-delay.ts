@@ -33,7 +33,7 @@ export class ReturnDelay {
    */
   #interruptedMs = -Infinity
 
-  constructor (options: GroupTuning) {
+  constructor(options: GroupTuning) {
     this.#options = options
   }
 
@@ -41,7 +41,7 @@ export class ReturnDelay {
    * To be called when the leader of a new term is known. Also to be called with the preferred voter as `leader` when a return begins, and with this
    * replica as `leader` if the return fails. A failed return thus looks as if the preferred voter had led briefly.
    */
-  ledBy (leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
+  ledBy(leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
     if (leader === this.#leader) return
     if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)
     this.#interruptedMs = nowMs
@@ -49,7 +49,7 @@ export class ReturnDelay {
     this.#leader = leader
   }
 
-  #lost (preferred: MemberId, nowMs: number): void {
+  #lost(preferred: MemberId, nowMs: number): void {
     const { transferBackAfterMs, electionTimeoutMsMin } = this.#options
     const previousMs = preferred === this.#delayed ? this.#delayMs : 0
     const delayMs = Math.max(2 * previousMs, RETRY_FACTOR * Math.max(transferBackAfterMs, electionTimeoutMsMin))
@@ -58,12 +58,12 @@ export class ReturnDelay {
   }
 
   /** To be called at a leader's heartbeats while the preferred voter is unreachable. */
-  unreachable (preferred: MemberId, nowMs: number): void {
+  unreachable(preferred: MemberId, nowMs: number): void {
     if (preferred === this.#delayed) this.#interruptedMs = nowMs
   }
 
   /** The earliest time at which leadership may return to the preferred voter, if there is no further interruption. */
-  endMs (preferred: MemberId): number {
+  endMs(preferred: MemberId): number {
     return preferred === this.#delayed ? this.#interruptedMs + this.#delayMs : -Infinity
   }
 }

@@ -41,14 +41,15 @@ export class Roles {
    * @param initialLeader the leader of a group that was just created by splitting a partition. Such a group needs no election
    * (`GroupBoot.initialLeader`)
    */
-  constructor (state: ReplicaState, initialLeader?: MemberId) {
+  constructor(state: ReplicaState, initialLeader?: MemberId) {
     const { options, random, voters } = state
     this.#state = state
     this.forwarded = new ForwardedReads(state)
     const following = new Following(state, this.forwarded, 0)
     following.resetElectionTimer()
     // No leader is known yet, so the preferred leader among the voters campaigns soon, before the others. If there is a leader, the pre-vote fails.
-    if (state.preferred === options.self && state.isVoter && state.mayVote) following.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
+    if (state.preferred === options.self && state.isVoter && state.mayVote)
+      following.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
     this.#current = following
     if (initialLeader !== undefined) {
       if (initialLeader === options.self) this.#lead()
@@ -61,12 +62,12 @@ export class Roles {
     else this.campaign('election')
   }
 
-  get #mayCampaign (): boolean {
+  get #mayCampaign(): boolean {
     const { installing, isEligible, mayVote } = this.#state
     return !installing && isEligible && mayVote
   }
 
-  get current (): Role {
+  get current(): Role {
     return this.#current
   }
 
@@ -74,30 +75,31 @@ export class Roles {
    * Whether this replica refuses elections, because it leads or has heard from a leader recently (thesis section 4.2.3), or because a lease promise
    * (a promise to the leader not to elect another leader) is still valid.
    */
-  get hearsLeader (): boolean {
+  get hearsLeader(): boolean {
     if (this.#state.isBoundByPromise) return true
     return this.#current.role === 'follower' || this.#current.role === 'leader' ? this.#current.hearsLeader : false
   }
 
   /** Wakes this replica if it is quiescent (idle, without heartbeats and election timer). */
-  wake (): void {
+  wake(): void {
     if (this.#current.role === 'follower' || this.#current.role === 'leader') this.#current.wake()
   }
 
   /** To be called when another member campaigns. This wakes a quiescent replica that has not noticed the loss of its leader yet. */
-  wokenBy (candidate: MemberId): void {
+  wokenBy(candidate: MemberId): void {
     if (this.#current.role === 'follower') this.#current.wake()
     else if (this.#current.role === 'leader') this.#current.followerWoken(candidate)
   }
 
   /** Becomes a follower that knows no leader yet, in this term or a newer one. */
-  follow (term: Term): Following {
+  follow(term: Term): Following {
     this.wake()
     const before = this.#current
     const { effects } = this.#state
     if (before.role === 'leader') {
       before.reads.refuseAll()
-      if (before.includesEarlierTerms(this.#state.appliedIndex)) this.#state.freshness.reached(Math.min(before.quorumContactMs, this.#state.nowMs))
+      if (before.includesEarlierTerms(this.#state.appliedIndex))
+        this.#state.freshness.reached(Math.min(before.quorumContactMs, this.#state.nowMs))
       this.#state.leaderContactMs = Math.min(before.quorumContactMs, this.#state.nowMs)
       effects.steppedDown = true
       effects.becameLeader = false
@@ -112,7 +114,7 @@ export class Roles {
   }
 
   /** Becomes or stays a follower, to handle an append or a snapshot of the current term. Returns undefined if this replica leads that term. */
-  followCurrent (): Following | undefined {
+  followCurrent(): Following | undefined {
     this.#hasYielded = false
     this.#hasDeferred = false
     this.#campaigns = 0
@@ -124,10 +126,13 @@ export class Roles {
    * Begins a campaign. With `pre-vote`, it first asks whether an election would succeed. `transfer` means that the leader told this replica to
    * campaign.
    */
-  campaign (how: 'pre-vote' | 'election' | 'transfer'): void {
+  campaign(how: 'pre-vote' | 'election' | 'transfer'): void {
     const state = this.#state
     const { options, random, nowMs } = state
-    assert(this.#mayCampaign && this.#current.role !== 'leader', 'only a voter that has its state and does not lead may campaign')
+    assert(
+      this.#mayCampaign && this.#current.role !== 'leader',
+      'only a voter that has its state and does not lead may campaign'
+    )
     assert(!state.isBoundByPromise, 'a lease promise forbids a campaign')
     this.wake()
     this.forwarded.refuseAll()
@@ -138,7 +143,10 @@ export class Roles {
     if (how === 'pre-vote') this.#campaigns++
     const backoff = Math.min(BACKOFF_MAX, 2 ** Math.max(0, this.#campaigns - 1))
     const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
-    const candidacy = new Candidacy(state, how === 'pre-vote' ? 'pre-candidate' : 'candidate', how === 'transfer', { electionMs, backoff })
+    const candidacy = new Candidacy(state, how === 'pre-vote' ? 'pre-candidate' : 'candidate', how === 'transfer', {
+      electionMs,
+      backoff
+    })
     this.#current = candidacy
     candidacy.ask()
     this.countVotes() // a single voter has won the pre-vote already, and wins the election once its own vote is durable
@@ -148,7 +156,7 @@ export class Roles {
    * Makes this replica the group's only voter, and campaigns (`ReplicationGroup.recover`). Lease promises no longer count, because the leaders to
    * which they were given are declared lost.
    */
-  recover (term: Term): void {
+  recover(term: Term): void {
     const state = this.#state
     this.follow(term)
     const start = recoveredStart(term)
@@ -157,7 +165,7 @@ export class Roles {
     this.campaign('election')
   }
 
-  #lead (): void {
+  #lead(): void {
     this.#campaigns = 0
     this.#state.isContradicted = false // this replica's log is now the leader's log, so the two cannot contradict each other
     this.#state.leaderKnown(this.#state.self)
@@ -166,7 +174,7 @@ export class Roles {
   }
 
   /** Acts on the votes received so far. */
-  countVotes (): void {
+  countVotes(): void {
     const role = this.#current
     if (role.role === 'follower' || role.role === 'leader') return
     switch (role.verdict) {
@@ -181,7 +189,7 @@ export class Roles {
     }
   }
 
-  tick (): void {
+  tick(): void {
     const role = this.#current
     const { nowMs, isStopping, term, fitness, options } = this.#state
     if (role.role === 'leader') {
@@ -201,7 +209,7 @@ export class Roles {
   }
 
   /** The leader told this replica to campaign at once. The leader gave up its lease before that, so lease promises no longer count. */
-  onTimeoutNow (): void {
+  onTimeoutNow(): void {
     this.#state.promisedUntilMs = -Infinity
     if (this.#mayCampaign && !this.#state.isStopping && this.#state.fitness !== 'unfit') this.campaign('transfer')
   }
@@ -210,7 +218,7 @@ export class Roles {
    * Steps down after this leader has committed a configuration in which it is not a voter, and tells a successor to campaign (thesis section 4.2.2).
    * If this replica stays in the group as a learner, it does not count as removed, because the group may need the entries that it has.
    */
-  retire (leadership: Leadership): void {
+  retire(leadership: Leadership): void {
     const { effects, partition, term, commitIndex, self } = this.#state
     const successor = leadership.handover.mostCompleteVoter()
     if (successor !== undefined) effects.sendNow(successor.member, { kind: 'timeout-now', partition, term })
@@ -219,7 +227,7 @@ export class Roles {
   }
 
   /** Handles a vote request of the current term, or a pre-vote request for a later term. */
-  onVoteRequest (from: MemberId, request: VoteRequest): void {
+  onVoteRequest(from: MemberId, request: VoteRequest): void {
     const { log, term, vote, effects, partition, mayVote } = this.#state
     const { preVote } = request
     const isUpToDate = mayVote && log.isCoveredBy(request)
@@ -248,7 +256,7 @@ export class Roles {
    * Gives way to a rival, so that the votes are not split. A follower waits for another election timeout. A pre-candidate gives up if the rival ranks
    * higher.
    */
-  #yieldTo (rival: MemberId, request: VoteRequest): void {
+  #yieldTo(rival: MemberId, request: VoteRequest): void {
     const role = this.#current
     if (role.role === 'follower') role.resetElectionTimer()
     else if (role.role === 'pre-candidate' && this.#isOutrankedBy(rival, request)) this.follow(this.#state.term)
@@ -260,19 +268,19 @@ export class Roles {
    * The candidate with the more complete log ranks higher. If the logs are equal, the preferred voter ranks higher, or else the candidate with the
    * lower id.
    */
-  #isOutrankedBy (rival: MemberId, { lastIndex, lastTerm }: VoteRequest): boolean {
+  #isOutrankedBy(rival: MemberId, { lastIndex, lastTerm }: VoteRequest): boolean {
     const { log, preferred, self } = this.#state
     if (lastIndex !== log.lastIndex || lastTerm !== log.lastTerm) return true // the rival's log is more complete; otherwise this replica would not have granted the pre-vote
     return rival === preferred || (self !== preferred && rival < self)
   }
 
   /** Tells a candidate of an older term about this replica's newer term. */
-  refuseVote (from: MemberId, { preVote }: VoteRequest): void {
+  refuseVote(from: MemberId, { preVote }: VoteRequest): void {
     const { effects, partition, term } = this.#state
     effects.sendAfter(from, { kind: 'vote-reply', partition, term, preVote, granted: false })
   }
 
-  onVoteReply (from: MemberId, reply: VoteReply): void {
+  onVoteReply(from: MemberId, reply: VoteReply): void {
     const role = this.#current
     if (role.role === 'follower' || role.role === 'leader') return
     if (reply.preVote !== (role.role === 'pre-candidate')) return
@@ -282,11 +290,22 @@ export class Roles {
   }
 
   /** Tells the leader of an older term about this replica's newer term. The leader may not learn of it in any other way. */
-  refuseAppend (from: MemberId): void {
+  refuseAppend(from: MemberId): void {
     const { effects, partition, term, log, installing, isUnfit, room } = this.#state
     effects.sendAfter(from, {
-      kind: 'append-reply', partition, term, accepted: false, index: toLogIndex(log.lastIndex), hintTerm: log.lastTerm, round: 0, snapshotWanted: installing,
-      quiesceSession: 0, promiseMs: 0, unfit: isUnfit, room, logFull: false
+      kind: 'append-reply',
+      partition,
+      term,
+      accepted: false,
+      index: toLogIndex(log.lastIndex),
+      hintTerm: log.lastTerm,
+      round: 0,
+      snapshotWanted: installing,
+      quiesceSession: 0,
+      promiseMs: 0,
+      unfit: isUnfit,
+      room,
+      logFull: false
     })
   }
 }

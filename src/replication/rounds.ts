@@ -15,29 +15,30 @@ export class Rounds {
   readonly #rememberMs: number
 
   /** @param rememberMs how long the start times of rounds are kept, in ms */
-  constructor (rememberMs: number) {
+  constructor(rememberMs: number) {
     this.#rememberMs = rememberMs
   }
 
-  get newest (): number {
+  get newest(): number {
     return this.#newest
   }
 
-  begin (): number {
+  begin(): number {
     return ++this.#newest
   }
 
   /** Begins a round and stores its time for `beganMs`. */
-  beginTimed (nowMs: number): number {
+  beginTimed(nowMs: number): number {
     const round = this.begin()
     const checkpoints = this.#checkpoints
     checkpoints.push({ round, beganMs: nowMs })
-    while (checkpoints.length > 1 && (checkpoints[0] as Checkpoint).beganMs < nowMs - this.#rememberMs) checkpoints.shift()
+    while (checkpoints.length > 1 && (checkpoints[0] as Checkpoint).beganMs < nowMs - this.#rememberMs)
+      checkpoints.shift()
     return round
   }
 
   /** Whether it is known exactly when `round` began. */
-  isTimed (round: number): boolean {
+  isTimed(round: number): boolean {
     return this.#checkpointOf(round)?.round === round
   }
 
@@ -45,11 +46,11 @@ export class Rounds {
    * The time at which `round` began. If that time was not stored, returns the start of the last timed round before it, or -Infinity if that is no
    * longer known either.
    */
-  beganMs (round: number): number {
+  beganMs(round: number): number {
     return this.#checkpointOf(round)?.beganMs ?? -Infinity
   }
 
-  #checkpointOf (round: number): Checkpoint | undefined {
+  #checkpointOf(round: number): Checkpoint | undefined {
     return this.#checkpoints.findLast((checkpoint) => checkpoint.round <= round)
   }
 }

@@ -44,7 +44,7 @@ export class SendWindow {
   #bytesAllowed: number
   #bytes = 0
   /** The bytes that each group has in flight, and the time of its report. */
-  readonly #groups = new Map<PartitionId, { readonly bytes: number, readonly atMs: number }>()
+  readonly #groups = new Map<PartitionId, { readonly bytes: number; readonly atMs: number }>()
   /** The time at which each waiting group last asked. The first group in the map has waited longest. */
   readonly #waiting = new Map<PartitionId, number>()
   /** Whether the window was full since the limit was last checked. */
@@ -58,14 +58,14 @@ export class SendWindow {
   heardMs = -Infinity
   usedMs = -Infinity
 
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
     this.#bytesMin = Math.min(BYTES_MIN, bytesMax)
     this.#bytesAllowed = this.#bytesMin
   }
 
   /** Reports how many bytes a group has in flight. Groups repeat this with every heartbeat. */
-  report (partition: PartitionId, bytes: number, nowMs: number): void {
+  report(partition: PartitionId, bytes: number, nowMs: number): void {
     const known = this.#groups.get(partition)
     if (known === undefined && bytes === 0) return
     this.#bytes += bytes - (known?.bytes ?? 0)
@@ -76,17 +76,17 @@ export class SendWindow {
   }
 
   /** Whether enough bytes are in flight to delay other messages if the link is slow. */
-  get mayDelay (): boolean {
+  get mayDelay(): boolean {
     return this.#bytes >= SLOW_SHARE * this.#bytesMin
   }
 
   /** Whether so many bytes are in flight, or were a moment ago, that small messages may have to wait behind them. */
-  isBackedUp (nowMs: number): boolean {
+  isBackedUp(nowMs: number): boolean {
     return nowMs < this.#backedUpUntilMs
   }
 
   /** To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next heartbeats overtake them. */
-  heartbeatOverdue (sentMs: number, nowMs: number): void {
+  heartbeatOverdue(sentMs: number, nowMs: number): void {
     if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
     if (!this.isBackedUp(nowMs)) return
     this.#lower(sentMs, nowMs)
@@ -94,12 +94,12 @@ export class SendWindow {
   }
 
   /** Whether each heartbeat is also sent on the urgent stream. */
-  isOvertaking (nowMs: number): boolean {
+  isOvertaking(nowMs: number): boolean {
     return nowMs < this.#overtakingUntilMs
   }
 
   /** Whether a group may send an append now. If not, it has to ask again after `retryAfterMs`. */
-  admits (partition: PartitionId, nowMs: number): boolean {
+  admits(partition: PartitionId, nowMs: number): boolean {
     if (this.#bytes >= this.#bytesAllowed) this.#dropOutdated(nowMs)
     if (this.#bytes < this.#bytesAllowed && this.#isNext(partition, nowMs)) {
       this.#waiting.delete(partition)
@@ -109,7 +109,7 @@ export class SendWindow {
     return false
   }
 
-  #isNext (partition: PartitionId, nowMs: number): boolean {
+  #isNext(partition: PartitionId, nowMs: number): boolean {
     for (const [first, askedMs] of this.#waiting) {
       if (first === partition) return true
       if (nowMs - askedMs < GIVEN_UP_MS) return false
@@ -118,13 +118,13 @@ export class SendWindow {
     return true
   }
 
-  #dropOutdated (nowMs: number): void {
+  #dropOutdated(nowMs: number): void {
     if (nowMs - this.#checkedMs < RETRY_LATER_MS) return
     this.#checkedMs = nowMs
     for (const [partition, { atMs }] of this.#groups) if (nowMs - atMs >= OUTDATED_MS) this.report(partition, 0, nowMs)
   }
 
-  retryAfterMs (partition: PartitionId): number {
+  retryAfterMs(partition: PartitionId): number {
     let place = 0
     for (const waiting of this.#waiting.keys()) {
       if (waiting === partition) return RETRY_MS
@@ -139,10 +139,11 @@ export class SendWindow {
    * reports its answers here, but the limit changes at most once per round trip.
    * @param sentMs when the heartbeat was sent
    */
-  adapt (isSoon: boolean, sentMs: number, nowMs: number): void {
+  adapt(isSoon: boolean, sentMs: number, nowMs: number): void {
     this.heardMs = nowMs
     if (!isSoon) this.#lower(sentMs, nowMs)
-    else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) { // a heartbeat that overtook the entries has not tested the limit
+    else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) {
+      // a heartbeat that overtook the entries has not tested the limit
       if (this.#wasFull) {
         this.#raisedMs = nowMs
         this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)
@@ -151,7 +152,7 @@ export class SendWindow {
     }
   }
 
-  #lower (sentMs: number, nowMs: number): void {
+  #lower(sentMs: number, nowMs: number): void {
     if (sentMs < this.#loweredMs) return
     this.#loweredMs = nowMs
     this.#bytesAllowed = Math.max(this.#bytesAllowed / 2, this.#bytesMin)
@@ -162,7 +163,7 @@ export class SendWindow {
 export class SendWindows {
   readonly #windows = new Map<MemberId, SendWindow>()
 
-  of (member: MemberId, bytesMax: number, nowMs: number): SendWindow {
+  of(member: MemberId, bytesMax: number, nowMs: number): SendWindow {
     let window = this.#windows.get(member)
     if (window === undefined) {
       for (const [other, { usedMs }] of this.#windows) if (nowMs - usedMs >= UNUSED_MS) this.#windows.delete(other)
@@ -180,9 +181,12 @@ export class SendWindows {
    * - Votes and node heartbeats: also as soon as a delay is possible (`mayDelay`). They are rare, and a single late one can cost a leader its
    *   leadership.
    */
-  isUrgent (member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
+  isUrgent(member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
     const window = kind === 'append' ? undefined : this.#windows.get(member)
     if (window === undefined) return false
-    return window.isBackedUp(nowMs) || (window.mayDelay && kind !== 'append-reply' && kind !== 'read-request' && kind !== 'read-reply')
+    return (
+      window.isBackedUp(nowMs) ||
+      (window.mayDelay && kind !== 'append-reply' && kind !== 'read-request' && kind !== 'read-reply')
+    )
   }
 }

@@ -21,7 +21,10 @@ const INDEX_MAX = 2 ** 53 - 2 ** 40
  * also accepts an older snapshot, if that contains every entry that the replica had applied before the loss. All snapshots are refused while this
  * replica has committed entries that the leader lacks.
  */
-export function canInstall (state: ReplicaState, { term, lastIndex, lastTerm, configuration }: SnapshotPosition): boolean {
+export function canInstall(
+  state: ReplicaState,
+  { term, lastIndex, lastTerm, configuration }: SnapshotPosition
+): boolean {
   const { log, commitIndex, appliedIndex, installing } = state
   if (lastTerm > term || lastIndex > INDEX_MAX || state.isContradicted) return false
   if (configuration.index > lastIndex) {

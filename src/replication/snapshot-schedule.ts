@@ -24,26 +24,26 @@ export class SnapshotSchedule {
    */
   #readRound = Infinity
 
-  constructor (options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>) {
+  constructor(options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>) {
     this.#options = options
   }
 
   /** Whether a snapshot was requested whose outcome is not known yet. */
-  get isUnderWay (): boolean {
+  get isUnderWay(): boolean {
     return this.#isUnderWay
   }
 
   /** Whether the leader must keep the log entries that follow the snapshot, so that the follower does not need another snapshot at once. */
-  needsLog (nowMs: number): boolean {
+  needsLog(nowMs: number): boolean {
     return nowMs < this.#needsLogUntilMs
   }
 
   /** The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent recently. */
-  neededFrom (nowMs: number): LogIndex | undefined {
+  neededFrom(nowMs: number): LogIndex | undefined {
     return this.needsLog(nowMs) ? this.#fromIndex : undefined
   }
 
-  isDue (nowMs: number): boolean {
+  isDue(nowMs: number): boolean {
     return nowMs >= this.#notBeforeMs
   }
 
@@ -52,7 +52,7 @@ export class SnapshotSchedule {
    * the request is repeated after a timeout.
    * @param startIndex the start of the leader's log
    */
-  begin (startIndex: LogIndex, nowMs: number): void {
+  begin(startIndex: LogIndex, nowMs: number): void {
     if (!this.#isUnderWay) this.#fromIndex = startIndex
     this.#isUnderWay = true
     this.#notBeforeMs = nowMs + this.#options.snapshotTimeoutMs
@@ -63,7 +63,7 @@ export class SnapshotSchedule {
    * @param outcome `read`: the follower has read the stream to its end. `no-room`: the snapshot failed because the follower's disk is full
    * @param newestRound the leader's newest round
    */
-  end (outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
+  end(outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
     const { snapshotTimeoutMs, electionTimeoutMsMin } = this.#options
     const isRead = outcome === 'read'
     this.#isUnderWay = false
@@ -77,7 +77,7 @@ export class SnapshotSchedule {
   }
 
   /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
-  retry (): void {
+  retry(): void {
     if (!this.#isUnderWay && this.#failureCount > 0) this.#notBeforeMs = -Infinity
     this.#failureCount = 0
     this.#isOutdated = this.#isUnderWay
@@ -87,7 +87,7 @@ export class SnapshotSchedule {
    * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is also reset if the
    * follower has read the last snapshot to its end but still needs one, so that the next is sent immediately.
    */
-  answered (isNeeded: boolean, round: number): void {
+  answered(isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return
     this.#notBeforeMs = -Infinity
     this.#readRound = Infinity

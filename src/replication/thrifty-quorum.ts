@@ -26,49 +26,61 @@ export class ThriftyQuorum {
   #timedIndex = 0
   #timedSinceMs = Infinity
 
-  constructor (state: ReplicaState) {
+  constructor(state: ReplicaState) {
     this.#state = state
   }
 
   /** Chooses the quick quorum. To be called at every heartbeat, and whenever the followers change. */
-  choose (followers: Iterable<Progress>): void {
-    const { voters, self, nowMs, options: { thriftyDelayMs } } = this.#state
+  choose(followers: Iterable<Progress>): void {
+    const {
+      voters,
+      self,
+      nowMs,
+      options: { thriftyDelayMs }
+    } = this.#state
     this.#quorum = []
     if (thriftyDelayMs === 0) return
     const needed = voters.quorumCount - (voters.includes(self) ? 1 : 0)
-    const fit = [...followers].filter((progress) => voters.includes(progress.member) && progress.isFitToLead(nowMs) && progress.room !== 'none')
+    const fit = [...followers].filter(
+      (progress) => voters.includes(progress.member) && progress.isFitToLead(nowMs) && progress.room !== 'none'
+    )
     if (fit.length < needed) return
     const quickestMs = Math.min(...fit.map(({ replyMs }) => replyMs))
-    const slownessOf = ({ replyMs }: Progress): number => replyMs <= 2 * quickestMs + ALIKE_MS ? 0 : replyMs
+    const slownessOf = ({ replyMs }: Progress): number => (replyMs <= 2 * quickestMs + ALIKE_MS ? 0 : replyMs)
     // Among equally quick followers, choose those whose member ids follow this replica's, wrapping around. So leaders on different nodes choose
     // different followers, which spreads the load.
-    const distanceOf = ({ member }: Progress): number => member > self ? member - self : member - self + 2 ** 32
+    const distanceOf = ({ member }: Progress): number => (member > self ? member - self : member - self + 2 ** 32)
     fit.sort((a, b) => slownessOf(a) - slownessOf(b) || distanceOf(a) - distanceOf(b))
     this.#quorum = fit.slice(0, needed)
   }
 
   /** The log has a new last entry. @param mayLag see `ReplicationGroup.propose` */
-  appended (sizeBytes: number, mayLag: boolean): void {
+  appended(sizeBytes: number, mayLag: boolean): void {
     if (!mayLag || sizeBytes > LAGGING_BYTES_MAX) this.hurry()
   }
 
   /** A follower needs the present entries, so they are held back for `thriftyDelayMs` at most. */
-  hurry (): void {
+  hurry(): void {
     this.#promptIndex = this.#state.log.lastIndex
   }
 
   /** Whether this follower's answer is not needed at the moment, because the quick quorum is expected to answer. */
-  isOptional (progress: Progress): boolean {
-    return this.#quorum.length > 0 && !this.#quorum.includes(progress) && this.#quorum.every(({ mode }) => mode === 'replicate')
+  isOptional(progress: Progress): boolean {
+    return (
+      this.#quorum.length > 0 &&
+      !this.#quorum.includes(progress) &&
+      this.#quorum.every(({ mode }) => mode === 'replicate')
+    )
   }
 
   /**
    * The time until which this follower's next entries may be held back, so that they are sent together with later ones. Returns -Infinity if they
    * must be sent now.
    */
-  waitsUntilMs (progress: Progress): number {
+  waitsUntilMs(progress: Progress): number {
     const { log, nowMs, options, voters } = this.#state
-    if (progress.nextIndex > log.lastIndex || progress.mode !== 'replicate' || !this.isOptional(progress)) return -Infinity
+    if (progress.nextIndex > log.lastIndex || progress.mode !== 'replicate' || !this.isOptional(progress))
+      return -Infinity
     if (progress.heldBackSinceMs === Infinity) progress.heldBackSinceMs = nowMs
     const soonMs = progress.heldBackSinceMs + options.thriftyDelayMs
     if (progress.nextIndex <= this.#promptIndex || !voters.includes(progress.member)) return soonMs
@@ -78,7 +90,7 @@ export class ThriftyQuorum {
   }
 
   /** Infinity if everything is committed. */
-  #uncommittedSinceMs (): number {
+  #uncommittedSinceMs(): number {
     const { log, commitIndex, nowMs } = this.#state
     if (commitIndex >= this.#timedIndex) {
       this.#timedIndex = log.lastIndex

@@ -17,13 +17,13 @@ export class AcceptPriority {
   #leftMs = 0
 
   /** @param acceptedCount how many connections have been accepted so far */
-  constructor (acceptedCount: () => number, nowMs: () => number) {
+  constructor(acceptedCount: () => number, nowMs: () => number) {
     this.#acceptedCount = acceptedCount
     this.#nowMs = nowMs
   }
 
   /** To be asked once in each pass in which a turn is due. @returns whether to leave the turn to the next pass */
-  postponesTurn (): boolean {
+  postponesTurn(): boolean {
     const count = this.#acceptedCount()
     const hasAccepted = count !== this.#seenCount
     if (!hasAccepted && this.#sinceMs === undefined) return false

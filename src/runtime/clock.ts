@@ -3,11 +3,11 @@ import { uptime } from 'node:os'
 /** The system's clocks, each in ms since an arbitrary start. */
 export interface ClockSources {
   /** Never goes back. Stands still while the machine is suspended. */
-  monotonicMs (): number
+  monotonicMs(): number
   /** Continues while the machine is suspended, but can be set by users and time servers. */
-  wallMs (): number
+  wallMs(): number
   /** Continues while the machine is suspended, and cannot be set. Too slow to read for every timestamp. */
-  uptimeMs (): number
+  uptimeMs(): number
 }
 
 /**
@@ -18,14 +18,18 @@ const CLOCK_JUMP_MS = 100
 /** Used instead of `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if /proc/uptime is hidden. */
 const COARSE_CLOCK_JUMP_MS = 1000
 
-const systemClocks: ClockSources = { monotonicMs: () => performance.now(), wallMs: () => Date.now(), uptimeMs: () => uptime() * 1000 }
+const systemClocks: ClockSources = {
+  monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  uptimeMs: () => uptime() * 1000
+}
 
 /**
  * Returns a monotonic clock in ms that includes the time for which the machine was suspended. After a suspension, a node therefore knows how old its
  * data is and how long its peers have been silent. A jump of the wall clock only shows that the machine may have been suspended; the duration is read
  * from the uptime.
  */
-export function createClock ({ monotonicMs, wallMs, uptimeMs }: ClockSources = systemClocks): () => number {
+export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = systemClocks): () => number {
   const startUptimeMs = uptimeMs()
   const uptimeOffsetMs = startUptimeMs - monotonicMs()
   let wallOffsetMs = wallMs() - monotonicMs()
@@ -45,14 +49,16 @@ export function createClock ({ monotonicMs, wallMs, uptimeMs }: ClockSources = s
 }
 
 /** Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to whole ms, so half a ms is added. */
-export const createWallClock = (nowMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): { offsetMs (): number } =>
-  ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
+export const createWallClock = (
+  nowMs: () => number,
+  { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks
+): { offsetMs(): number } => ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
 
 /**
  * Returns a clock that asks `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading that is needed for each request,
  * and itself reads several clocks. If the wall clock is set, or the machine was suspended, it asks at once.
  */
-export function oncePerMs (readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
+export function oncePerMs(readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
   let readAtMs = NaN
   let value = NaN
   return () => {

@@ -11,7 +11,7 @@ const PEERS_SHARE = 1 / 5
  * How many file descriptors this process may have open, or Infinity if the system does not report it. Node.js raises the soft limit to the hard limit
  * when it starts.
  */
-export function descriptorsMax (): number {
+export function descriptorsMax(): number {
   try {
     const [, soft] = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? []
     return soft === undefined ? Infinity : Number(soft)
@@ -21,7 +21,10 @@ export function descriptorsMax (): number {
 }
 
 /** The maximum numbers of client and peer connections: their shares of the descriptors, but not more than `limits`, and at least one each. */
-export function shareDescriptors (descriptors: number, limits: { readonly clients: number, readonly peers: number }): { readonly clients: number, readonly peers: number } {
+export function shareDescriptors(
+  descriptors: number,
+  limits: { readonly clients: number; readonly peers: number }
+): { readonly clients: number; readonly peers: number } {
   return {
     clients: Math.max(1, Math.min(limits.clients, Math.floor(descriptors * CLIENTS_SHARE))),
     peers: Math.max(1, Math.min(limits.peers, Math.floor(descriptors * PEERS_SHARE)))

@@ -30,7 +30,7 @@ export class HeapGrowth {
   #forBuffersCount = 0
 
   /** @param oldBytes what the old generation's objects take after the collection */
-  collectedYoung (oldBytes: number): void {
+  collectedYoung(oldBytes: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
   }
 
@@ -38,25 +38,26 @@ export class HeapGrowth {
    * @param youngBytes the size of one half of the young generation
    * @returns the growth in percent from now on
    */
-  collectedAll (oldBytes: number, youngBytes: number, nowMs: number): number {
+  collectedAll(oldBytes: number, youngBytes: number, nowMs: number): number {
     const isForBuffers = nowMs - this.#collectedMs < SOON_MS && this.#peakBytes < OBJECTS_GROWTH_FACTOR * oldBytes
     this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
     this.#collectedMs = nowMs
     this.#peakBytes = 0
     // V8 also collects two or three times in a row when a process becomes idle.
-    const busyBytes = youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
+    const busyBytes =
+      youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
-    return Math.max(GROWTH_PERCENT, Math.round(100 * growthBytes / oldBytes))
+    return Math.max(GROWTH_PERCENT, Math.round((100 * growthBytes) / oldBytes))
   }
 }
 
 /** This changes V8's flags, so only the owner of the process may call it. */
-export function setHeapGrowth (percent = GROWTH_PERCENT): void {
+export function setHeapGrowth(percent = GROWTH_PERCENT): void {
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
 /** Runs a `HeapGrowth` until the process ends. */
-export function adaptHeapGrowth (): void {
+export function adaptHeapGrowth(): void {
   const growth = new HeapGrowth()
   new PerformanceObserver((list) => {
     const { youngBytes, oldBytes } = generationSizes()
@@ -66,4 +67,5 @@ export function adaptHeapGrowth (): void {
   }).observe({ type: 'gc' })
 }
 
-const isFullCollection = ({ detail }: PerformanceEntry): boolean => (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MAJOR
+const isFullCollection = ({ detail }: PerformanceEntry): boolean =>
+  (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MAJOR

@@ -2,14 +2,14 @@ import { writeSync } from 'node:fs'
 import type { Logger } from '../base/index.js'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
-type WrittenLevel = typeof LEVELS[number]
+type WrittenLevel = (typeof LEVELS)[number]
 
 /** The lowest level that is written; `silent` writes nothing. */
 export type LogLevel = WrittenLevel | 'silent'
 
 /** Takes whole lines, with their newline. If `write` throws, only that line is lost. */
 export interface LogStream {
-  write (line: string): unknown
+  write(line: string): unknown
 }
 
 export interface LoggerOptions {
@@ -31,7 +31,7 @@ let isStuck = false
  * failures later, as an event that cannot be matched to a line.
  */
 export const stderrStream: LogStream = {
-  write (line: string): void {
+  write(line: string): void {
     const bytes = Buffer.from(line)
     let waitedMs = isStuck ? WRITE_WAIT_MS_MAX : 0
     isStuck = true
@@ -54,7 +54,7 @@ export const stderrStream: LogStream = {
  * override those three. The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues. The next
  * line that can be written reports the number of lost lines in `linesLost`.
  */
-export function createLogger ({ level, stream }: LoggerOptions): Logger {
+export function createLogger({ level, stream }: LoggerOptions): Logger {
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)
   let linesLost = 0
   const writer = (own: WrittenLevel): Logger[WrittenLevel] => {
@@ -73,4 +73,4 @@ export function createLogger ({ level, stream }: LoggerOptions): Logger {
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
 }
 
-function ignore (): void {}
+function ignore(): void {}

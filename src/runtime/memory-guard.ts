@@ -17,7 +17,7 @@ const GROWTH_SHARE_MIN = 1 / 5
 const SHORT_COLLECT_MS = 500
 
 /** The bytes of memory that the container (the cgroup) of this process allows, or Infinity if it sets no limit. */
-export function containerMemoryBytes (): number {
+export function containerMemoryBytes(): number {
   const bytes = process.constrainedMemory() ?? 0 // without a limit, versions of Node.js return undefined, 0 or a huge number
   return bytes > 0 && bytes < totalmem() ? bytes : Infinity
 }
@@ -25,11 +25,11 @@ export function containerMemoryBytes (): number {
 /** What the guard needs of V8. */
 export interface Heap {
   /** The bytes of all objects and of their buffers, whether they are garbage or not. */
-  usedBytes (): number
+  usedBytes(): number
   /** Collects the young generation, which takes a few ms at most. */
-  collectYoung (): void
+  collectYoung(): void
   /** Collects the whole heap, which takes some tens of ms. */
-  collectAll (): void
+  collectAll(): void
 }
 
 export interface HeapLimits {
@@ -53,37 +53,40 @@ export class MemoryGuard implements MemoryGauge {
   /** An estimate of the live data: the lowest usage seen since the last full collection. */
   #liveBytes = 0
 
-  constructor (heap: Heap, { budgetBytes, liveBytesMax }: HeapLimits) {
+  constructor(heap: Heap, { budgetBytes, liveBytesMax }: HeapLimits) {
     this.#heap = heap
     this.#budgetBytes = budgetBytes
     this.#liveBytesMax = liveBytesMax
   }
 
-  get isShort (): boolean {
+  get isShort(): boolean {
     return this.#liveBytes > this.#liveBytesMax
   }
 
-  get #allowedBytes (): number {
+  get #allowedBytes(): number {
     return Math.max(this.#budgetBytes, this.#liveBytes + GROWTH_SHARE_MIN * this.#budgetBytes)
   }
 
   /** Collects garbage if that is necessary. @returns the ms until the next check */
-  check (): number {
+  check(): number {
     let usedBytes = this.#heap.usedBytes()
     this.#liveBytes = Math.min(this.#liveBytes, usedBytes)
     if (this.isShort && this.#pausedMs >= SHORT_COLLECT_MS) usedBytes = this.#collectAll()
     else if (usedBytes >= this.#allowedBytes) {
       this.#heap.collectYoung()
       usedBytes = this.#heap.usedBytes()
-      if (usedBytes >= this.#allowedBytes - GROWTH_SHARE_MIN / 2 * this.#budgetBytes) usedBytes = this.#collectAll()
+      if (usedBytes >= this.#allowedBytes - (GROWTH_SHARE_MIN / 2) * this.#budgetBytes) usedBytes = this.#collectAll()
     }
-    const pauseMs = Math.min(CHECK_MS_MAX, Math.max(CHECK_MS_MIN, Math.floor((this.#allowedBytes - usedBytes) / ALLOCATED_BYTES_PER_MS_MAX)))
+    const pauseMs = Math.min(
+      CHECK_MS_MAX,
+      Math.max(CHECK_MS_MIN, Math.floor((this.#allowedBytes - usedBytes) / ALLOCATED_BYTES_PER_MS_MAX))
+    )
     this.#pausedMs += pauseMs
     return pauseMs
   }
 
   /** @returns the bytes still in use after the collection */
-  #collectAll (): number {
+  #collectAll(): number {
     this.#heap.collectAll()
     this.#pausedMs = 0
     this.#liveBytes = this.#heap.usedBytes()
@@ -92,19 +95,28 @@ export class MemoryGuard implements MemoryGauge {
 }
 
 /** Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it. */
-export function guardMemory (limits: HeapLimits): MemoryGauge {
+export function guardMemory(limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
-  const guard = new MemoryGuard({
-    usedBytes: () => {
-      const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()
-      return objectBytes + bufferBytes
+  const guard = new MemoryGuard(
+    {
+      usedBytes: () => {
+        const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()
+        return objectBytes + bufferBytes
+      },
+      collectYoung: () => {
+        collect({ type: 'minor' })
+      },
+      collectAll: () => {
+        collect()
+      }
     },
-    collectYoung: () => { collect({ type: 'minor' }) },
-    collectAll: () => { collect() }
-  }, limits)
-  const check = (): void => { setTimeout(check, guard.check()).unref() }
+    limits
+  )
+  const check = (): void => {
+    setTimeout(check, guard.check()).unref()
+  }
   check()
   return guard
 }

@@ -29,7 +29,7 @@ export class LoopScheduler implements Scheduler {
   /** Whether a turn was requested while turns were held. */
   #isTurnDue = false
 
-  constructor (turn: () => void, acceptedCount: () => number) {
+  constructor(turn: () => void, acceptedCount: () => number) {
     this.#turn = turn
     this.#accepts = new AcceptPriority(acceptedCount, nowMs)
   }
@@ -38,14 +38,14 @@ export class LoopScheduler implements Scheduler {
    * Suspends or resumes turns. While they are held, no turn runs, as if the process were paused. On release, a single turn replaces all those that
    * were requested in the meantime.
    */
-  hold (isHeld: boolean): void {
+  hold(isHeld: boolean): void {
     this.#isHeld = isHeld
     if (isHeld || !this.#isTurnDue) return
     this.#isTurnDue = false
     this.requestTurn()
   }
 
-  requestTurn (): void {
+  requestTurn(): void {
     if (this.#immediate !== undefined || this.#stopped) return
     this.#immediate = setImmediate(() => {
       this.#immediate = undefined
@@ -59,20 +59,22 @@ export class LoopScheduler implements Scheduler {
    * Calls `call` once the transport has written the frames of this turn. The transport joins and writes frames in microtasks, which may queue further
    * microtasks. A `nextTick` callback that is queued from within a microtask runs only after all of them.
    */
-  whenSent (call: () => void): void {
-    void Promise.resolve().then(() => { process.nextTick(call) }) // `queueMicrotask` would make an `AsyncResource`
+  whenSent(call: () => void): void {
+    void Promise.resolve().then(() => {
+      process.nextTick(call)
+    }) // `queueMicrotask` would make an `AsyncResource`
   }
 
   /**
    * Requests a turn at the time `deadlineMs` (by the clock `nowMs`), or never if it is Infinity. The deadline is cleared when its turn is requested.
    */
-  wakeAt (deadlineMs: number): void {
+  wakeAt(deadlineMs: number): void {
     this.#deadlineMs = deadlineMs
     if (deadlineMs < this.#timerMs || deadlineMs > this.#timerMs + TIMER_SLACK_MS) this.#arm()
   }
 
   /** No turn runs after this call. */
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     clearImmediate(this.#immediate)
     clearTimeout(this.#timer)
@@ -80,7 +82,7 @@ export class LoopScheduler implements Scheduler {
   }
 
   /** Sets the timer to the deadline, or requests the turn if the deadline has passed. */
-  #arm (): void {
+  #arm(): void {
     clearTimeout(this.#timer)
     this.#timerMs = Infinity
     if (this.#deadlineMs === Infinity || this.#stopped) return
@@ -91,7 +93,12 @@ export class LoopScheduler implements Scheduler {
       return
     }
     this.#timerMs = this.#deadlineMs
-    this.#timer = setTimeout(() => { this.#arm() }, Math.min(delayMs, TIMEOUT_DELAY_MS_MAX))
+    this.#timer = setTimeout(
+      () => {
+        this.#arm()
+      },
+      Math.min(delayMs, TIMEOUT_DELAY_MS_MAX)
+    )
   }
 }
 
@@ -99,6 +106,6 @@ export class LoopScheduler implements Scheduler {
  * Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any uncaught error.
  * @param acceptedCount how many connections have been accepted so far. A turn waits briefly while that grows
  */
-export function createScheduler (turn: () => void, acceptedCount = (): number => 0): LoopScheduler {
+export function createScheduler(turn: () => void, acceptedCount = (): number => 0): LoopScheduler {
   return new LoopScheduler(turn, acceptedCount)
 }

@@ -39,7 +39,7 @@ export class YoungLimit {
   #period = { sinceMs: 0, pausesMs: [] as number[], promotedBytes: 0 }
   #costlyCount = 0
 
-  collected ({ nowMs, pausesMs, youngBytes, oldBytes }: Collected): void {
+  collected({ nowMs, pausesMs, youngBytes, oldBytes }: Collected): void {
     const period = this.#period
     period.pausesMs.push(...pausesMs)
     period.promotedBytes += Math.max(0, oldBytes - this.#oldBytes)
@@ -48,9 +48,12 @@ export class YoungLimit {
     const count = period.pausesMs.length
     // The median, because a pause is long too if the process has to wait for a core.
     const typicalMs = period.pausesMs.sort((a, b) => a - b)[(count - 1) >> 1] ?? 0
-    const isCostly = typicalMs * count >= COSTLY.share * (nowMs - period.sinceMs) && period.promotedBytes >= COSTLY.promotedBytes * count
+    const isCostly =
+      typicalMs * count >= COSTLY.share * (nowMs - period.sinceMs) &&
+      period.promotedBytes >= COSTLY.promotedBytes * count
     this.#costlyCount = isCostly ? this.#costlyCount + 1 : 0
-    this.bytes = this.#costlyCount < COSTLY_PERIODS_MIN ? SEMI_SPACE_BYTES : Math.min(BUSY_SEMI_SPACE_BYTES, 2 * youngBytes)
+    this.bytes =
+      this.#costlyCount < COSTLY_PERIODS_MIN ? SEMI_SPACE_BYTES : Math.min(BUSY_SEMI_SPACE_BYTES, 2 * youngBytes)
     this.#period = { sinceMs: nowMs, pausesMs: [], promotedBytes: 0 }
   }
 }
@@ -62,7 +65,7 @@ export class YoungLimit {
  * @param heapBudgetBytes Infinity without a memory limit
  * @param hasAmpleMemory whether the generation may grow further while its collections are costly
  */
-export function limitYoungGeneration (heapBudgetBytes: number, hasAmpleMemory: boolean): void {
+export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: boolean): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
   setFlagsFromString('--no-parallel-scavenge') // for so few objects, waking other threads costs more than their help saves
   let factor = 2
@@ -74,18 +77,26 @@ export function limitYoungGeneration (heapBudgetBytes: number, hasAmpleMemory: b
   const limit = new YoungLimit()
   new PerformanceObserver((list) => {
     const { youngBytes, oldBytes } = generationSizes()
-    const pausesMs = list.getEntries().filter(isYoungCollection).map(({ duration }) => duration)
+    const pausesMs = list
+      .getEntries()
+      .filter(isYoungCollection)
+      .map(({ duration }) => duration)
     if (hasAmpleMemory) limit.collected({ nowMs: performance.now(), pausesMs, youngBytes, oldBytes })
     setFactor(2 * youngBytes <= limit.bytes ? 2 : 1)
   }).observe({ type: 'gc' })
 }
 
-const isYoungCollection = ({ detail }: PerformanceEntry): boolean => (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
+const isYoungCollection = ({ detail }: PerformanceEntry): boolean =>
+  (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
 
 /** The bytes that objects can take in one half of the young generation, and those that they take in the old one. */
-export function generationSizes (): Pick<Collected, 'youngBytes' | 'oldBytes'> {
+export function generationSizes(): Pick<Collected, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
-  for (const { space_name: name, space_used_size: usedBytes, space_available_size: freeBytes } of getHeapSpaceStatistics()) {
+  for (const {
+    space_name: name,
+    space_used_size: usedBytes,
+    space_available_size: freeBytes
+  } of getHeapSpaceStatistics()) {
     if (name === 'new_space') sizes.youngBytes = usedBytes + freeBytes
     else if (!name.startsWith('new_')) sizes.oldBytes += usedBytes
   }

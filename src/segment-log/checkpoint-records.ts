@@ -22,24 +22,43 @@ const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
 /** The version of the segments' format, and of these records. */
 const FORMAT = 1
 
-export const REFERRERS_RANGE: KeyRange = { from: Buffer.of(KEY_PREFIX.referrers), to: Buffer.of(KEY_PREFIX.referrers + 1) }
+export const REFERRERS_RANGE: KeyRange = {
+  from: Buffer.of(KEY_PREFIX.referrers),
+  to: Buffer.of(KEY_PREFIX.referrers + 1)
+}
 
-export const isOwnKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.checkpoint || key[0] === KEY_PREFIX.referrers
+export const isOwnKey = (key: Uint8Array): boolean =>
+  key[0] === KEY_PREFIX.checkpoint || key[0] === KEY_PREFIX.referrers
 
-export function putCheckpoint ({ salt, segment, offset }: Checkpoint): DiskOperation {
-  return { kind: 'put', key: CHECKPOINT_KEY, value: encodeWithChecksum(CHECKPOINT_KEY, (writer) => { writer.varint(FORMAT).varint(salt).varint(segment).varint(offset) }) }
+export function putCheckpoint({ salt, segment, offset }: Checkpoint): DiskOperation {
+  return {
+    kind: 'put',
+    key: CHECKPOINT_KEY,
+    value: encodeWithChecksum(CHECKPOINT_KEY, (writer) => {
+      writer.varint(FORMAT).varint(salt).varint(segment).varint(offset)
+    })
+  }
 }
 
 /** Undefined if the database is new. @throws {DiskError} */
-export function readCheckpoint (database: Pick<Disk, 'get'>): Checkpoint | undefined {
+export function readCheckpoint(database: Pick<Disk, 'get'>): Checkpoint | undefined {
   const record = database.get(CHECKPOINT_KEY)
-  return record && decodeOrCorrupt(() => decodeWithChecksum(CHECKPOINT_KEY, record, (reader) => {
-    if (reader.varint() !== FORMAT) throw new DiskError('read_failed', 'another version of the program wrote this database, and this version cannot read its log. Start the version that ran here last')
-    return { salt: reader.varint(), segment: reader.varint(), offset: reader.varint() }
-  }))
+  return (
+    record &&
+    decodeOrCorrupt(() =>
+      decodeWithChecksum(CHECKPOINT_KEY, record, (reader) => {
+        if (reader.varint() !== FORMAT)
+          throw new DiskError(
+            'read_failed',
+            'another version of the program wrote this database, and this version cannot read its log. Start the version that ran here last'
+          )
+        return { salt: reader.varint(), segment: reader.varint(), offset: reader.varint() }
+      })
+    )
+  )
 }
 
-function referrersKey (segment: number, checkpoint: Position = { segment: 0, offset: 0 }): Buffer {
+function referrersKey(segment: number, checkpoint: Position = { segment: 0, offset: 0 }): Buffer {
   const key = Buffer.alloc(13, KEY_PREFIX.referrers)
   key.writeUInt32BE(segment, 1)
   key.writeUInt32BE(checkpoint.segment, 5)
@@ -51,10 +70,13 @@ function referrersKey (segment: number, checkpoint: Position = { segment: 0, off
 export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
 
 /** The lists of the segments `first` to `last`, both included. */
-export const referrersRange = (first: number, last: number): KeyRange => ({ from: referrersKey(first), to: referrersKey(last + 1) })
+export const referrersRange = (first: number, last: number): KeyRange => ({
+  from: referrersKey(first),
+  to: referrersKey(last + 1)
+})
 
 /** One list for each segment that the operations of a checkpoint refer to. */
-export function putReferrers (operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
+export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
   const lists = new Map<number, Referrer[]>()
   for (const operation of operations) {
     for (const { segment, offset, length } of extentsOf(operation)) {
@@ -64,13 +86,23 @@ export function putReferrers (operations: readonly DiskOperation[], checkpoint: 
   }
   return [...lists].map(([segment, list]) => {
     const key = referrersKey(segment, checkpoint)
-    return { kind: 'put', key, value: encodeWithChecksum(key, (writer) => { for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.offset).varint(referrer.sizeBytes) }) }
+    return {
+      kind: 'put',
+      key,
+      value: encodeWithChecksum(key, (writer) => {
+        for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.offset).varint(referrer.sizeBytes)
+      })
+    }
   })
 }
 
 /** @throws {DiskError} */
-export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] => decodeOrCorrupt(() => decodeWithChecksum(key, value, (reader) => {
-  const list: Referrer[] = []
-  while (reader.field() !== 0) list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
-  return list
-}))
+export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] =>
+  decodeOrCorrupt(() =>
+    decodeWithChecksum(key, value, (reader) => {
+      const list: Referrer[] = []
+      while (reader.field() !== 0)
+        list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
+      return list
+    })
+  )

@@ -60,7 +60,12 @@ interface Emptying {
   hasMoved: boolean
 }
 
-const listsRead = (first: number, last: number, countMax: number): RangeRead => ({ ...referrersRange(first, last), reverse: false, countMax, bytesMax: NO_LIMIT })
+const listsRead = (first: number, last: number, countMax: number): RangeRead => ({
+  ...referrersRange(first, last),
+  reverse: false,
+  countMax,
+  bytesMax: NO_LIMIT
+})
 const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
 
 /** Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the log again. */
@@ -81,7 +86,7 @@ export class Cleaner {
   /** `LogWriter.appendedBytes` when the cleaner was last idle. */
   #idleAtBytes = 0
   /** The move that the writer has, and for how many ticks. */
-  #move: { readonly segment: number, tickCount: number } | undefined
+  #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /** How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need more. */
   #fullSurveysLeft = 0
@@ -92,33 +97,36 @@ export class Cleaner {
   #filledCount = 0
   readonly #reported = new Set<number>()
 
-  constructor (writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
+  constructor(writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
     this.#writer = writer
     this.#database = database
-    this.#lookups = { get: (key) => database.getUncached === undefined ? database.get(key) : database.getUncached(key) }
+    this.#lookups = {
+      get: (key) => (database.getUncached === undefined ? database.get(key) : database.getUncached(key))
+    }
     this.#files = files
     this.#options = options
     this.#log = log
   }
 
-  get #mode (): keyof typeof LIVE_SHARE_MAX {
+  get #mode(): keyof typeof LIVE_SHARE_MAX {
     if (this.#fullSurveysLeft > 0) return 'full'
     return this.#isShort ? 'short' : this.#quietTicks >= QUIET_TICKS ? 'quiet' : 'busy'
   }
 
   /** @param isFull whether the node takes no new values */
-  tick (isShort: boolean, isFull: boolean): void {
+  tick(isShort: boolean, isFull: boolean): void {
     if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
     const { appendedBytes } = this.#writer
     if (appendedBytes - this.#tickAtBytes < BUSY_TICK_SHARE * this.#options.segmentBytes) this.#quietTicks++
     this.#tickAtBytes = appendedBytes
     this.#writer.segments.keepSpares(this.#mode === 'busy')
-    if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)
+    if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX)
+      this.#continue(this.#move.segment, () => false)
     this.#allow(SURVEYS.tick[this.#mode])
   }
 
-  checkpointed (): void {
+  checkpointed(): void {
     const newCount = Math.floor(this.#writer.appendedBytes / this.#options.segmentBytes) - this.#filledCount
     if (newCount === 0) return
     this.#filledCount += newCount
@@ -126,14 +134,14 @@ export class Cleaner {
     this.#allow(SURVEYS.segment * newCount)
   }
 
-  #allow (surveyCount: number): void {
+  #allow(surveyCount: number): void {
     this.#surveysLeft = Math.min(this.#surveysLeft + surveyCount, this.#writer.segments.inUse.length)
     if (this.#isWorking) return
     this.#idleAtBytes = this.#writer.appendedBytes
     this.#next()
   }
 
-  #next (): void {
+  #next(): void {
     const { segments } = this.#writer
     this.#isWorking = false
     for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
@@ -152,7 +160,7 @@ export class Cleaner {
    * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are deleted. But if a key still
    * needs the file, they stay, and that is reported: the file may be put back, and would look dead without its lists.
    */
-  #survey (segment: number, hasFile = true): void {
+  #survey(segment: number, hasFile = true): void {
     const { segments, overlay } = this.#writer
     const { checkpoint } = segments
     this.#isWorking = true
@@ -168,21 +176,32 @@ export class Cleaner {
           return true
         }
         const referrers = lists.flatMap(decodeReferrers)
-        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers))) return false
+        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers)))
+          return false
         segments.emptying = segment
         const keys = referrers.map(({ key }) => key).reverse()
-        return this.#step({ segment, lists, keys, keyCount: keys.length, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
+        return this.#step({
+          segment,
+          lists,
+          keys,
+          keyCount: keys.length,
+          appendedBytes: this.#writer.appendedBytes,
+          hasMoved: false
+        })
       })
     })
   }
 
   /** Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is never given up. */
-  #continue (segment: number, work: () => boolean): void {
+  #continue(segment: number, work: () => boolean): void {
     const outcome = this.#writer.isRunning && attempt(work)
     if (outcome === true) return
     if (outcome !== false && outcome.code !== 'closed' && !this.#reported.has(segment)) {
       this.#reported.add(segment)
-      this.#log.warn('a file of the log cannot be emptied', { file: this.#files.nameOf(segment), reason: outcome.message })
+      this.#log.warn('a file of the log cannot be emptied', {
+        file: this.#files.nameOf(segment),
+        reason: outcome.message
+      })
     }
     this.#writer.segments.emptying = undefined
     this.#previous = segment
@@ -191,20 +210,26 @@ export class Cleaner {
   }
 
   /** While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers end within milliseconds. */
-  #mayMoveFrom (segment: number): boolean {
+  #mayMoveFrom(segment: number): boolean {
     const { segments } = this.#writer
     if (this.#move !== undefined) return false
-    return this.#mode === 'busy' ? segment + this.#options.youngCount <= segments.end.segment : !segments.wouldBeHeld(segment)
+    return this.#mode === 'busy'
+      ? segment + this.#options.youngCount <= segments.end.segment
+      : !segments.wouldBeHeld(segment)
   }
 
   /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
-  #isWorthEmptying (segment: number, referrers: readonly Referrer[]): boolean {
-    const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment) : 0
+  #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
+    const liveBytesMax = this.#mayMoveFrom(segment)
+      ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
+      : 0
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
     // Sorting takes time, but the share of a deleted range is then exact to one sample.
-    for (const referrer of isFull ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key)) : referrers) {
+    for (const referrer of isFull
+      ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
+      : referrers) {
       const { sizeBytes } = referrer
       const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
       passedBytes += sizeBytes
@@ -217,19 +242,22 @@ export class Cleaner {
   }
 
   /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */
-  #isLive (segment: number, { key, offset }: Referrer): boolean {
-    return this.#referenceInto(segment, key)?.pieces.some((piece) => isIn(segment, piece) && piece.offset === offset) === true
+  #isLive(segment: number, { key, offset }: Referrer): boolean {
+    return (
+      this.#referenceInto(segment, key)?.pieces.some((piece) => isIn(segment, piece) && piece.offset === offset) ===
+      true
+    )
   }
 
   /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
-  #referenceInto (segment: number, key: Uint8Array): Reference | undefined {
+  #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
     const value = storedValue(this.#writer.overlay, this.#lookups, key)
     const pieces = value === undefined ? [] : piecesOf({ key, value })
     return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
   }
 
   /** Reads and moves the next live values: as many bytes as others have appended since the last step. @throws {DiskError} */
-  #step (emptying: Emptying): boolean {
+  #step(emptying: Emptying): boolean {
     const { segment, keys } = emptying
     const { appendedBytes } = this.#writer
     const loader = new Loader(this.#files)
@@ -237,7 +265,8 @@ export class Cleaner {
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
     const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
     const countMax = Math.min(Math.max(LOOKUPS, KEEP_UP_FACTOR * filledShare * emptying.keyCount), LOOKUPS_MAX)
-    const deadCountMax = appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : countMax
+    const deadCountMax =
+      appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : countMax
     const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
     for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {
@@ -245,7 +274,10 @@ export class Cleaner {
       const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
       if (live === undefined || moving.has(keyText(live.key))) continue
       moving.add(keyText(live.key))
-      moves.push({ ...live, pieces: live.pieces.map((piece) => isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece) })
+      moves.push({
+        ...live,
+        pieces: live.pieces.map((piece) => (isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece))
+      })
       leftBytes -= sizeOf(live.pieces)
     }
     if (moves.length > 0 && this.#move !== undefined) return false
@@ -259,17 +291,26 @@ export class Cleaner {
     }
     loader.later((error) => {
       if (error !== undefined || moves.length === 0) done(error)
-      else this.#append(segment, (record) => { isMoved = attempt(() => this.#addMoves(record, segment, moves)) }, done)
+      else
+        this.#append(
+          segment,
+          (record) => {
+            isMoved = attempt(() => this.#addMoves(record, segment, moves))
+          },
+          done
+        )
     })
     return true
   }
 
   /** Calls neither function once the move is given up: its segment takes references again, so its values may be out of date. */
-  #append (segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
-    const move = this.#move = { segment, tickCount: 0 }
+  #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
+    const move = (this.#move = { segment, tickCount: 0 })
     this.#writer.add({
       kind: 'move',
-      build: (record) => { if (move.tickCount < MOVE_TICKS_MAX) build(record) },
+      build: (record) => {
+        if (move.tickCount < MOVE_TICKS_MAX) build(record)
+      },
       done: (error) => {
         this.#move = undefined
         if (move.tickCount < MOVE_TICKS_MAX) done(error)
@@ -281,14 +322,15 @@ export class Cleaner {
    * A key that was written meanwhile no longer refers to the segment, which takes no new references.
    * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the clear has ended
    */
-  #addMoves (record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
+  #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
     if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
-    for (const { key, pieces } of moves) if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, pieces)
+    for (const { key, pieces } of moves)
+      if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, pieces)
     return true
   }
 
   /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. */
-  #release ({ segment, lists, hasMoved }: Emptying): true {
+  #release({ segment, lists, hasMoved }: Emptying): true {
     const { segments, overlay } = this.#writer
     overlay.add(lists.map(({ key }) => ({ kind: 'delete', key })))
     segments.emptying = undefined

@@ -2,7 +2,7 @@ import { DecodeError } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
 
 /** Turns a `DecodeError` into a `DiskError`. */
-export function decodeOrCorrupt<Value> (decode: () => Value): Value {
+export function decodeOrCorrupt<Value>(decode: () => Value): Value {
   try {
     return decode()
   } catch (error) {
@@ -11,7 +11,7 @@ export function decodeOrCorrupt<Value> (decode: () => Value): Value {
 }
 
 /** Returns a `DiskError` instead of throwing it. */
-export function attempt<Value> (work: () => Value): Value | DiskError {
+export function attempt<Value>(work: () => Value): Value | DiskError {
   try {
     return work()
   } catch (error) {

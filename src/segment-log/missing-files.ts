@@ -13,7 +13,12 @@ import type { LogWriter } from './writer.js'
  * @param found called once for each such segment, with one of its keys
  * @param done called at the end, perhaps at once. The search ends early if the writer is not running
  */
-export function findMissingFiles (writer: LogWriter, database: Disk, found: (segment: number, key: Uint8Array) => void, done: DiskDone): void {
+export function findMissingFiles(
+  writer: LogWriter,
+  database: Disk,
+  found: (segment: number, key: Uint8Array) => void,
+  done: DiskDone
+): void {
   const gaps = writer.segments.inUse.flatMap((present, at, inUse) => {
     const first = (inUse[at - 1] ?? 0) + 1
     return first < present ? [referrersRange(first, present - 1)] : []
@@ -36,7 +41,12 @@ export function findMissingFiles (writer: LogWriter, database: Disk, found: (seg
     const gap = gaps.pop()
     if (gap === undefined || !writer.isRunning) return done(undefined)
     database.readRanges([{ ...gap, reverse: false, countMax: 1, bytesMax: 1 }], (results) => {
-      const outcome = results instanceof DiskError ? results : attempt(() => { take(gap, results[0] as RangeResult) })
+      const outcome =
+        results instanceof DiskError
+          ? results
+          : attempt(() => {
+              take(gap, results[0] as RangeResult)
+            })
       if (outcome instanceof DiskError && writer.isRunning) done(outcome)
       else next()
     })

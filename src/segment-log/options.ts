@@ -35,7 +35,7 @@ export interface SegmentLogOptions {
  * @param capacityBytes the size of the file system
  * @param batchBytesMax the database's `Disk.batchBytesMax`
  */
-export function segmentLogOptions (capacityBytes: number, batchBytesMax: number): SegmentLogOptions {
+export function segmentLogOptions(capacityBytes: number, batchBytesMax: number): SegmentLogOptions {
   const overlayBytesMax = Math.min(4 * MIB, batchBytesMax)
   return {
     segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),

@@ -1,7 +1,18 @@
 import type { Logger } from '../base/index.js'
 import { describeKey } from '../disk-format/index.js'
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, SegmentFiles, ValueHead } from '../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  KeyRange,
+  RangeRead,
+  SegmentFiles,
+  ValueHead
+} from '../ports/index.js'
 import { Cleaner } from './cleaner.js'
 import { attempt } from './errors.js'
 import { findMissingFiles } from './missing-files.js'
@@ -39,41 +50,45 @@ export class SegmentLog implements Disk {
    * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new database.
    * @throws {DiskError} `corrupt` with the name of the damaged or missing file
    */
-  constructor (parts: SegmentLogParts, options: SegmentLogOptions) {
+  constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
     const { database, files, log, freshSalt } = parts
     this.#parts = parts
     this.batchBytesMax = database.batchBytesMax
-    this.#writer = new LogWriter(database, files, options, freshSalt, () => { this.#cleaner.checkpointed() })
+    this.#writer = new LogWriter(database, files, options, freshSalt, () => {
+      this.#cleaner.checkpointed()
+    })
     this.#cleaner = new Cleaner(this.#writer, database, files, options, log)
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))
   }
 
-  peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
+  peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const value = storedValue(this.#writer.overlay, this.#parts.database, key)
     return value && (headOf({ key, value }) ?? loadedValue(this.#parts.files, key, value))
   }
 
-  write (operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
     this.#writer.add({ kind: 'write', operations, done })
   }
 
-  clear (range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
+  clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#writer.add({ kind: 'clear', range, done, isAwaited })
   }
 
   /** @param range only these keys will be read; default: all */
-  snapshot (range?: KeyRange): LogSnapshot {
+  snapshot(range?: KeyRange): LogSnapshot {
     const { overlay, segments } = this.#writer
     return new LogSnapshot(this.#parts.database, this.#parts.files, overlay.freeze(range), segments)
   }
 
-  readRanges (reads: readonly RangeRead[], done: RangesDone, given?: DiskSnapshot): void {
-    const snapshot = given as LogSnapshot | undefined ?? attempt(() => this.snapshot(spanOf(reads)))
+  readRanges(reads: readonly RangeRead[], done: RangesDone, given?: DiskSnapshot): void {
+    const snapshot = (given as LogSnapshot | undefined) ?? attempt(() => this.snapshot(spanOf(reads)))
     if (snapshot instanceof DiskError) {
-      this.#parts.files.readLater([], () => { done(snapshot) })
+      this.#parts.files.readLater([], () => {
+        done(snapshot)
+      })
       return
     }
     snapshot.readRanges(reads, (outcome) => {
@@ -87,7 +102,7 @@ export class SegmentLog implements Disk {
    * so only the replica that it belongs to is given up.
    * @throws {DiskError} for other failures than damage
    */
-  loadOrReport ({ key, value }: DiskEntry): DiskEntry {
+  loadOrReport({ key, value }: DiskEntry): DiskEntry {
     const loaded = attempt(() => loadedValue(this.#parts.files, key, value) as Uint8Array)
     if (!(loaded instanceof DiskError)) return { key, value: loaded }
     if (loaded.code !== 'corrupt') throw loaded
@@ -96,44 +111,56 @@ export class SegmentLog implements Disk {
   }
 
   /** Logs an error for each file that is needed and was missing at the start. To be called after the first write; other work may go on meanwhile. */
-  reportMissingFiles (done = (): void => {}): void {
+  reportMissingFiles(done = (): void => {}): void {
     const { database, files, log } = this.#parts
-    findMissingFiles(this.#writer, database, (segment, key) => {
-      log.error('a file of the log is missing, so its values cannot be read here: put it back, or replace this node', { file: files.nameOf(segment), neededBy: describeKey(key) })
-    }, (error) => {
-      if (error !== undefined) log.warn('the search for missing files of the log has failed', { reason: error.message })
-      done()
-    })
+    findMissingFiles(
+      this.#writer,
+      database,
+      (segment, key) => {
+        log.error(
+          'a file of the log is missing, so its values cannot be read here: put it back, or replace this node',
+          { file: files.nameOf(segment), neededBy: describeKey(key) }
+        )
+      },
+      (error) => {
+        if (error !== undefined)
+          log.warn('the search for missing files of the log has failed', { reason: error.message })
+        done()
+      }
+    )
   }
 
-  freeBytes (pendingBytes = 0): number {
+  freeBytes(pendingBytes = 0): number {
     return this.#parts.database.freeBytes(pendingBytes + this.#writer.overlay.waitingBytes)
   }
 
-  room (pendingBytes = 0): DiskRoom {
+  room(pendingBytes = 0): DiskRoom {
     return this.#parts.database.room(pendingBytes + this.#writer.overlay.waitingBytes)
   }
 
   /** Bytes of the changes that wait for a checkpoint to begin. */
-  get waitingBytes (): number {
+  get waitingBytes(): number {
     return this.#writer.overlay.waitingBytes
   }
 
   /** To be called once a second. @param isShort whether free space is so short that more may be copied to gain some */
-  tick (isShort: boolean): void {
+  tick(isShort: boolean): void {
     if (!this.#writer.isRunning) return
     if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()
     this.#cleaner.tick(isShort, isShort && this.room() !== 'ample')
   }
 
   /** Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that has failed. */
-  finish (refusal: DiskError, done: DiskDone): void {
+  finish(refusal: DiskError, done: DiskDone): void {
     this.#writer.close(refusal, done)
   }
 }
 
 /** The smallest range that contains all these, if there are any. */
-function spanOf (ranges: readonly KeyRange[]): KeyRange | undefined {
+function spanOf(ranges: readonly KeyRange[]): KeyRange | undefined {
   if (ranges.length === 0) return undefined
-  return ranges.reduce((span, { from, to }) => ({ from: Buffer.compare(from, span.from) < 0 ? from : span.from, to: Buffer.compare(to, span.to) > 0 ? to : span.to }))
+  return ranges.reduce((span, { from, to }) => ({
+    from: Buffer.compare(from, span.from) < 0 ? from : span.from,
+    to: Buffer.compare(to, span.to) > 0 ? to : span.to
+  }))
 }

@@ -35,7 +35,7 @@ export class Segments {
   #isPreparing = false
 
   /** @param ended called when a file was made or removed, or that has failed */
-  constructor (files: SegmentFiles, checkpoint: Position, options: SegmentLogOptions, ended: DiskDone) {
+  constructor(files: SegmentFiles, checkpoint: Position, options: SegmentLogOptions, ended: DiskDone) {
     this.#files = files
     this.#options = options
     this.#ended = ended
@@ -48,28 +48,28 @@ export class Segments {
   }
 
   /** Oldest first. */
-  get inUse (): number[] {
+  get inUse(): number[] {
     return [...this.#inUse.keys()]
   }
 
   /** The offset from which a record ends its segment. No segment ends before the next file exists, so a missing file is always a loss. */
-  get endsAt (): number {
+  get endsAt(): number {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
   }
 
   /** Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would let it outgrow its offsets. */
-  get isOverlong (): boolean {
+  get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
   }
 
   /** The record at `end` is durable. */
-  advance (next: Position): void {
+  advance(next: Position): void {
     if (next.segment !== this.end.segment) this.#inUse.set(next.segment, undefined)
     this.end = next
   }
 
   /** Makes the next file once half of this one is written, so that no write waits for it. */
-  prepareNext (): void {
+  prepareNext(): void {
     if (this.#isPreparing || this.#newest > this.end.segment || this.end.offset < this.#options.segmentBytes / 2) return
     this.#isPreparing = true
     this.#files.create(this.#newest + 1, this.#spares.pop(), (error) => {
@@ -80,28 +80,28 @@ export class Segments {
   }
 
   /** How many bytes were written to an ended segment, at least. @throws {DiskError} */
-  writtenBytes (segment: number): number {
+  writtenBytes(segment: number): number {
     const { segmentBytes } = this.#options
     return Math.max(segmentBytes, this.#files.sizeOf(segment) - OVERSIZE_SHARE * segmentBytes)
   }
 
-  takesReferences (segment: number): boolean {
+  takesReferences(segment: number): boolean {
     return this.#inUse.has(segment) && segment !== this.emptying
   }
 
   /** The record at `end` refers to a segment. */
-  referTo (segment: number): void {
+  referTo(segment: number): void {
     if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
   }
 
   /** Whether no start would replay the segment, and the database had all its referrers, when its checkpoint was this one. */
-  isSettled (segment: number, checkpoint: Position): boolean {
+  isSettled(segment: number, checkpoint: Position): boolean {
     const referredAt = this.#inUse.get(segment)
     return segment < checkpoint.segment && (referredAt === undefined || isBefore(referredAt, checkpoint))
   }
 
   /** Keeps the segments that are in use now, until the returned function is called. */
-  hold (): () => void {
+  hold(): () => void {
     const reader = { newestSegment: this.end.segment }
     this.#readers.add(reader)
     return () => {
@@ -112,25 +112,26 @@ export class Segments {
   }
 
   /** Whether the segment would be kept for a reader for which an emptied one is kept already. */
-  wouldBeHeld (segment: number): boolean {
-    for (const readers of this.#held.values()) for (const reader of readers) if (reader.newestSegment >= segment) return true
+  wouldBeHeld(segment: number): boolean {
+    for (const readers of this.#held.values())
+      for (const reader of readers) if (reader.newestSegment >= segment) return true
     return false
   }
 
   /** No key refers to the segment any more. */
-  release (segment: number): void {
+  release(segment: number): void {
     if (!this.#inUse.delete(segment)) return // only its lists were left
     this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))
     this.#free()
   }
 
   /** Without spares, emptied segments give their space back to the file system. */
-  keepSpares (areKept: boolean): void {
+  keepSpares(areKept: boolean): void {
     this.#spareCountMax = areKept ? this.#options.spareCountMax : 0
     this.#free()
   }
 
-  #free (): void {
+  #free(): void {
     for (const [segment, readers] of this.#held) {
       if (readers.size > 0) continue
       this.#held.delete(segment)

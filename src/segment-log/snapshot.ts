@@ -8,14 +8,22 @@ import type { RangesDone } from './range-reads.js'
 import { isReference, loadedSizeOf } from './reference.js'
 
 /** What is stored for a key: its value or a reference. @throws {DiskError} */
-export function storedValue (overlay: Pick<FrozenOverlay, 'get'>, database: Pick<Disk, 'get'>, key: Uint8Array): Uint8Array | undefined {
+export function storedValue(
+  overlay: Pick<FrozenOverlay, 'get'>,
+  database: Pick<Disk, 'get'>,
+  key: Uint8Array
+): Uint8Array | undefined {
   const change = overlay.get(key)
   if (change === undefined) return database.get(key)
   return change.kind === 'put' ? change.value : undefined
 }
 
 /** The value for what is stored. Blocks while a reference is loaded. @throws {DiskError} */
-export function loadedValue (files: SegmentFiles, key: Uint8Array, stored: Uint8Array | undefined): Uint8Array | undefined {
+export function loadedValue(
+  files: SegmentFiles,
+  key: Uint8Array,
+  stored: Uint8Array | undefined
+): Uint8Array | undefined {
   if (stored === undefined || !isReference(stored)) return stored
   const loader = new Loader(files)
   const { value } = loader.entry({ key, value: stored })
@@ -33,7 +41,7 @@ export class LogSnapshot implements DiskSnapshot {
   #releaseSegments: (() => void) | undefined
 
   /** @throws {DiskError} */
-  constructor (database: Disk, files: SegmentFiles, overlay: FrozenOverlay, segments: { hold (): () => void }) {
+  constructor(database: Disk, files: SegmentFiles, overlay: FrozenOverlay, segments: { hold(): () => void }) {
     this.#database = database
     this.#files = files
     this.#overlay = overlay
@@ -41,16 +49,16 @@ export class LogSnapshot implements DiskSnapshot {
     this.#releaseSegments = segments.hold()
   }
 
-  get #closed (): DiskError | undefined {
+  get #closed(): DiskError | undefined {
     return this.#releaseSegments === undefined ? new DiskError('closed', 'the snapshot is closed') : undefined
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     if (this.#closed !== undefined) throw this.#closed
     return loadedValue(this.#files, key, storedValue(this.#overlay, this.#snapshot, key))
   }
 
-  async * range (range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  async *range(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     for await (const stored of this.storedRange(range, chunkBytes)) {
       for (let at = 0; at < stored.length;) {
         const loader = new Loader(this.#files)
@@ -59,7 +67,9 @@ export class LogSnapshot implements DiskSnapshot {
           sizeBytes += loadedSizeOf(stored[at] as DiskEntry)
           chunk.push(loader.entry(stored[at] as DiskEntry))
         }
-        const error = await new Promise<DiskError | undefined>((resolve) => { this.#load(loader, resolve) })
+        const error = await new Promise<DiskError | undefined>((resolve) => {
+          this.#load(loader, resolve)
+        })
         if (error !== undefined) throw error
         yield chunk
       }
@@ -67,7 +77,7 @@ export class LogSnapshot implements DiskSnapshot {
   }
 
   /** Like `range`, but leaves references as they are. */
-  async * storedRange (range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
+  async *storedRange(range: KeyRange, chunkBytes: number): AsyncGenerator<readonly DiskEntry[], void, undefined> {
     if (this.#closed !== undefined) throw this.#closed
     let rest = range
     for await (const entries of this.#snapshot.range(range, chunkBytes)) {
@@ -79,22 +89,43 @@ export class LogSnapshot implements DiskSnapshot {
   }
 
   /** For `Disk.readRanges`. */
-  readRanges (reads: readonly RangeRead[], done: RangesDone): void {
-    readMerged(reads, this.#overlay, (next, answer) => { this.#database.readRanges(next, answer, this.#snapshot) }, (stored) => {
-      const loader = new Loader(this.#files)
-      const results = stored instanceof DiskError ? stored : attempt(() => stored.map(({ entries, isExhausted }) => ({ entries: entries.map((entry) => loader.entry(entry)), isExhausted })))
-      if (results instanceof DiskError) done(results)
-      else this.#load(loader, (error) => { done(error ?? results) })
-    })
+  readRanges(reads: readonly RangeRead[], done: RangesDone): void {
+    readMerged(
+      reads,
+      this.#overlay,
+      (next, answer) => {
+        this.#database.readRanges(next, answer, this.#snapshot)
+      },
+      (stored) => {
+        const loader = new Loader(this.#files)
+        const results =
+          stored instanceof DiskError
+            ? stored
+            : attempt(() =>
+                stored.map(({ entries, isExhausted }) => ({
+                  entries: entries.map((entry) => loader.entry(entry)),
+                  isExhausted
+                }))
+              )
+        if (results instanceof DiskError) done(results)
+        else
+          this.#load(loader, (error) => {
+            done(error ?? results)
+          })
+      }
+    )
   }
 
   /** Once the snapshot is closed, its segments may be recycled. What is read there then must not be taken for damage. */
-  #load (loader: Loader, done: DiskDone): void {
+  #load(loader: Loader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)
-    else loader.later((error) => { done(this.#closed ?? error) })
+    else
+      loader.later((error) => {
+        done(this.#closed ?? error)
+      })
   }
 
-  close (): void {
+  close(): void {
     this.#snapshot.close()
     this.#releaseSegments?.()
     this.#releaseSegments = undefined

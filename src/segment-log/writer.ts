@@ -24,9 +24,9 @@ interface Clear {
 
 export type Job =
   | Clear
-  | { readonly kind: 'write', readonly operations: readonly DiskOperation[], readonly done: DiskDone }
+  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
   /** The cleaner's. `build` is called when all earlier batches can be read, and no other is in progress. */
-  | { readonly kind: 'move', readonly build: (record: RecordBuilder) => void, readonly done: DiskDone }
+  | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
 
 /** Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a checkpoint. */
 export class LogWriter {
@@ -62,7 +62,13 @@ export class LogWriter {
    * @param checkpointed called after each checkpoint
    * @throws {DiskError}
    */
-  constructor (database: Disk, files: SegmentFiles, options: SegmentLogOptions, freshSalt: number, checkpointed: () => void) {
+  constructor(
+    database: Disk,
+    files: SegmentFiles,
+    options: SegmentLogOptions,
+    freshSalt: number,
+    checkpointed: () => void
+  ) {
     this.overlay = new Overlay(options.bulkCountMin)
     this.#database = database
     this.#files = files
@@ -70,7 +76,11 @@ export class LogWriter {
     this.#checkpointed = checkpointed
     const stored = readCheckpoint(database)
     const orphan = stored === undefined ? files.list().find((segment) => files.sizeOf(segment) > 0) : undefined
-    if (orphan !== undefined) throw new DiskError('lost', `the database that belongs to ${files.nameOf(orphan)} is lost: this one knows nothing of that file. ${START_AS_NEW_NODE}`)
+    if (orphan !== undefined)
+      throw new DiskError(
+        'lost',
+        `the database that belongs to ${files.nameOf(orphan)} is lost: this one knows nothing of that file. ${START_AS_NEW_NODE}`
+      )
     const isNew = stored === undefined
     const checkpoint = isNew ? { salt: freshSalt, segment: (files.list().at(-1) ?? 0) + 1, offset: 0 } : stored
     this.#salt = checkpoint.salt
@@ -78,33 +88,42 @@ export class LogWriter {
       if (error !== undefined) this.#fail(error)
       if (this.#awaitsFile) this.#proceed()
     })
-    if (isNew) this.#preparations.push((done) => { files.create(checkpoint.segment, undefined, done) })
+    if (isNew)
+      this.#preparations.push((done) => {
+        files.create(checkpoint.segment, undefined, done)
+      })
     for (const record of isNew ? [] : replay(files, checkpoint)) {
       this.#apply(record)
       // The last record may be only in the page cache, if its process was killed or its write failed. After a failure, an fsync would skip it.
-      this.#preparations[0] = (done) => { files.write(record.at.segment, record.at.offset, record.parts, done) }
+      this.#preparations[0] = (done) => {
+        files.write(record.at.segment, record.at.offset, record.parts, done)
+      }
     }
-    this.#preparations.push((done) => { this.#writeCheckpoint(done) })
+    this.#preparations.push((done) => {
+      this.#writeCheckpoint(done)
+    })
   }
 
   /** Whether work in the background may change the disk. */
-  get isRunning (): boolean {
+  get isRunning(): boolean {
     return this.#hasBegun && this.#refusal === undefined
   }
 
-  isClearing (key: Uint8Array): boolean {
+  isClearing(key: Uint8Array): boolean {
     return this.#meetsClear([{ key }])
   }
 
-  #meetsClear (operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
+  #meetsClear(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
     for (const { range } of this.#clears.keys()) if (touches(operations, range)) return true
     return false
   }
 
-  add (job: Job): void {
+  add(job: Job): void {
     const refusal = this.#refusal
     if (refusal !== undefined) {
-      this.#files.readLater([], () => { job.done(refusal) })
+      this.#files.readLater([], () => {
+        job.done(refusal)
+      })
       return
     }
     assert(this.#jobs.length < JOBS_WAITING_MAX, 'too many writes wait for the disk')
@@ -113,13 +132,13 @@ export class LogWriter {
   }
 
   /** Refuses further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait for clears. */
-  close (refusal: DiskError, done: DiskDone): void {
+  close(refusal: DiskError, done: DiskDone): void {
     this.#refusal ??= refusal
     this.#whenClosed = done
     this.#proceed()
   }
 
-  #proceed (): void {
+  #proceed(): void {
     if (this.#failure === undefined) {
       if (!this.#isAppending) this.#startJob()
       this.#startClears()
@@ -131,7 +150,7 @@ export class LogWriter {
     closed?.(this.#failure)
   }
 
-  #startJob (): void {
+  #startJob(): void {
     if (this.#jobs.length === 0) return
     const preparation = this.#preparations.shift()
     if (preparation !== undefined) {
@@ -150,16 +169,21 @@ export class LogWriter {
     else for (const operation of job.operations) builder.add(operation)
     const record = encodeRecord(this.#salt, segments.end, builder.extents, builder.operations, segments.endsAt)
     if (job.kind === 'write') this.appendedBytes += sizeOf(record.parts)
-    this.#files.write(record.at.segment, record.at.offset, record.parts, this.#appending(() => {
-      this.#apply(record)
-      segments.prepareNext()
-      this.#jobs.shift()
-      job.done(undefined)
-    }))
+    this.#files.write(
+      record.at.segment,
+      record.at.offset,
+      record.parts,
+      this.#appending(() => {
+        this.#apply(record)
+        segments.prepareNext()
+        this.#jobs.shift()
+        job.done(undefined)
+      })
+    )
   }
 
   /** Starts no job until the returned function is called. */
-  #appending (succeeded: () => void): DiskDone {
+  #appending(succeeded: () => void): DiskDone {
     this.#isAppending = true
     return (error) => {
       this.#isAppending = false
@@ -169,38 +193,51 @@ export class LogWriter {
     }
   }
 
-  #apply ({ operations, encoded, next }: LogRecord): void {
+  #apply({ operations, encoded, next }: LogRecord): void {
     this.overlay.add(operations, encoded)
     this.segments.advance(next)
   }
 
-  get #isTooFarAhead (): boolean {
+  get #isTooFarAhead(): boolean {
     const { end, checkpoint } = this.segments
-    return this.overlay.waitingBytes >= this.#options.overlayBytesMax || end.segment - checkpoint.segment >= this.#options.replayedSegmentsMax
+    return (
+      this.overlay.waitingBytes >= this.#options.overlayBytesMax ||
+      end.segment - checkpoint.segment >= this.#options.replayedSegmentsMax
+    )
   }
 
   /** A clear is not logged. It waits for a checkpoint instead, so that no replay brings its keys back. */
-  #startClears (): void {
+  #startClears(): void {
     for (const [clear, after] of this.#clears) {
       if (after === undefined || isBefore(this.segments.checkpoint, after)) continue
       this.#clears.set(clear, undefined)
-      const isAwaited = (): boolean => clear.isAwaited() || (!this.#isAppending && this.#jobs[0]?.kind === 'write' && touches(this.#jobs[0].operations, clear.range))
-      this.#database.clear(clear.range, (error) => {
-        if (error !== undefined) this.#fail(error)
-        else if (this.#clears.delete(clear)) clear.done(undefined)
-        this.#proceed()
-      }, isAwaited)
+      const isAwaited = (): boolean =>
+        clear.isAwaited() ||
+        (!this.#isAppending && this.#jobs[0]?.kind === 'write' && touches(this.#jobs[0].operations, clear.range))
+      this.#database.clear(
+        clear.range,
+        (error) => {
+          if (error !== undefined) this.#fail(error)
+          else if (this.#clears.delete(clear)) clear.done(undefined)
+          this.#proceed()
+        },
+        isAwaited
+      )
     }
   }
 
-  get #isCheckpointDue (): boolean {
+  get #isCheckpointDue(): boolean {
     const { end, checkpoint } = this.segments
     for (const after of this.#clears.values()) if (after !== undefined) return true
-    return this.overlay.waitingBytes >= this.#options.checkpointBytes || end.segment > checkpoint.segment || this.#whenClosed !== undefined
+    return (
+      this.overlay.waitingBytes >= this.#options.checkpointBytes ||
+      end.segment > checkpoint.segment ||
+      this.#whenClosed !== undefined
+    )
   }
 
   /** Begins a checkpoint, unless one is in progress or the database has everything. */
-  checkpoint (): void {
+  checkpoint(): void {
     const hasNews = this.overlay.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)
     if (!hasNews || !this.#hasBegun || this.#failure !== undefined || this.#isCheckpointing) return
     this.#writeCheckpoint((error) => {
@@ -211,23 +248,26 @@ export class LogWriter {
     if (!this.#isAppending) this.#startJob() // it may have waited for room in the overlay
   }
 
-  #writeCheckpoint (done: DiskDone): void {
+  #writeCheckpoint(done: DiskDone): void {
     const { segments, overlay } = this
     const { end } = segments
     const changes = overlay.take()
     this.#isCheckpointing = true
-    this.#database.write(changes.concat(putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })), (error) => {
-      this.#isCheckpointing = false
-      if (error === undefined) {
-        overlay.release()
-        segments.checkpoint = end
+    this.#database.write(
+      changes.concat(putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
+      (error) => {
+        this.#isCheckpointing = false
+        if (error === undefined) {
+          overlay.release()
+          segments.checkpoint = end
+        }
+        done(error)
       }
-      done(error)
-    })
+    )
   }
 
   /** After a failure it is unknown what the files contain, so nothing more is written. */
-  #fail (error: DiskError): void {
+  #fail(error: DiskError): void {
     if (this.#failure !== undefined) return
     this.#failure = this.#refusal = error
     const failed = [...this.#clears.keys(), ...this.#jobs.splice(0)]

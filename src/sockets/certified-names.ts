@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
 
-const certified = new WeakMap<Socket, { readonly name: string, readonly expiresAtMs: number }>()
+const certified = new WeakMap<Socket, { readonly name: string; readonly expiresAtMs: number }>()
 const refused = new WeakMap<Socket, string>()
 
 /**
@@ -9,7 +9,7 @@ const refused = new WeakMap<Socket, string>()
  * client without such a certificate, for a subject with no CN or several, and from the moment at which a certificate of its chain expires.
  * If an authority is taken out of `ca`, the connections with a name lose it and are closed.
  */
-export function certifiedName (socket: Socket): string | undefined {
+export function certifiedName(socket: Socket): string | undefined {
   const found = certified.get(socket)
   return found !== undefined && Date.now() <= found.expiresAtMs ? found.name : undefined
 }
@@ -19,9 +19,12 @@ export const certificateProblem = (socket: Socket): string | undefined =>
   refused.get(socket) ?? (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
 
 /** The chain ends with a root, which names itself as its issuer. */
-function firstExpiryMs (certificate: Partial<DetailedPeerCertificate>): number {
+function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
   const { issuerCertificate: issuer, valid_to: validTo = '' } = certificate
-  return Math.min(Date.parse(validTo), issuer === undefined || issuer === certificate ? Infinity : firstExpiryMs(issuer))
+  return Math.min(
+    Date.parse(validTo),
+    issuer === undefined || issuer === certificate ? Infinity : firstExpiryMs(issuer)
+  )
 }
 
 /** The open connections that have a certified name. */
@@ -29,20 +32,23 @@ export class CertifiedSockets {
   readonly #sockets = new Set<Socket>()
 
   /** Notes the name of a client whose handshake has just ended, if it has one. */
-  add (socket: TLSSocket): void {
+  add(socket: TLSSocket): void {
     // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20 would fail the next read.
     const certificate = socket.getPeerCertificate(true) as Partial<DetailedPeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN
     if (certificate?.raw === undefined) return
-    if (!socket.authorized || typeof name !== 'string') return void refused.set(socket, socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError))
+    if (!socket.authorized || typeof name !== 'string')
+      return void refused.set(socket, socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError))
     certified.set(socket, { name, expiresAtMs: firstExpiryMs(certificate) })
     this.#sockets.add(socket)
-    socket.once('close', () => { this.#sockets.delete(socket) })
+    socket.once('close', () => {
+      this.#sockets.delete(socket)
+    })
   }
 
   /** Closes them all. Node.js does not tell which authority has vouched for a client, so each has to prove its name again. */
-  revokeAll (): void {
+  revokeAll(): void {
     for (const socket of this.#sockets) {
       certified.delete(socket)
       socket.destroy()

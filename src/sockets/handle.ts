@@ -28,19 +28,21 @@ interface Inside extends Socket {
 
 /** The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath one. */
 export const plainHandleOf = (socket: Inside): Handle | undefined =>
-  Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined ? socket._handle ?? undefined : undefined
+  Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined
+    ? (socket._handle ?? undefined)
+    : undefined
 
 /** The part of a handle that delivers a socket's input. A TLS socket's delivers it decrypted. */
 export const inputHandleOf = (socket: Inside): Pick<Handle, 'useUserBuffer'> | undefined =>
-  socket[CARRIER] === undefined ? plainHandleOf(socket) : socket._handle ?? undefined
+  socket[CARRIER] === undefined ? plainHandleOf(socket) : (socket._handle ?? undefined)
 
 /** From now on a TCP socket carries TLS, and has no plain handle. */
-export function reserveForTls (carrier: Inside): void {
+export function reserveForTls(carrier: Inside): void {
   carrier[CARRIES_TLS] = true
 }
 
 /** Notes the TCP socket beneath a TLS socket, for the functions below. */
-export function setCarrier (secure: Inside, carrier: Socket): void {
+export function setCarrier(secure: Inside, carrier: Socket): void {
   secure[CARRIER] = carrier
 }
 
@@ -48,7 +50,7 @@ export function setCarrier (secure: Inside, carrier: Socket): void {
  * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A socket whose stream does gets the
  * methods of other streams, which read only while there is room in the stream. Its handle must not have been stopped by `pause`.
  */
-export function keepStreamMethods (socket: Socket): void {
+export function keepStreamMethods(socket: Socket): void {
   for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
@@ -56,16 +58,17 @@ export function keepStreamMethods (socket: Socket): void {
  * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle. That of TLS also passes on all
  * records of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
  */
-export function keepFromHttpParser (socket: Inside): void {
+export function keepFromHttpParser(socket: Inside): void {
   if (socket._handle == null) return
   socket._handle._consumed = true
   keepStreamMethods(socket)
   const resume = socket.resume.bind(socket)
-  socket.resume = () => socket._paused === true ? socket : resume() // node:http asserts that no input comes meanwhile, and resumes by itself
+  socket.resume = () => (socket._paused === true ? socket : resume()) // node:http asserts that no input comes meanwhile, and resumes by itself
 }
 
 /**
  * A measure of the write under way, in bytes, which changes whenever the kernel takes a part of it. `writableLength` falls only at its end, and one
  * write may have all that was queued. TLS counts large pieces until they are wholly written, so the rest of the present piece is added.
  */
-export const restOfWriteBytes = (socket: Inside): number => (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)
+export const restOfWriteBytes = (socket: Inside): number =>
+  (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

@@ -31,13 +31,13 @@ export class Handshakes {
   /** It never listens, and is given its connections. */
   #server: Server
 
-  constructor (credentials: Credentials, log: Logger) {
+  constructor(credentials: Credentials, log: Logger) {
     this.#log = log
     this.#server = this.#serverFor(credentials)
   }
 
   /** Later handshakes use these credentials. No earlier session can be resumed, since a new server has new keys for its tickets. */
-  use (credentials: Credentials): void {
+  use(credentials: Credentials): void {
     if (this.#authorities.some((authority) => !credentials.authorities.includes(authority))) {
       this.#certified.revokeAll()
       for (const { carrier } of this.#begun.values()) carrier.destroy()
@@ -47,7 +47,7 @@ export class Handshakes {
   }
 
   /** @param onSecure is called if the handshake succeeds. If it fails, the connection is closed */
-  begin (carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
+  begin(carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
     const handshake = { carrier, firstBytes, onSecure }
     const ends = endsOf(carrier)
     const block = addressBlockOf(carrier.remoteAddress)
@@ -60,17 +60,18 @@ export class Handshakes {
     this.#schedule()
   }
 
-  #schedule (): void {
+  #schedule(): void {
     if (this.#isScheduled || this.#waiting.size === 0) return
     this.#isScheduled = true
     setImmediate(() => {
       this.#isScheduled = false
-      for (let count = 0; count < STARTS_PER_TURN_MAX && this.#waiting.size > 0; count++) this.#start(this.#waiting.take() as Handshake)
+      for (let count = 0; count < STARTS_PER_TURN_MAX && this.#waiting.size > 0; count++)
+        this.#start(this.#waiting.take() as Handshake)
       this.#schedule()
     })
   }
 
-  #start (handshake: Handshake): void {
+  #start(handshake: Handshake): void {
     const { carrier, firstBytes } = handshake
     if (!carrier.readable || carrier.remoteAddress === undefined) return void carrier.destroy()
     this.#begun.set(endsOf(carrier), handshake)
@@ -80,22 +81,29 @@ export class Handshakes {
     this.#server.emit('connection', carrier)
   }
 
-  #serverFor ({ texts, authorities }: Credentials): Server {
+  #serverFor({ texts, authorities }: Credentials): Server {
     this.#authorities = authorities
-    return createServer({
-      ...texts,
-      requestCert: texts.ca !== undefined,
-      rejectUnauthorized: false, // a client without a valid certificate may still have a token
-      minVersion: 'TLSv1.2',
-      secureOptions: constants.SSL_OP_NO_RENEGOTIATION // it would cost a handshake each time, and could change the client's certificate
-    }, (socket) => { this.#finish(socket) }).on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+    return createServer(
+      {
+        ...texts,
+        requestCert: texts.ca !== undefined,
+        rejectUnauthorized: false, // a client without a valid certificate may still have a token
+        minVersion: 'TLSv1.2',
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION // it would cost a handshake each time, and could change the client's certificate
+      },
+      (socket) => {
+        this.#finish(socket)
+      }
+    ).on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
       this.#log.debug('a TLS handshake failed', { error: error.code ?? error.message })
       socket.destroy()
     })
   }
 
-  #finish (socket: TLSSocket): void {
-    socket.on('error', () => { socket.destroy() }) // Node.js reports a damaged record, but leaves the socket open
+  #finish(socket: TLSSocket): void {
+    socket.on('error', () => {
+      socket.destroy()
+    }) // Node.js reports a damaged record, but leaves the socket open
     const ends = endsOf(socket)
     const handshake = this.#begun.get(ends)
     if (handshake === undefined) return void socket.destroy()
@@ -107,4 +115,5 @@ export class Handshakes {
   }
 }
 
-const endsOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress} ${socket.localPort}`
+const endsOf = (socket: Socket): string =>
+  `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress} ${socket.localPort}`

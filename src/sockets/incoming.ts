@@ -24,7 +24,7 @@ let slab = Buffer.alloc(0)
 let slabMemory = slab.buffer
 let slabUsed = 0
 
-function copyOf (buffer: Buffer, size: number): Buffer {
+function copyOf(buffer: Buffer, size: number): Buffer {
   if (size > SLAB_BYTES / 4) {
     const copy = Buffer.allocUnsafeSlow(size) // `Buffer.copyBytesFrom` would copy twice
     buffer.copy(copy, 0, 0, size)
@@ -54,7 +54,7 @@ export class Incoming {
   #isReleased = false
 
   /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
-  constructor (socket: Socket, take: Take) {
+  constructor(socket: Socket, take: Take) {
     this.#socket = socket
     this.#take = take
     this.#isShared = share(socket, this.#onread)
@@ -64,7 +64,7 @@ export class Incoming {
   }
 
   /** Whether the socket is read into the shared buffer. */
-  get isShared (): boolean {
+  get isShared(): boolean {
     return this.#isShared
   }
 
@@ -72,12 +72,12 @@ export class Incoming {
    * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all records of one read, even if
    * it is paused after the first.
    */
-  get usesStream (): boolean {
+  get usesStream(): boolean {
     return this.#usesStream
   }
 
   /** From now on the socket is an ordinary stream again. */
-  release (): void {
+  release(): void {
     this.#isReleased = true
     if (this.#usesStream) this.#socket.off('data', this.#take)
   }
@@ -86,7 +86,8 @@ export class Incoming {
   readonly #onread = (size: number, buffer: Buffer): boolean => {
     const bytes = copyOf(buffer, size)
     const socket = this.#socket
-    if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0))) return socket.push(bytes)
+    if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0)))
+      return socket.push(bytes)
     this.#take(bytes)
     return true
   }
@@ -96,19 +97,24 @@ export class Incoming {
  * Reads a plain socket that is never paused, without allocating anything.
  * @param take gets a buffer whose first `size` bytes have arrived. They are overwritten after the call
  */
-export function readBorrowed (socket: Socket, take: (buffer: Buffer, size: number) => void): void {
-  const isShared = socket.readableLength === 0 && share(socket, (size, buffer) => {
-    take(buffer, size)
-    return true
-  })
-  if (!isShared) socket.on('data', (bytes: Buffer) => { take(bytes, bytes.length) })
+export function readBorrowed(socket: Socket, take: (buffer: Buffer, size: number) => void): void {
+  const isShared =
+    socket.readableLength === 0 &&
+    share(socket, (size, buffer) => {
+      take(buffer, size)
+      return true
+    })
+  if (!isShared)
+    socket.on('data', (bytes: Buffer) => {
+      take(bytes, bytes.length)
+    })
 }
 
 /**
  * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four times as long. It may be
  * called during a read, because both buffers begin at the same byte.
  */
-export function enlargeReads (socket: Socket): void {
+export function enlargeReads(socket: Socket): void {
   const field = fields?.buffer
   if (field === undefined || shared === undefined) return
   const present: unknown = Reflect.get(socket, field)
@@ -118,7 +124,7 @@ export function enlargeReads (socket: Socket): void {
 }
 
 /** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. @returns false if that is not possible */
-function share (socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
+function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
   const handle = inputHandleOf(socket)
   if (typeof handle?.useUserBuffer !== 'function') return false
   fields ??= fieldsOf(socket)
@@ -135,7 +141,7 @@ function share (socket: Socket, onread: (size: number, buffer: Buffer) => boolea
 /** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */
 let fields: ReturnType<typeof fieldsOf> | undefined
 
-function fieldsOf (socket: Socket): { readonly buffer: symbol | undefined, readonly callback: symbol | undefined } {
+function fieldsOf(socket: Socket): { readonly buffer: symbol | undefined; readonly callback: symbol | undefined } {
   const symbols = Object.getOwnPropertySymbols(socket)
   const named = (name: string): symbol | undefined => symbols.find(({ description }) => description === name)
   return { buffer: named('kBuffer'), callback: named('kBufferCb') }

@@ -15,7 +15,7 @@ export class ListenError extends Error {
   /** The system's code, such as `EADDRINUSE`, or empty if there is none. */
   readonly code: string
 
-  constructor (purpose: string, { host, port }: ListenAddress, cause: Error & { readonly code?: unknown }) {
+  constructor(purpose: string, { host, port }: ListenAddress, cause: Error & { readonly code?: unknown }) {
     const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
     const code = typeof cause.code === 'string' ? cause.code : ''
     super(`cannot listen for ${purpose} on ${at}: ${reasonByCode.get(code) ?? cause.message}`, { cause })
@@ -45,16 +45,29 @@ export const acceptedCount = (): number => accepted
  * @param purpose what the port is for, as messages name it
  * @throws {ListenError}
  */
-export function listen (server: Server, purpose: string, { host, port }: ListenAddress, log: Logger): Promise<ListenAddress> {
+export function listen(
+  server: Server,
+  purpose: string,
+  { host, port }: ListenAddress,
+  log: Logger
+): Promise<ListenAddress> {
   return new Promise((resolve, reject) => {
-    const fail = (error: Error): void => { reject(new ListenError(purpose, { host, port }, error)) }
+    const fail = (error: Error): void => {
+      reject(new ListenError(purpose, { host, port }, error))
+    }
     server.once('error', fail)
     server.listen({ host, port, backlog: BACKLOG }, () => {
       server.off('error', fail)
-      server.on('error', (error) => { log.error(`the server for ${purpose} failed to accept`, { error: error.message }) })
-      server.on('connection', () => { accepted++ })
+      server.on('error', (error) => {
+        log.error(`the server for ${purpose} failed to accept`, { error: error.message })
+      })
+      server.on('connection', () => {
+        accepted++
+      })
       const address = server.address()
-      resolve(address === null || typeof address === 'string' ? { host, port } : { host: address.address, port: address.port })
+      resolve(
+        address === null || typeof address === 'string' ? { host, port } : { host: address.address, port: address.port }
+      )
     })
   })
 }

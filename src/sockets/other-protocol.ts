@@ -8,9 +8,9 @@ export interface OtherProtocol {
    * Whether the connection is for this protocol, or undefined if more bytes are needed to tell.
    * @param bytes all input so far, from the first byte that is not a line break
    */
-  claims (bytes: Buffer): boolean | undefined
+  claims(bytes: Buffer): boolean | undefined
   /** Takes the socket over, with the input that was read from it. */
-  open (socket: Socket, unread: Buffer): void
+  open(socket: Socket, unread: Buffer): void
   /** This protocol's error for a client that should have used TLS. */
-  plainRefusal (): string
+  plainRefusal(): string
 }

@@ -30,12 +30,12 @@ export const tlsGateOptionsDefault: TlsGateOptions = {
 /** Where a port's connections go once they have passed the gate. */
 export interface Destination {
   /** Takes a connection over: its TLS socket, or its plain socket with the input that was read from it. */
-  open (socket: Socket, unread: Buffer): void
+  open(socket: Socket, unread: Buffer): void
   /**
    * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed to tell which that is, but
    * only for a few KiB.
    */
-  plainRefusal (bytes: Buffer): string | undefined
+  plainRefusal(bytes: Buffer): string | undefined
 }
 
 /** With `network.tls`, each connection of a client begins here. Its first byte says whether it speaks TLS. */
@@ -45,27 +45,35 @@ export class TlsGate {
   readonly #watcher: CredentialsWatcher
 
   /** Follows the files of the credentials until `stop`. */
-  constructor (credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
+  constructor(credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
     this.#options = options
     this.#handshakes = new Handshakes(credentials, log)
-    this.#watcher = new CredentialsWatcher(credentials, (changed) => { this.#handshakes.use(changed) }, log)
+    this.#watcher = new CredentialsWatcher(
+      credentials,
+      (changed) => {
+        this.#handshakes.use(changed)
+      },
+      log
+    )
     this.#watcher.start(options.reloadIntervalMs)
   }
 
-  report (): CertificateReport {
+  report(): CertificateReport {
     return this.#watcher.report()
   }
 
-  stop (): void {
+  stop(): void {
     this.#watcher.stop()
   }
 
   /** Passes a new connection on to `destination`, or closes it. The caller counts it, listens for its errors, and may close it meanwhile. */
-  admit (socket: Socket, destination: Destination): void {
+  admit(socket: Socket, destination: Destination): void {
     const mayBePlain = (): boolean => this.#options.mayBePlain(socket.remoteAddress ?? '')
     let received: Buffer = NOTHING
     let isRefused = false
-    const close = (): void => { socket.destroy() }
+    const close = (): void => {
+      socket.destroy()
+    }
     const stopReading = (): void => {
       incoming.release()
       socket.off('end', close)
@@ -86,7 +94,9 @@ export class TlsGate {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk])
       if (received[0] === TLS_HANDSHAKE) {
         stopReading()
-        return this.#handshakes.begin(socket, received, (secure) => { pass(secure, NOTHING) })
+        return this.#handshakes.begin(socket, received, (secure) => {
+          pass(secure, NOTHING)
+        })
       }
       if (mayBePlain()) {
         stopReading()
@@ -99,6 +109,8 @@ export class TlsGate {
       timer = setTimeout(close, LINGER_MS)
       socket.end(refusal)
     })
-    socket.on('end', close).on('close', () => { clearTimeout(timer) })
+    socket.on('end', close).on('close', () => {
+      clearTimeout(timer)
+    })
   }
 }

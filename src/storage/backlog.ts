@@ -18,25 +18,31 @@ export class Backlog {
   /** LevelDB replaces a full write buffer only when the next write begins, so a buffer can exceed its limit by the size of the last batch. */
   #lastBatchBytes = 0
 
-  constructor (database: Database, { cacheBytes, writeBufferBytes }: Pick<LevelDiskOptions, 'cacheBytes' | 'writeBufferBytes'>) {
+  constructor(
+    database: Database,
+    { cacheBytes, writeBufferBytes }: Pick<LevelDiskOptions, 'cacheBytes' | 'writeBufferBytes'>
+  ) {
     this.#database = database
     this.#fullBytes = cacheBytes + writeBufferBytes
   }
 
   /** To be called for each batch that is written. @param sizeBytes the size of its keys and values */
-  wrote (sizeBytes: number, operationCount: number): void {
+  wrote(sizeBytes: number, operationCount: number): void {
     this.#lastBatchBytes = sizeBytes + OPERATION_BYTES * operationCount
   }
 
   /** Whether further bulk writes would soon make LevelDB stall. False while the database is closed. */
-  get isLarge (): boolean {
+  get isLarge(): boolean {
     if (this.#database.status !== 'open') return false
     // LevelDB reports only the total memory of its cache and write buffers. If that total exceeds the size of a full cache plus one full buffer, a
     // second buffer is filling while the first one is still being written to a table.
-    return this.#number('approximate-memory-usage') > this.#fullBytes + this.#lastBatchBytes || this.#number('num-files-at-level0') >= FIRST_TABLES_MAX
+    return (
+      this.#number('approximate-memory-usage') > this.#fullBytes + this.#lastBatchBytes ||
+      this.#number('num-files-at-level0') >= FIRST_TABLES_MAX
+    )
   }
 
-  #number (property: string): number {
+  #number(property: string): number {
     return Number(this.#database.getProperty(`leveldb.${property}`))
   }
 }

@@ -22,30 +22,33 @@ export class Ballast {
   readonly fullSizeBytes: number
   #sizeBytes: number
 
-  private constructor (path: string, fullSizeBytes: number, sizeBytes: number) {
+  private constructor(path: string, fullSizeBytes: number, sizeBytes: number) {
     this.#path = path
     this.fullSizeBytes = Math.ceil(fullSizeBytes)
     this.#sizeBytes = sizeBytes
   }
 
   /** Measures the ballast file that an earlier process may have left. Does not create the file. */
-  static async find (directory: string, fullSizeBytes: number): Promise<Ballast> {
+  static async find(directory: string, fullSizeBytes: number): Promise<Ballast> {
     const path = join(directory, 'ballast')
-    const sizeBytes = await stat(path).then(({ size }) => size, () => 0)
+    const sizeBytes = await stat(path).then(
+      ({ size }) => size,
+      () => 0
+    )
     return new Ballast(path, fullSizeBytes, sizeBytes)
   }
 
   /** The size of the file, which is the space that deleting it would free. */
-  get sizeBytes (): number {
+  get sizeBytes(): number {
     return this.#sizeBytes
   }
 
   /** The bytes by which the file is smaller than `fullSizeBytes`. The result is 0 or negative if the file is complete. */
-  get missingBytes (): number {
+  get missingBytes(): number {
     return this.fullSizeBytes - this.#sizeBytes
   }
 
-  get isComplete (): boolean {
+  get isComplete(): boolean {
     return this.missingBytes <= 0
   }
 
@@ -53,7 +56,7 @@ export class Ballast {
    * Extends the file in chunks of 1 MiB until it has at least `sizeBytes`. If a write fails, the disk is probably full, and the file is cut back to
    * its previous size.
    */
-  async growTo (sizeBytes: number): Promise<void> {
+  async growTo(sizeBytes: number): Promise<void> {
     const beforeBytes = this.#sizeBytes
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
     randomFillSync(chunk) // a file system with compression would store zeros without using space
@@ -75,12 +78,14 @@ export class Ballast {
    * @param availableBytes the free space now
    * @param neededBytes the space that LevelDB needs to open the database
    */
-  async makeRoom (availableBytes: number, neededBytes: number): Promise<void> {
-    await this.release(Math.max(0, Math.min(KEPT_BYTES, this.#sizeBytes, availableBytes + this.#sizeBytes - neededBytes)))
+  async makeRoom(availableBytes: number, neededBytes: number): Promise<void> {
+    await this.release(
+      Math.max(0, Math.min(KEPT_BYTES, this.#sizeBytes, availableBytes + this.#sizeBytes - neededBytes))
+    )
   }
 
   /** Shortens the file to `keptBytes`, or deletes it if `keptBytes` is 0. */
-  async release (keptBytes = 0): Promise<void> {
+  async release(keptBytes = 0): Promise<void> {
     if (keptBytes === 0) await rm(this.#path, { force: true })
     else if (keptBytes < this.#sizeBytes) await truncate(this.#path, keptBytes)
     this.#sizeBytes = Math.min(this.#sizeBytes, keptBytes)

@@ -12,11 +12,15 @@ import { DiskError } from '../ports/index.js'
 const claimed = new Set<string>()
 
 /** Claims a directory for this process. @throws {DiskError} `locked` if it is already claimed */
-export function claimDirectory (directory: string): { readonly release: () => void } {
+export function claimDirectory(directory: string): { readonly release: () => void } {
   const path = realpathSync(directory)
   if (claimed.has(path)) throw new DiskError('locked', `${directory} is already open in this process (${process.pid})`)
   claimed.add(path)
-  return { release: () => { claimed.delete(path) } }
+  return {
+    release: () => {
+      claimed.delete(path)
+    }
+  }
 }
 
 const pidFile = (directory: string): string => join(directory, 'node.pid')
@@ -24,30 +28,30 @@ const pidFile = (directory: string): string => join(directory, 'node.pid')
 /**
  * Stores this process's id, so that other processes can name it in their error messages. This file locks nothing: the lock is LevelDB's LOCK file.
  */
-export async function writePid (directory: string): Promise<void> {
+export async function writePid(directory: string): Promise<void> {
   await writeFile(pidFile(directory), `${process.pid}\n`, { mode: PRIVATE_FILE_MODE })
 }
 
-export async function removePid (directory: string): Promise<void> {
+export async function removePid(directory: string): Promise<void> {
   await rm(pidFile(directory), { force: true })
 }
 
 /**
  * Names the process that has the directory open, for an error message. Returns `another process` if its id is unknown or no such process is alive.
  */
-export async function describeHolder (directory: string): Promise<string> {
+export async function describeHolder(directory: string): Promise<string> {
   const pid = await livingHolder(directory)
   return pid === undefined ? 'another process' : `process ${pid}`
 }
 
 /** The id that another process has stored in the directory, if a process with that id is alive. */
-export async function livingHolder (directory: string): Promise<number | undefined> {
+export async function livingHolder(directory: string): Promise<number | undefined> {
   const text = await readFile(pidFile(directory), 'utf8').catch(() => '')
   const pid = Number(text.trim())
   return !Number.isSafeInteger(pid) || pid < 1 || pid === process.pid || !isAlive(pid) ? undefined : pid
 }
 
-function isAlive (pid: number): boolean {
+function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

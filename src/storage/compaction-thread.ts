@@ -17,7 +17,7 @@ const NOTHING = new Uint8Array()
  * first needs it, and does not report the thread's id. So this function looks for the thread that did not exist before the database was opened. If
  * there is no such thread or more than one, or if the system is not Linux, priorities are left unchanged.
  */
-export async function openWithLowPriorityCompactions (database: Database): Promise<void> {
+export async function openWithLowPriorityCompactions(database: Database): Promise<void> {
   const before = threads()
   await database.open()
   if (before.size === 0) return
@@ -31,7 +31,7 @@ export async function openWithLowPriorityCompactions (database: Database): Promi
 }
 
 /** The ids of this process's threads, which `setPriority` accepts in place of process ids on Linux. On other systems, the set is empty. */
-function threads (): Set<number> {
+function threads(): Set<number> {
   try {
     return new Set(readdirSync('/proc/self/task').map(Number))
   } catch {

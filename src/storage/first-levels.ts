@@ -19,7 +19,7 @@ export class FirstLevels {
   readonly #startBytes: number
 
   /** @param startBytes the space that LevelDB needs to open the database after a crash; it is needed in addition to the space for a compaction */
-  constructor (database: Database, startBytes: number) {
+  constructor(database: Database, startBytes: number) {
     this.#database = database
     this.#startBytes = startBytes
   }
@@ -28,7 +28,7 @@ export class FirstLevels {
    * `compactionBytes` is the free space that the next compaction may need. `isShrinking` tells whether a compaction of these levels is running or
    * due.
    */
-  measure (): { readonly compactionBytes: number, readonly isShrinking: boolean } {
+  measure(): { readonly compactionBytes: number; readonly isShrinking: boolean } {
     let compactionBytes = this.#startBytes
     let isShrinking = false
     if (this.#database.status !== 'open') return { compactionBytes, isShrinking }

@@ -22,7 +22,7 @@ export interface Room {
   readonly capacityBytes: number
 }
 
-export async function measureRoom (path: string): Promise<Room> {
+export async function measureRoom(path: string): Promise<Room> {
   const { bavail, bsize, blocks } = await statfs(path)
   return { availableBytes: bavail * bsize, capacityBytes: blocks * bsize }
 }
@@ -73,26 +73,28 @@ export class FreeSpace {
   #refreshing: Promise<void> | undefined
   #refreshedMs = performance.now()
 
-  private constructor (path: string, reserve: Reserve, room: Room) {
+  private constructor(path: string, reserve: Reserve, room: Room) {
     this.#path = path
     this.#reserve = reserve
     this.#room = room
     this.#reserveBytes = reserve.reserveBytes
     this.#ballastBytes = reserve.ballast.sizeBytes
-    this.#timer = setInterval(() => { this.#refresh() }, REFRESH_IDLE_INTERVAL_MS)
+    this.#timer = setInterval(() => {
+      this.#refresh()
+    }, REFRESH_IDLE_INTERVAL_MS)
     this.#timer.unref()
     this.#refresh()
   }
 
-  static async watch (path: string, reserve: Reserve): Promise<FreeSpace> {
+  static async watch(path: string, reserve: Reserve): Promise<FreeSpace> {
     return new FreeSpace(path, reserve, await measureRoom(path))
   }
 
-  get capacityBytes (): number {
+  get capacityBytes(): number {
     return this.#room.capacityBytes
   }
 
-  get #availableBytes (): number {
+  get #availableBytes(): number {
     return this.#room.availableBytes - (this.#spentBytes - this.#measuredAtBytes)
   }
 
@@ -100,7 +102,7 @@ export class FreeSpace {
    * Free bytes above the reserve, never negative.
    * @param pendingBytes bytes that are waiting to be written, and are subtracted
    */
-  bytes (pendingBytes: number): number {
+  bytes(pendingBytes: number): number {
     return Math.max(0, this.#aboveReserveBytes - pendingBytes)
   }
 
@@ -110,7 +112,7 @@ export class FreeSpace {
    * the reserve plus the size of the usable part. Otherwise the result would change with every compaction, because each compaction takes some space
    * temporarily.
    */
-  room (pendingBytes: number): DiskRoom {
+  room(pendingBytes: number): DiskRoom {
     const bytes = this.#aboveReserveBytes - pendingBytes
     const usableBytes = USABLE_SHARE * this.#reserve.reserveBytes
     if (bytes > usableBytes || (bytes > 0 && this.#reportedRoom === 'ample')) this.#reportedRoom = 'ample'
@@ -120,40 +122,40 @@ export class FreeSpace {
   }
 
   /** Whether space is so short that the space of deleted data should be freed more eagerly. */
-  get isShort (): boolean {
+  get isShort(): boolean {
     return this.#aboveReserveBytes < this.#shortBytes
   }
 
   /** Like `isShort`, but starts no measurement, so that an idle node can ask often. */
-  get wasShort (): boolean {
+  get wasShort(): boolean {
     return this.#lastAboveReserveBytes < this.#shortBytes
   }
 
-  get #shortBytes (): number {
+  get #shortBytes(): number {
     return Math.min(SHORT_SHARE * this.#room.capacityBytes, SHORT_BYTES)
   }
 
-  get #aboveReserveBytes (): number {
+  get #aboveReserveBytes(): number {
     if (performance.now() - this.#refreshedMs >= REFRESH_INTERVAL_MS) this.#refresh()
     return this.#lastAboveReserveBytes
   }
 
-  get #lastAboveReserveBytes (): number {
+  get #lastAboveReserveBytes(): number {
     return this.#availableBytes + this.#ballastBytes - this.#reserveBytes
   }
 
   /** The size of the reserve, according to the last measurement of the database. */
-  get reserveBytes (): number {
+  get reserveBytes(): number {
     return this.#reserveBytes
   }
 
   /** Total bytes written so far. */
-  get spentBytes (): number {
+  get spentBytes(): number {
     return this.#spentBytes
   }
 
   /** Counts bytes that are about to be written. */
-  spend (sizeBytes: number): void {
+  spend(sizeBytes: number): void {
     this.#spentBytes += sizeBytes
   }
 
@@ -161,7 +163,7 @@ export class FreeSpace {
    * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is needed to open the database,
    * and then measures again.
    */
-  async has (sizeBytes: number): Promise<boolean> {
+  async has(sizeBytes: number): Promise<boolean> {
     let isFree = false
     await this.#inSequence(async () => {
       await this.#measure()
@@ -176,13 +178,13 @@ export class FreeSpace {
   }
 
   /** The free space, measured now, plus the size of the ballast, which can be deleted. */
-  async bytesWithoutBallast (): Promise<number> {
+  async bytesWithoutBallast(): Promise<number> {
     await this.#inSequence(() => this.#measure())
     return this.#room.availableBytes + this.#ballastBytes
   }
 
   /** Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as far as space allows. */
-  async withShortBallast (neededBytes: number, open: () => Promise<void>): Promise<void> {
+  async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
       await this.#measure()
       await this.#reserve.ballast.makeRoom(this.#room.availableBytes, neededBytes)
@@ -195,44 +197,55 @@ export class FreeSpace {
   }
 
   /** Stops measuring. Resolves once the ballast is no longer being changed. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
     await this.#refreshing
   }
 
-  #refresh (): void {
+  #refresh(): void {
     if (this.#refreshing !== undefined) return
     this.#refreshedMs = performance.now()
     void this.#inSequence(() => this.#adjustBallast())
   }
 
   /** Runs a step that measures space or changes the ballast. Such steps run one at a time. Errors are ignored, because the next step tries again. */
-  #inSequence (step: () => Promise<void>): Promise<void> {
-    const end = (): void => { if (this.#refreshing === running) this.#refreshing = undefined }
+  #inSequence(step: () => Promise<void>): Promise<void> {
+    const end = (): void => {
+      if (this.#refreshing === running) this.#refreshing = undefined
+    }
     const running = (this.#refreshing ?? Promise.resolve()).then(step).then(end, end)
     this.#refreshing = running
     return running
   }
 
   /** Measures the free space, then writes, shortens or deletes the ballast file accordingly. */
-  async #adjustBallast (): Promise<void> {
+  async #adjustBallast(): Promise<void> {
     await this.#measure()
     const { ballast, reserveBytes, startBytes, firstLevels } = this.#reserve
     const freeBytes = this.#room.availableBytes
     const usableBytes = USABLE_SHARE * reserveBytes
     if (freeBytes > NO_BALLAST_ABOVE * reserveBytes && ballast.sizeBytes > 0) await ballast.release()
     else if (freeBytes < usableBytes / 2 && ballast.sizeBytes > startBytes) await ballast.release(startBytes)
-    else if (freeBytes < BALLAST_BELOW * reserveBytes && ballast.sizeBytes < Math.min(startBytes, freeBytes / 2)) await ballast.growTo(Math.min(startBytes, freeBytes / 2))
-    else if (!ballast.isComplete && freeBytes < BALLAST_BELOW * reserveBytes && freeBytes > ballast.missingBytes + firstLevels.measure().compactionBytes + usableBytes / 2) await ballast.growTo(ballast.fullSizeBytes)
+    else if (freeBytes < BALLAST_BELOW * reserveBytes && ballast.sizeBytes < Math.min(startBytes, freeBytes / 2))
+      await ballast.growTo(Math.min(startBytes, freeBytes / 2))
+    else if (
+      !ballast.isComplete &&
+      freeBytes < BALLAST_BELOW * reserveBytes &&
+      freeBytes > ballast.missingBytes + firstLevels.measure().compactionBytes + usableBytes / 2
+    )
+      await ballast.growTo(ballast.fullSizeBytes)
     else return
     await this.#measure()
   }
 
-  async #measure (): Promise<void> {
+  async #measure(): Promise<void> {
     const spentBytes = this.#spentBytes
     this.#room = await measureRoom(this.#path)
     const { ballast, reserveBytes, firstLevels } = this.#reserve
-    this.#reserveBytes = Math.max(reserveBytes, ballast.fullSizeBytes + firstLevels.measure().compactionBytes + USABLE_SHARE * reserveBytes)
+    this.#reserveBytes = Math.max(
+      reserveBytes,
+      ballast.fullSizeBytes + firstLevels.measure().compactionBytes + USABLE_SHARE * reserveBytes
+    )
     this.#ballastBytes = ballast.sizeBytes
     this.#measuredAtBytes = spentBytes
   }

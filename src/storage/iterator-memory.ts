@@ -18,7 +18,7 @@ let standInCount = 0
 let unreportedBytes = 0
 
 /** Call this when an iterator has been closed, with what it has read, or an upper bound of its last chunk. */
-export function reportClosedIterator (entryCount: number, sizeBytes: number): void {
+export function reportClosedIterator(entryCount: number, sizeBytes: number): void {
   unreportedBytes += ITERATOR_BYTES + entryCount * ENTRY_BYTES + sizeBytes
   for (; unreportedBytes >= STAND_IN_BYTES; unreportedBytes -= STAND_IN_BYTES) {
     standIns[standInCount++ % STAND_IN_COUNT_MAX] = new WeakRef(Buffer.allocUnsafeSlow(STAND_IN_BYTES))

@@ -1,5 +1,16 @@
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskOperation,
+  DiskRoom,
+  DiskSnapshot,
+  DiskUse,
+  KeyRange,
+  RangeRead,
+  RangeResult
+} from '../ports/index.js'
 import { removePid } from './claim.js'
 import { toDiskError } from './disk-errors.js'
 import type { FreeSpace } from './free-space.js'
@@ -39,7 +50,7 @@ export class LevelDisk implements Disk {
   #reclaimer: Reclaimer | undefined
   #closed: Promise<void> | undefined
 
-  constructor (opened: OpenedDirectory) {
+  constructor(opened: OpenedDirectory) {
     this.#opened = opened
     this.batchBytesMax = opened.batchBytesMax
     this.#database = opened.database
@@ -47,7 +58,7 @@ export class LevelDisk implements Disk {
     this.#queue = new WriteQueue(this.#target)
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     try {
       return this.#database.getSync(key)
     } catch (thrown) {
@@ -55,7 +66,7 @@ export class LevelDisk implements Disk {
     }
   }
 
-  getUncached (key: Uint8Array): Uint8Array | undefined {
+  getUncached(key: Uint8Array): Uint8Array | undefined {
     try {
       return this.#database.getSync<Uint8Array, Uint8Array>(key, UNCACHED)
     } catch (thrown) {
@@ -63,7 +74,7 @@ export class LevelDisk implements Disk {
     }
   }
 
-  write (operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
     this.#queue.write(operations, done)
   }
 
@@ -71,23 +82,30 @@ export class LevelDisk implements Disk {
    * Deletes everything in the range, after all earlier writes are durable. A later write into the range waits for the deletion; a later write outside
    * the range may be completed before the deletion. After a crash or `close`, any part of the range may have been deleted.
    */
-  clear (range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+  clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
     this.#clearing.add(range)
-    this.#queue.clear(range, (error) => {
-      this.#clearing.delete(range)
-      this.#reclaimer?.searchSoon()
-      done(error)
-    }, isAwaited)
+    this.#queue.clear(
+      range,
+      (error) => {
+        this.#clearing.delete(range)
+        this.#reclaimer?.searchSoon()
+        done(error)
+      },
+      isAwaited
+    )
   }
 
   /**
    * Starts to free the space of deleted and overwritten data, in the background.
    * @param uses returns the key ranges that should contain data; all other ranges should be empty
    */
-  reclaim (uses: () => readonly DiskUse[]): void {
+  reclaim(uses: () => readonly DiskUse[]): void {
     if (this.#closed !== undefined) return
     // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is about to be deleted.
-    const all = (): DiskUse[] => [...uses(), ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))]
+    const all = (): DiskUse[] => [
+      ...uses(),
+      ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))
+    ]
     this.#reclaimer ??= new Reclaimer(this.#opened, all, () => this.writeSomething())
   }
 
@@ -95,8 +113,12 @@ export class LevelDisk implements Disk {
    * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written until the database is
    * reopened, and only a write notices that this is needed.
    */
-  writeSomething (): Promise<void> {
-    return new Promise((resolve) => { this.write([{ kind: 'delete', key: LAST_KEY }], () => { resolve() }) })
+  writeSomething(): Promise<void> {
+    return new Promise((resolve) => {
+      this.write([{ kind: 'delete', key: LAST_KEY }], () => {
+        resolve()
+      })
+    })
   }
 
   /**
@@ -104,39 +126,44 @@ export class LevelDisk implements Disk {
    * caller gets no result, as if the disk did not respond.
    * @param away called with true before the database is closed, and with false once it is open again; nothing can be read in between
    */
-  reopenWhenFull (away: (isAway: boolean) => void): void {
+  reopenWhenFull(away: (isAway: boolean) => void): void {
     this.#target.reopening ??= new Reopening(this.#opened)
     this.#target.reopening.reportTo(away)
   }
 
-  snapshot (): DiskSnapshot {
+  snapshot(): DiskSnapshot {
     return new LevelSnapshot(this.#database)
   }
 
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
-    const reading = snapshot === undefined ? readRanges(this.#database, reads) : (snapshot as LevelSnapshot).readRanges(reads)
+  readRanges(
+    reads: readonly RangeRead[],
+    done: (outcome: readonly RangeResult[] | DiskError) => void,
+    snapshot?: DiskSnapshot
+  ): void {
+    const reading =
+      snapshot === undefined ? readRanges(this.#database, reads) : (snapshot as LevelSnapshot).readRanges(reads)
     void reading.then(done) // only `done` can throw, which would be a bug, and stops the process
   }
 
-  freeBytes (pendingBytes = 0): number {
+  freeBytes(pendingBytes = 0): number {
     return this.#opened.free.bytes(pendingBytes)
   }
 
-  room (pendingBytes = 0): DiskRoom {
+  room(pendingBytes = 0): DiskRoom {
     return this.#opened.free.room(pendingBytes)
   }
 
-  get free (): FreeSpace {
+  get free(): FreeSpace {
     return this.#opened.free
   }
 
   /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */
-  get isBehind (): boolean {
+  get isBehind(): boolean {
     return this.#opened.backlog.isLarge
   }
 
   /** Reads a range in bounded chunks, and returns all its entries at once. Meant for data that has to be in memory anyway. @throws {DiskError} */
-  async scan (range: KeyRange): Promise<DiskEntry[]> {
+  async scan(range: KeyRange): Promise<DiskEntry[]> {
     const found: DiskEntry[] = []
     for await (const chunk of readChunks(this.#database, range, SCAN_CHUNK_BYTES)) {
       for (const entry of chunk) found.push(entry)
@@ -145,19 +172,19 @@ export class LevelDisk implements Disk {
   }
 
   /** From now on, a write that finds no space fails instead of waiting for it. */
-  stopWaitingForSpace (): void {
+  stopWaitingForSpace(): void {
     this.#target.reopening?.giveUp()
   }
 
   /**
    * Waits for earlier writes, then closes the database and releases the directory. Later reads and writes fail. A second call has no further effect.
    */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#closed ??= this.#close()
     await this.#closed
   }
 
-  async #close (): Promise<void> {
+  async #close(): Promise<void> {
     const { directory, free, release } = this.#opened
     this.stopWaitingForSpace()
     await this.#queue.close(new DiskError('write_failed', `the disk in ${directory} is closed`))

@@ -20,12 +20,19 @@ const CLEAR_CHUNK_BYTES = 256 * 1024
  * must not rely on the entries before the iteration has ended without an error.
  * @throws {DiskError} while iterating
  */
-export async function * readChunks (
-  database: Database, range: KeyRange, chunkBytes: number, snapshot?: Snapshot
+export async function* readChunks(
+  database: Database,
+  range: KeyRange,
+  chunkBytes: number,
+  snapshot?: Snapshot
 ): AsyncGenerator<readonly DiskEntry[], void, undefined> {
   try {
     const iterator = database.iterator({
-      gte: range.from, lt: range.to, fillCache: false, highWaterMarkBytes: chunkBytes, snapshot
+      gte: range.from,
+      lt: range.to,
+      fillCache: false,
+      highWaterMarkBytes: chunkBytes,
+      snapshot
     })
     let lastChunk: ReadonlyArray<readonly [Uint8Array, Uint8Array]> = []
     try {
@@ -39,7 +46,10 @@ export async function * readChunks (
       }
     } finally {
       await iterator.close()
-      reportClosedIterator(lastChunk.length, lastChunk.reduce((sum, [key, value]) => sum + key.length + value.length, 0))
+      reportClosedIterator(
+        lastChunk.length,
+        lastChunk.reduce((sum, [key, value]) => sum + key.length + value.length, 0)
+      )
     }
   } catch (thrown) {
     throw toDiskError(thrown, 'read_failed', 'a range could not be read')
@@ -50,11 +60,20 @@ export async function * readChunks (
  * Returns the next keys of a range that is being deleted. `after` is the last key that was deleted. The result is empty if no keys are left. No
  * iterator stays open between two calls, because LevelDB cannot delete the files of compacted tables while an iterator is open.
  */
-export async function nextKeys (database: Database, range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
+export async function nextKeys(
+  database: Database,
+  range: KeyRange,
+  after: Uint8Array | undefined
+): Promise<readonly Uint8Array[]> {
   try {
     const from = after === undefined ? { gte: range.from } : { gt: after }
-    const keys = await database.keys({ ...from, lt: range.to, limit: CLEAR_KEYS_MAX, fillCache: false, highWaterMarkBytes: CLEAR_CHUNK_BYTES }).all()
-    reportClosedIterator(keys.length, keys.reduce((sum, key) => sum + key.length, 0))
+    const keys = await database
+      .keys({ ...from, lt: range.to, limit: CLEAR_KEYS_MAX, fillCache: false, highWaterMarkBytes: CLEAR_CHUNK_BYTES })
+      .all()
+    reportClosedIterator(
+      keys.length,
+      keys.reduce((sum, key) => sum + key.length, 0)
+    )
     return keys
   } catch (thrown) {
     throw toDiskError(thrown, 'read_failed', 'a range to be cleared could not be read')

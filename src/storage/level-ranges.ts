@@ -16,11 +16,15 @@ const LEFT_OUT: RangeResult = { entries: [], isExhausted: false }
 
 /** The method of an iterator that `abstract-level` defines for implementations. */
 interface NativeIterator {
-  _nextv (size: number, options: unknown): Promise<unknown>
+  _nextv(size: number, options: unknown): Promise<unknown>
 }
 
 /** Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never rejects. */
-export async function readRanges (database: Database, reads: readonly RangeRead[], given?: Snapshot): Promise<readonly RangeResult[] | DiskError> {
+export async function readRanges(
+  database: Database,
+  reads: readonly RangeRead[],
+  given?: Snapshot
+): Promise<readonly RangeResult[] | DiskError> {
   try {
     const snapshot = given ?? database.snapshot()
     const results = reads.map(() => LEFT_OUT)
@@ -47,11 +51,23 @@ export async function readRanges (database: Database, reads: readonly RangeRead[
  * LevelDB skips a damaged block, and `classic-level` reports that only when an iterator runs into its end. A read that stopped before the end would
  * leave keys out silently. So every read here makes its iterator run into an end.
  */
-async function readRange (database: Database, read: RangeRead, snapshot: Snapshot): Promise<RangeResult & { readonly sizeBytes: number }> {
+async function readRange(
+  database: Database,
+  read: RangeRead,
+  snapshot: Snapshot
+): Promise<RangeResult & { readonly sizeBytes: number }> {
   const { from, to, reverse, countMax, bytesMax } = read
   snapshot.ref() // throws if it is closed; `iterator` does not check that, and would read the freed native snapshot
   snapshot.unref()
-  const iterator = database.iterator({ gte: from, lt: to, reverse, limit: countMax, highWaterMarkBytes: bytesMax, fillCache: false, snapshot })
+  const iterator = database.iterator({
+    gte: from,
+    lt: to,
+    reverse,
+    limit: countMax,
+    highWaterMarkBytes: bytesMax,
+    fillCache: false,
+    snapshot
+  })
   askBeyondLimit(iterator as unknown as NativeIterator)
   const entries: DiskEntry[] = []
   let sizeBytes = 0
@@ -78,7 +94,7 @@ async function readRange (database: Database, read: RangeRead, snapshot: Snapsho
  * `abstract-level` never asks for more entries than the iterator's limit leaves, so the native iterator would stop just before its end. Asking for
  * one more makes it reach the end without a second trip to the thread pool.
  */
-function askBeyondLimit (iterator: NativeIterator): void {
+function askBeyondLimit(iterator: NativeIterator): void {
   const next = iterator._nextv.bind(iterator)
   iterator._nextv = (size, options) => next(size + 1, options)
 }

@@ -10,9 +10,14 @@ export class LevelSnapshot implements DiskSnapshot {
   readonly #database: Database
   readonly #snapshot: Snapshot
   /** All options of a read, so that `level` does not have to add defaults every time. */
-  readonly #options: { readonly snapshot: Snapshot, readonly keyEncoding: 'view', readonly valueEncoding: 'view', readonly fillCache: false }
+  readonly #options: {
+    readonly snapshot: Snapshot
+    readonly keyEncoding: 'view'
+    readonly valueEncoding: 'view'
+    readonly fillCache: false
+  }
 
-  constructor (database: Database) {
+  constructor(database: Database) {
     this.#database = database
     try {
       this.#snapshot = database.snapshot()
@@ -22,7 +27,7 @@ export class LevelSnapshot implements DiskSnapshot {
     this.#options = { snapshot: this.#snapshot, keyEncoding: 'view', valueEncoding: 'view', fillCache: false }
   }
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     try {
       return this.#database.getSync<Uint8Array, Uint8Array>(key, this.#options)
     } catch (thrown) {
@@ -30,16 +35,16 @@ export class LevelSnapshot implements DiskSnapshot {
     }
   }
 
-  range (range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]> {
+  range(range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]> {
     return readChunks(this.#database, range, chunkBytes, this.#snapshot)
   }
 
   /** For `Disk.readRanges`. Never rejects. */
-  readRanges (reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
+  readRanges(reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
     return readRanges(this.#database, reads, this.#snapshot)
   }
 
-  close (): void {
+  close(): void {
     void this.#snapshot.close() // returns at once; a rejection would be a bug, and stops the process
   }
 }

@@ -42,7 +42,7 @@ export class LevelTarget implements WriteTarget {
    */
   reopening: Reopening | undefined
 
-  constructor (opened: OpenedDirectory) {
+  constructor(opened: OpenedDirectory) {
     this.#opened = opened
     this.#database = opened.database
     this.#chained = new ReusedBatch(opened.database)
@@ -53,7 +53,7 @@ export class LevelTarget implements WriteTarget {
    * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first attempt was written either
    * completely or not at all, and no other batch was written after it.
    */
-  async write (operations: readonly DiskOperation[]): Promise<void> {
+  async write(operations: readonly DiskOperation[]): Promise<void> {
     for (let isRepeated = false; ; isRepeated = true) {
       try {
         await this.#write(operations, isRepeated)
@@ -67,13 +67,14 @@ export class LevelTarget implements WriteTarget {
   }
 
   /** @throws {DiskError} if the data directory was deleted or moved while the database is open */
-  async #checkExistence (): Promise<void> {
+  async #checkExistence(): Promise<void> {
     const { directory } = this.#opened
-    if (await isDatabaseGone(directory)) throw new DiskError('lost', `the database in ${directory} was deleted or moved while this node was running`)
+    if (await isDatabaseGone(directory))
+      throw new DiskError('lost', `the database in ${directory} was deleted or moved while this node was running`)
     this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
   }
 
-  nextKeys (range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
+  nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
     return nextKeys(this.#database, range, after)
   }
 
@@ -81,7 +82,7 @@ export class LevelTarget implements WriteTarget {
    * @param isRepeated whether the batch is written again after the database was reopened. If so, the write does not wait for a compaction to free
    * space: the disk has just been full, so the compaction might fail too
    */
-  async #write (operations: readonly DiskOperation[], isRepeated: boolean): Promise<void> {
+  async #write(operations: readonly DiskOperation[], isRepeated: boolean): Promise<void> {
     let sizeBytes = 0
     for (const operation of operations) {
       sizeBytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
@@ -91,7 +92,8 @@ export class LevelTarget implements WriteTarget {
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
     // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
-    if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#chained.write(operations, sizeBytes)
+    if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX)
+      await this.#chained.write(operations, sizeBytes)
     else await this.#writeArray(operations)
     if (!this.#marked && operations.length > 0) {
       await writeMarker(this.#opened.directory)
@@ -103,19 +105,24 @@ export class LevelTarget implements WriteTarget {
    * On a disk that is nearly full, waits until there is space for the new data and a compaction. LevelDB frees space by compacting its first levels,
    * one table at a time. Does not wait if no compaction of these levels is running or due, or if the batch is small.
    */
-  async #awaitRoom (writtenBytes: number): Promise<void> {
+  async #awaitRoom(writtenBytes: number): Promise<void> {
     const { free, firstLevels } = this.#opened
     for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
       const { compactionBytes, isShrinking } = firstLevels.measure()
       // New data needs twice its size in free space: first in a log file, and then also in a table, which the next compaction reads.
-      if (await free.has(compactionBytes + 2 * writtenBytes) || !isShrinking || writtenBytes < SMALL_BYTES) return
+      if ((await free.has(compactionBytes + 2 * writtenBytes)) || !isShrinking || writtenBytes < SMALL_BYTES) return
       await this.#database.del(LAST_KEY) // throws if the compaction has failed
     }
   }
 
-  #writeArray (operations: readonly DiskOperation[]): Promise<void> {
-    return this.#database.batch(operations.map((operation) => operation.kind === 'put'
-      ? { type: 'put', key: operation.key, value: operation.value }
-      : { type: 'del', key: operation.key }), { sync: true })
+  #writeArray(operations: readonly DiskOperation[]): Promise<void> {
+    return this.#database.batch(
+      operations.map((operation) =>
+        operation.kind === 'put'
+          ? { type: 'put', key: operation.key, value: operation.value }
+          : { type: 'del', key: operation.key }
+      ),
+      { sync: true }
+    )
   }
 }

@@ -17,22 +17,30 @@ export interface LogExamination {
 }
 
 /** Changes nothing, and a node may be using the files. @throws the system's error if one cannot be opened for reading and writing */
-export async function examineLog (dataDirectory: string): Promise<LogExamination> {
+export async function examineLog(dataDirectory: string): Promise<LogExamination> {
   const directory = logDirectory(dataDirectory)
-  const names = (await readdir(directory).catch(unlessMissing) ?? []).filter((name) => /^\d{10}\.segment$/.test(name)).sort().reverse()
+  const names = ((await readdir(directory).catch(unlessMissing)) ?? [])
+    .filter((name) => /^\d{10}\.segment$/.test(name))
+    .sort()
+    .reverse()
   const damaged: string[] = []
   const untilMs = performance.now() + READ_MS_MAX
   for (const [age, name] of names.entries()) {
     if (performance.now() > untilMs) break
     const header = await readHeader(join(directory, name)).catch(unlessMissing) // it may just have been recycled
     // The newest file is made before it is needed.
-    if (age > 0 && header !== undefined && !beginsSegment(header, Number.parseInt(name, 10))) damaged.push(join(directory, name))
+    if (age > 0 && header !== undefined && !beginsSegment(header, Number.parseInt(name, 10)))
+      damaged.push(join(directory, name))
   }
-  return { fileCount: names.length, damaged, isElsewhere: names.length > 0 && (await stat(directory)).dev !== (await stat(dataDirectory)).dev }
+  return {
+    fileCount: names.length,
+    damaged,
+    isElsewhere: names.length > 0 && (await stat(directory)).dev !== (await stat(dataDirectory)).dev
+  }
 }
 
 /** What a short file lacks is filled with zeros. */
-async function readHeader (path: string): Promise<Buffer> {
+async function readHeader(path: string): Promise<Buffer> {
   const file = await open(path, 'r+')
   try {
     return (await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0)).buffer
@@ -41,6 +49,6 @@ async function readHeader (path: string): Promise<Buffer> {
   }
 }
 
-function unlessMissing (error: unknown): undefined {
+function unlessMissing(error: unknown): undefined {
   if (!hasCode(error, 'ENOENT')) throw error
 }

@@ -13,7 +13,7 @@ const LAST = 4
  * batch must once have been complete. A damaged record at the very end does not prove a loss, because its batch may never have been completed.
  * @param logs in the order in which they were written
  */
-export function isBatchMissing (logs: readonly Buffer[]): boolean {
+export function isBatchMissing(logs: readonly Buffer[]): boolean {
   let isDamaged = false
   for (const log of logs) {
     for (let block = 0; block < log.length; block += BLOCK_BYTES) {
@@ -42,7 +42,7 @@ const TABLE = Uint32Array.from({ length: 256 }, (_none, byte) => {
 })
 
 /** CRC-32C, rotated and offset as LevelDB stores it. */
-function maskedCrc32c (bytes: Uint8Array): number {
+function maskedCrc32c(bytes: Uint8Array): number {
   let crc = 0xffffffff
   for (const byte of bytes) crc = (crc >>> 8) ^ (TABLE[(crc ^ byte) & 0xff] as number)
   crc = ~crc >>> 0

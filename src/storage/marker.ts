@@ -26,19 +26,21 @@ export const logDirectory = (directory: string): string => join(directory, 'log'
  * has become durable, and before that batch is acknowledged. So if the marker exists and the database is missing or empty, data was lost, no matter
  * when the process crashed.
  */
-export async function writeMarker (directory: string): Promise<void> {
+export async function writeMarker(directory: string): Promise<void> {
   await writeFileDurably(markerFile(directory), MARKER_TEXT)
 }
 
 /** Says which format a new directory will have. To be called before anything else is stored in it. */
-export async function writeFormat (directory: string): Promise<void> {
+export async function writeFormat(directory: string): Promise<void> {
   await writeFileDurably(formatFile(directory), FORMAT_TEXT)
 }
 
 /** Why a directory with `isForeign` cannot be used, and what to do. */
 export const FOREIGN_FORMAT = {
-  unusable: 'another version of GoKeyDB wrote it, in a format that this one does not read (format.json is missing or differs)',
-  advice: 'Start the cluster with that version, run "gokeydb backup FILE", and then "gokeydb restore FILE" on a new cluster of this version.'
+  unusable:
+    'another version of GoKeyDB wrote it, in a format that this one does not read (format.json is missing or differs)',
+  advice:
+    'Start the cluster with that version, run "gokeydb backup FILE", and then "gokeydb restore FILE" on a new cluster of this version.'
 }
 
 /** What the files in a directory say about its history. Has to be read before LevelDB opens the database. */
@@ -55,7 +57,7 @@ export interface DirectoryState {
   readonly isForeign: boolean
 }
 
-export async function inspectDirectory (directory: string): Promise<DirectoryState> {
+export async function inspectDirectory(directory: string): Promise<DirectoryState> {
   const [marked, files, format] = await Promise.all([
     access(markerFile(directory)).then(() => true, absent(false)),
     readdir(databaseDirectory(directory)).catch(absent<string[]>([])),
@@ -75,12 +77,15 @@ export async function inspectDirectory (directory: string): Promise<DirectorySta
  * Whether the files of an open database were deleted or moved. LevelDB would not notice for a long time: it continues to write to its open log file,
  * which no later process can find.
  */
-export function isDatabaseGone (directory: string): Promise<boolean> {
-  return access(join(databaseDirectory(directory), 'CURRENT')).then(() => false, (error: unknown) => hasCode(error, 'ENOENT'))
+export function isDatabaseGone(directory: string): Promise<boolean> {
+  return access(join(databaseDirectory(directory), 'CURRENT')).then(
+    () => false,
+    (error: unknown) => hasCode(error, 'ENOENT')
+  )
 }
 
 /** Makes an error handler that returns `value` if the file does not exist, and rethrows any other error. */
-function absent<Value> (value: Value): (error: unknown) => Value {
+function absent<Value>(value: Value): (error: unknown) => Value {
   return (error) => {
     if (hasCode(error, 'ENOENT')) return value
     throw error

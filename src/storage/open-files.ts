@@ -17,13 +17,13 @@ export class OpenFiles {
   readonly #kept = new Map<string, OpenFile & { userCount: number }>()
 
   /** @param flags those of open(2) */
-  constructor (flags: number, countMax = IDLE_COUNT_MAX) {
+  constructor(flags: number, countMax = IDLE_COUNT_MAX) {
     this.#flags = flags
     this.#countMax = countMax
   }
 
   /** @throws the error of open(2) */
-  use (path: string): OpenFile {
+  use(path: string): OpenFile {
     const file = this.#kept.get(path) ?? this.#open(path)
     file.userCount++
     this.#kept.delete(path)
@@ -32,17 +32,23 @@ export class OpenFiles {
     return file
   }
 
-  #open (path: string): OpenFile & { userCount: number } {
-    const file = { descriptor: openSync(path, this.#flags), userCount: 1, release: (): void => { if (--file.userCount === 0) closeSync(file.descriptor) } }
+  #open(path: string): OpenFile & { userCount: number } {
+    const file = {
+      descriptor: openSync(path, this.#flags),
+      userCount: 1,
+      release: (): void => {
+        if (--file.userCount === 0) closeSync(file.descriptor)
+      }
+    }
     return file
   }
 
-  forget (path: string): void {
+  forget(path: string): void {
     this.#kept.get(path)?.release()
     this.#kept.delete(path)
   }
 
-  forgetAll (): void {
+  forgetAll(): void {
     for (const path of this.#kept.keys()) this.forget(path)
   }
 }

@@ -25,7 +25,11 @@ import type { LevelDiskOptions } from './options.js'
  * descriptor of that file releases the process's lock.
  * @throws {DiskError} `locked`, `lost`, `corrupt`, `full`, or `read_failed` if the file system reported another error
  */
-export async function openLevelDisk (directory: string, chosen: Partial<LevelDiskOptions> = {}, budgets?: MemoryBudgets): Promise<LevelDisk> {
+export async function openLevelDisk(
+  directory: string,
+  chosen: Partial<LevelDiskOptions> = {},
+  budgets?: MemoryBudgets
+): Promise<LevelDisk> {
   try {
     await makeWritableDirectory(directory)
     const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes, budgets)
@@ -45,31 +49,46 @@ export async function openLevelDisk (directory: string, chosen: Partial<LevelDis
 const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
 
 /** Creates the data directory if it is missing, and checks that this process may write in it. */
-async function makeWritableDirectory (directory: string): Promise<void> {
-  const refuse = (what: string) => (thrown: unknown): never => {
-    if (!NOT_WRITABLE.some((code) => hasCode(thrown, code))) throw thrown
-    const advice = 'its file system is read-only, or this user has no permission; choose another one with --data or storage.path'
-    throw new DiskError('read_failed', `the data directory ${directory} cannot be ${what}: ${advice} (${describeCause(thrown)})`, { cause: thrown })
-  }
+async function makeWritableDirectory(directory: string): Promise<void> {
+  const refuse =
+    (what: string) =>
+    (thrown: unknown): never => {
+      if (!NOT_WRITABLE.some((code) => hasCode(thrown, code))) throw thrown
+      const advice =
+        'its file system is read-only, or this user has no permission; choose another one with --data or storage.path'
+      throw new DiskError(
+        'read_failed',
+        `the data directory ${directory} cannot be ${what}: ${advice} (${describeCause(thrown)})`,
+        { cause: thrown }
+      )
+    }
   await makeDirectory(directory).catch(refuse('created'))
   await access(directory, constants.W_OK).catch(refuse('written to'))
 }
 
-async function openClaimed (directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {
+async function openClaimed(directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {
   const { marked, current, remains, hasFormat, isForeign } = await inspectDirectory(directory)
   if (!current && (marked || remains)) throw lost(directory, `${databaseDirectory(directory)}/CURRENT is missing`)
-  if (isForeign) throw new DiskError('read_failed', `the data directory ${directory} cannot be used: ${FOREIGN_FORMAT.unusable}. ${FOREIGN_FORMAT.advice}`)
+  if (isForeign)
+    throw new DiskError(
+      'read_failed',
+      `the data directory ${directory} cannot be used: ${FOREIGN_FORMAT.unusable}. ${FOREIGN_FORMAT.advice}`
+    )
   if (!hasFormat) await writeFormat(directory)
   const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
   // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no more writes.
   const { availableBytes } = await measureRoom(directory)
-  if (availableBytes < BALLAST_SHARE * options.reserveBytes) await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
+  if (availableBytes < BALLAST_SHARE * options.reserveBytes)
+    await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
   const logs = await ReplayedLogs.keep(directory)
   await makeDirectory(databaseDirectory(directory)) // LevelDB takes no mode, so only this folder keeps its files private
   const database = makeDatabase(directory, options, !marked)
-  await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => { throw await toOpenError(directory, thrown) })
+  await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => {
+    throw await toOpenError(directory, thrown)
+  })
   try {
-    if (await logs.lackBatches()) throw damaged(directory, new Error('a write-ahead log is missing batches, although later ones are there'))
+    if (await logs.lackBatches())
+      throw damaged(directory, new Error('a write-ahead log is missing batches, although later ones are there'))
     await logs.release()
     const [first] = await database.keys({ limit: 1 }).all()
     if (marked && first === undefined) throw lost(directory, `${databaseDirectory(directory)} is empty`)
@@ -78,8 +97,23 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
     await writePid(directory)
     const startBytes = startBytesOf(options)
     const firstLevels = new FirstLevels(database, startBytes)
-    const free = await FreeSpace.watch(directory, { reserveBytes: options.reserveBytes, startBytes, ballast, firstLevels })
-    return new LevelDisk({ directory, database, free, firstLevels, backlog: new Backlog(database, options), reclaimIntervalMs: options.reclaimIntervalMs, batchBytesMax: options.writeBufferBytes / 2, marked: first !== undefined, release })
+    const free = await FreeSpace.watch(directory, {
+      reserveBytes: options.reserveBytes,
+      startBytes,
+      ballast,
+      firstLevels
+    })
+    return new LevelDisk({
+      directory,
+      database,
+      free,
+      firstLevels,
+      backlog: new Backlog(database, options),
+      reclaimIntervalMs: options.reclaimIntervalMs,
+      batchBytesMax: options.writeBufferBytes / 2,
+      marked: first !== undefined,
+      release
+    })
   } catch (thrown) {
     await database.close()
     throw thrown
@@ -90,7 +124,7 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
  * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The result has the type from
  * `classic-level`, because the declarations of `level` lack `getSync` and some options.
  */
-function makeDatabase (directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
+function makeDatabase(directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
   const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -104,10 +138,14 @@ function makeDatabase (directory: string, options: LevelDiskOptions, createIfMis
   return database
 }
 
-async function toOpenError (directory: string, thrown: unknown): Promise<DiskError> {
+async function toOpenError(directory: string, thrown: unknown): Promise<DiskError> {
   if (hasCode(thrown, 'LEVEL_LOCKED')) {
     const holder = await describeHolder(directory)
-    return new DiskError('locked', `${directory} is in use by ${holder}: stop that process, or start this node with another directory`, { cause: thrown })
+    return new DiskError(
+      'locked',
+      `${directory} is in use by ${holder}: stop that process, or start this node with another directory`,
+      { cause: thrown }
+    )
   }
   if (/does not exist/.test(describeCause(thrown))) return lost(directory, describeCause(thrown), thrown)
   // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the database is damaged.
@@ -117,11 +155,11 @@ async function toOpenError (directory: string, thrown: unknown): Promise<DiskErr
   return toDiskError(thrown, 'read_failed', `the database in ${directory} cannot be opened`)
 }
 
-function lost (directory: string, reason: string, cause?: unknown): DiskError {
+function lost(directory: string, reason: string, cause?: unknown): DiskError {
   return new DiskError(
     'lost',
     `the database in ${directory} is lost (${reason}): it contained data before, and this node has lost the writes and votes that it had confirmed. ` +
-    `The node must not start empty under its old identity. If its disk is just not mounted, mount it. ${START_AS_NEW_NODE}`,
+      `The node must not start empty under its old identity. If its disk is just not mounted, mount it. ${START_AS_NEW_NODE}`,
     { cause }
   )
 }

@@ -66,7 +66,8 @@ export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 
  * The first level is compacted once it has four tables. Each table is counted as two write buffers, because it holds a full buffer plus the batch
  * that made the buffer overflow.
  */
-const compactionBytesOf = (options: LevelDiskOptions): number => 8 * options.writeBufferBytes + SECOND_LEVEL_BYTES + startBytesOf(options)
+const compactionBytesOf = (options: LevelDiskOptions): number =>
+  8 * options.writeBufferBytes + SECOND_LEVEL_BYTES + startBytesOf(options)
 
 /**
  * The share of the reserve that is held as ballast (a file that keeps other programs from taking the space). This share is enough for a start after a
@@ -75,7 +76,7 @@ const compactionBytesOf = (options: LevelDiskOptions): number => 8 * options.wri
 export const BALLAST_SHARE = 0.4
 
 /** @param capacityBytes the size of the file system */
-export function defaultLevelDiskOptions (capacityBytes: number): LevelDiskOptions {
+export function defaultLevelDiskOptions(capacityBytes: number): LevelDiskOptions {
   const options = {
     cacheBytes: 8 * MEBIBYTE,
     writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MEBIBYTE, 8 * MEBIBYTE),
@@ -91,17 +92,30 @@ const clamp = (value: number, min: number, max: number): number => Math.min(max,
 
 /** Lowers the options to fit a memory limit. `reserveBytes` is not lowered, because an earlier process may have left larger write buffers on disk. */
 const withinBudgets = (options: LevelDiskOptions, budgets: MemoryBudgets): LevelDiskOptions => ({
-  ...options, cacheBytes: budgets.blockCacheBytes, writeBufferBytes: Math.min(options.writeBufferBytes, budgets.writeBufferBytes), openFilesMax: budgets.openTablesMax
+  ...options,
+  cacheBytes: budgets.blockCacheBytes,
+  writeBufferBytes: Math.min(options.writeBufferBytes, budgets.writeBufferBytes),
+  openFilesMax: budgets.openTablesMax
 })
 
 /** Fills in the defaults and asserts the relations between the sizes. */
-export function toLevelDiskOptions (chosen: Partial<LevelDiskOptions>, capacityBytes: number, budgets?: MemoryBudgets): LevelDiskOptions {
+export function toLevelDiskOptions(
+  chosen: Partial<LevelDiskOptions>,
+  capacityBytes: number,
+  budgets?: MemoryBudgets
+): LevelDiskOptions {
   const defaults = defaultLevelDiskOptions(capacityBytes)
-  const options = { ...budgets === undefined ? defaults : withinBudgets(defaults, budgets), ...chosen }
+  const options = { ...(budgets === undefined ? defaults : withinBudgets(defaults, budgets)), ...chosen }
   for (const [name, value] of Object.entries(options)) {
-    assert(Number.isSafeInteger(value) && value >= 0, `${name} must be a safe non-negative integer, got ${String(value)}`)
+    assert(
+      Number.isSafeInteger(value) && value >= 0,
+      `${name} must be a safe non-negative integer, got ${String(value)}`
+    )
   }
-  assert(options.writeBufferBytes >= 64 * 1024, `writeBufferBytes must be at least 64 KiB, got ${options.writeBufferBytes}`)
+  assert(
+    options.writeBufferBytes >= 64 * 1024,
+    `writeBufferBytes must be at least 64 KiB, got ${options.writeBufferBytes}`
+  )
   assert(options.openFilesMax >= 74, `openFilesMax must be at least 74, got ${options.openFilesMax}`)
   assert(
     options.reserveBytes >= 8 * options.writeBufferBytes,

@@ -77,7 +77,11 @@ export class Reclaimer {
    * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while space is short. If an earlier
    * compaction failed for lack of space, the error only shows when the next write fails. The dummy write thus triggers the recovery of the database.
    */
-  constructor ({ database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory, uses: () => readonly DiskUse[], writeSomething: () => Promise<void>) {
+  constructor(
+    { database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory,
+    uses: () => readonly DiskUse[],
+    writeSomething: () => Promise<void>
+  ) {
     this.#writeSomething = writeSomething
     this.#intervalMsMin = reclaimIntervalMs
     this.#intervalMs = reclaimIntervalMs
@@ -89,51 +93,61 @@ export class Reclaimer {
   }
 
   /** Searches for garbage at once if space is short. To be called after a range was deleted. */
-  searchSoon (): void {
+  searchSoon(): void {
     if (this.#running !== undefined || this.#isClosed || !this.#free.isShort) return
     clearTimeout(this.#timer)
     this.#begin()
   }
 
   /** Resolves once no compaction is running. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#timer)
     this.#endRest?.()
     await this.#running
   }
 
-  #wait (): void {
+  #wait(): void {
     if (this.#isClosed) return
-    this.#timer = setTimeout(() => { this.#begin() }, this.#isIdle ? IDLE_FACTOR * this.#intervalMs : this.#intervalMs)
+    this.#timer = setTimeout(
+      () => {
+        this.#begin()
+      },
+      this.#isIdle ? IDLE_FACTOR * this.#intervalMs : this.#intervalMs
+    )
     this.#timer.unref()
   }
 
-  #begin (): void {
+  #begin(): void {
     // If the database fails, the next write will report it.
-    this.#running = this.#search().catch(() => undefined).then(() => {
-      this.#running = undefined
-      this.#wait()
-    })
+    this.#running = this.#search()
+      .catch(() => undefined)
+      .then(() => {
+        this.#running = undefined
+        this.#wait()
+      })
   }
 
   /** Compares the space that each range takes with the size of the data that should be in it, and compacts ranges with much garbage. */
-  async #search (): Promise<void> {
+  async #search(): Promise<void> {
     const { spentBytes } = this.#free
     const writtenBytes = spentBytes - this.#seenBytes
     this.#seenBytes = spentBytes
     this.#isIdle = writtenBytes <= IDLE_BYTES_MAX
-    const toleratedBytes = writtenBytes <= QUIET_BYTES_MAX || this.#free.isShort ? TOLERATED_BYTES_QUIET : TOLERATED_BYTES_BUSY
+    const toleratedBytes =
+      writtenBytes <= QUIET_BYTES_MAX || this.#free.isShort ? TOLERATED_BYTES_QUIET : TOLERATED_BYTES_BUSY
     const ranges = worthCompacting(await this.#measure(), toleratedBytes)
     if (ranges.length === 0) return
     if (this.#free.isShort) await this.#writeSomething()
     const beforeBytes = await this.#sizeOf(ranges)
-    for (const range of ranges) if (!await this.#compact(range)) return
-    const isWorthIt = await this.#sizeOf(ranges) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
-    this.#intervalMs = isWorthIt ? this.#intervalMsMin : Math.min(2 * this.#intervalMs, this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX)
+    for (const range of ranges) if (!(await this.#compact(range))) return
+    const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
+    this.#intervalMs = isWorthIt
+      ? this.#intervalMsMin
+      : Math.min(2 * this.#intervalMs, this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX)
   }
 
-  async #measure (): Promise<Stretch[]> {
+  async #measure(): Promise<Stretch[]> {
     const stretches: Stretch[] = []
     for (const use of withGaps(this.#uses())) {
       if (this.#isClosed) return []
@@ -142,7 +156,7 @@ export class Reclaimer {
     return stretches
   }
 
-  async #sizeOf (ranges: readonly KeyRange[]): Promise<number> {
+  async #sizeOf(ranges: readonly KeyRange[]): Promise<number> {
     let sizeBytes = 0
     for (const { from, to } of ranges) if (!this.#isClosed) sizeBytes += await this.#database.approximateSize(from, to)
     return sizeBytes
@@ -153,10 +167,10 @@ export class Reclaimer {
    * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some space: they work on one table
    * at a time, so they need less free space
    */
-  async #compact ({ from, to }: KeyRange): Promise<boolean> {
+  async #compact({ from, to }: KeyRange): Promise<boolean> {
     for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {
       const end = await cutAfter(this.#database, { from: at, to }, SLICE_BYTES)
-      if (!await this.#free.has(this.#firstLevels.measure().compactionBytes)) return false
+      if (!(await this.#free.has(this.#firstLevels.measure().compactionBytes))) return false
       const beganMs = performance.now()
       await this.#database.compactRange(at, end)
       const tookMs = performance.now() - beganMs
@@ -166,7 +180,7 @@ export class Reclaimer {
     return true
   }
 
-  async #rest (forMs: number): Promise<void> {
+  async #rest(forMs: number): Promise<void> {
     if (this.#isClosed) return
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, forMs)

@@ -36,7 +36,7 @@ export class Reopening {
   #openedMs = -Infinity
   #isGivenUp = false
 
-  constructor ({ directory, database, free }: OpenedDirectory) {
+  constructor({ directory, database, free }: OpenedDirectory) {
     this.#directory = directory
     this.#database = database
     this.#free = free
@@ -46,19 +46,19 @@ export class Reopening {
    * Waits for space from now on, and replaces the listener, also in the middle of a recovery.
    * @param away called with true before the database is closed and becomes unreadable, and with false once it can be read again
    */
-  reportTo (away: (isAway: boolean) => void): void {
+  reportTo(away: (isAway: boolean) => void): void {
     this.#away = away
     this.#isGivenUp = false
     if (this.#isAway) away(true)
   }
 
-  #report (isAway: boolean): void {
+  #report(isAway: boolean): void {
     this.#isAway = isAway
     this.#away?.(isAway)
   }
 
   /** Stops waiting for space. */
-  giveUp (): void {
+  giveUp(): void {
     this.#isGivenUp = true
   }
 
@@ -67,7 +67,7 @@ export class Reopening {
    * @param error the failure that made the recovery necessary
    * @throws {DiskError} rethrows `error` if `giveUp` was called before there was enough space. Throws a new error if the database cannot be reopened.
    */
-  async run (error: DiskError): Promise<void> {
+  async run(error: DiskError): Promise<void> {
     const isSoon = performance.now() - this.#openedMs < SOON_MS
     if (isSoon && this.#isGivenUp) throw error
     this.#waitMs = isSoon ? Math.min(this.#waitMs + WAIT_STEP_MS, WAIT_MS_MAX) : 0
@@ -75,7 +75,7 @@ export class Reopening {
     this.#report(true)
     try {
       await this.#database.close()
-      while (!await this.#open()) {
+      while (!(await this.#open())) {
         if (this.#isGivenUp) throw error
         await this.#awaitSpace(error)
       }
@@ -85,16 +85,21 @@ export class Reopening {
     this.#openedMs = performance.now()
   }
 
-  async #awaitSpace (error: DiskError): Promise<void> {
+  async #awaitSpace(error: DiskError): Promise<void> {
     const endMs = performance.now() + this.#waitMs
-    while (await this.#free.bytesWithoutBallast() < (performance.now() < endMs ? this.#free.reserveBytes : await measureOpeningBytes(this.#directory))) {
-      await new Promise((resolve) => { setTimeout(resolve, CHECK_INTERVAL_MS) })
+    while (
+      (await this.#free.bytesWithoutBallast()) <
+      (performance.now() < endMs ? this.#free.reserveBytes : await measureOpeningBytes(this.#directory))
+    ) {
+      await new Promise((resolve) => {
+        setTimeout(resolve, CHECK_INTERVAL_MS)
+      })
       if (this.#isGivenUp) throw error
     }
   }
 
   /** @returns false if there is no longer enough space, because other programs have taken it */
-  async #open (): Promise<boolean> {
+  async #open(): Promise<boolean> {
     try {
       // The ballast is a file that reserves space for opening the database. It is shrunk only now that the database is closed, because
       // otherwise a compaction could take the freed space.

@@ -3,10 +3,10 @@ import type { Database } from './level-entries.js'
 
 /** The methods that abstract-level asks of an implementation's chained batch. In classic-level, each is one call of LevelDB's `WriteBatch`. */
 interface NativeBatch {
-  _put (key: Uint8Array, value: Uint8Array): void
-  _del (key: Uint8Array): void
-  _clear (): void
-  _write (options: { sync: boolean }): Promise<void>
+  _put(key: Uint8Array, value: Uint8Array): void
+  _del(key: Uint8Array): void
+  _clear(): void
+  _write(options: { sync: boolean }): Promise<void>
 }
 
 /** A batch keeps the memory of its largest content, so it is given up after this many bytes. */
@@ -20,13 +20,15 @@ export class ReusedBatch {
   readonly #database: Database
   #kept: ReturnType<Database['batch']> | undefined
 
-  constructor (database: Database) {
+  constructor(database: Database) {
     this.#database = database
-    database.on('closing', () => { this.#kept = undefined })
+    database.on('closing', () => {
+      this.#kept = undefined
+    })
   }
 
   /** Resolves once the operations are synced. @throws what `level` throws, also if the database is not open */
-  async write (operations: readonly DiskOperation[], sizeBytes: number): Promise<void> {
+  async write(operations: readonly DiskOperation[], sizeBytes: number): Promise<void> {
     const batch = this.#kept ?? this.#database.batch()
     const native = batch as unknown as NativeBatch
     this.#kept = undefined

@@ -47,28 +47,31 @@ export class SegmentDirectory implements SegmentFiles {
   #checkAtMs = -Infinity
   #isClosed = false
 
-  private constructor (dataDirectory: string, database: Database) {
+  private constructor(dataDirectory: string, database: Database) {
     this.#dataDirectory = dataDirectory
     this.#directory = logDirectory(dataDirectory)
     this.#database = database
   }
 
   /** Makes the names durable that a killed process has left. The folder is only created with its first file. */
-  static async open (dataDirectory: string, database: Database): Promise<SegmentDirectory> {
+  static async open(dataDirectory: string, database: Database): Promise<SegmentDirectory> {
     if (existsSync(logDirectory(dataDirectory))) await syncDirectory(logDirectory(dataDirectory))
     return new SegmentDirectory(dataDirectory, database)
   }
 
-  list (): number[] {
+  list(): number[] {
     const names = existsSync(this.#directory) ? readdirSync(this.#directory) : []
-    return names.filter((name) => /^\d{10}\.segment$/.test(name)).sort().map((name) => Number.parseInt(name, 10))
+    return names
+      .filter((name) => /^\d{10}\.segment$/.test(name))
+      .sort()
+      .map((name) => Number.parseInt(name, 10))
   }
 
-  nameOf (segment: number): string {
+  nameOf(segment: number): string {
     return `${this.#directory}${sep}${String(segment).padStart(10, '0')}.segment`
   }
 
-  sizeOf (segment: number): number {
+  sizeOf(segment: number): number {
     try {
       return statSync(this.nameOf(segment)).size
     } catch (thrown) {
@@ -76,11 +79,12 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  read ({ segment, offset, into }: SegmentRead): void {
+  read({ segment, offset, into }: SegmentRead): void {
     let file
     try {
       file = this.#openToRead(segment)
-      for (let at = 0; at < into.length;) at += this.#unlessAtEnd(segment, readSync(file.descriptor, into, at, into.length - at, offset + at))
+      for (let at = 0; at < into.length;)
+        at += this.#unlessAtEnd(segment, readSync(file.descriptor, into, at, into.length - at, offset + at))
     } catch (thrown) {
       throw this.#readError(segment, thrown)
     } finally {
@@ -88,17 +92,26 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  readLater (reads: readonly SegmentRead[], done: DiskDone): void {
+  readLater(reads: readonly SegmentRead[], done: DiskDone): void {
     const waiting = reads.values() // shared by the lanes
-    const lane = async (): Promise<void> => { for (const next of waiting) await this.#read(next) }
-    this.#report(reads.length === 0 ? nextPass() : Promise.all(Array.from({ length: Math.min(LANE_COUNT, reads.length) }, lane)), done)
+    const lane = async (): Promise<void> => {
+      for (const next of waiting) await this.#read(next)
+    }
+    this.#report(
+      reads.length === 0 ? nextPass() : Promise.all(Array.from({ length: Math.min(LANE_COUNT, reads.length) }, lane)),
+      done
+    )
   }
 
-  async #read ({ segment, offset, into }: SegmentRead): Promise<void> {
+  async #read({ segment, offset, into }: SegmentRead): Promise<void> {
     let file
     try {
       file = this.#openToRead(segment)
-      for (let at = 0; at < into.length;) at += this.#unlessAtEnd(segment, (await readAt(file.descriptor, into, at, into.length - at, offset + at)).bytesRead)
+      for (let at = 0; at < into.length;)
+        at += this.#unlessAtEnd(
+          segment,
+          (await readAt(file.descriptor, into, at, into.length - at, offset + at)).bytesRead
+        )
     } catch (thrown) {
       throw this.#readError(segment, thrown)
     } finally {
@@ -106,43 +119,50 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  #openToRead (segment: number): ReturnType<OpenFiles['use']> {
+  #openToRead(segment: number): ReturnType<OpenFiles['use']> {
     if (this.#isClosed) throw new DiskError('closed', `the log in ${this.#directory} is closed`)
     return this.#forReading.use(this.nameOf(segment))
   }
 
-  #unlessAtEnd (segment: number, readBytes: number): number {
+  #unlessAtEnd(segment: number, readBytes: number): number {
     if (readBytes === 0) throw new DiskError('corrupt', `${this.nameOf(segment)} has lost its end`)
     return readBytes
   }
 
-  #readError (segment: number, thrown: unknown): DiskError {
-    return hasCode(thrown, 'ENOENT') ? new DiskError('corrupt', `${this.nameOf(segment)} is missing`) : toDiskError(thrown, 'read_failed', `${this.nameOf(segment)} could not be read`)
+  #readError(segment: number, thrown: unknown): DiskError {
+    return hasCode(thrown, 'ENOENT')
+      ? new DiskError('corrupt', `${this.nameOf(segment)} is missing`)
+      : toDiskError(thrown, 'read_failed', `${this.nameOf(segment)} could not be read`)
   }
 
-  write (segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
+  write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0)
-    this.#report(this.#withSpace(sizeBytes, async (isRepeated) => {
-      if (isRepeated) await this.#database.writeSomething() // a failed compaction may have the space
-      if (performance.now() >= this.#checkAtMs) await this.#checkExistence(segment)
-      if (this.#head.segment !== segment) this.#head = { segment, path: this.nameOf(segment), sizeBytes: this.sizeOf(segment) }
-      const head = this.#head
-      const preallocates = offset + sizeBytes > head.sizeBytes && sizeBytes < SMALL_WRITE_BYTES && !isRepeated
-      const allBytes = sizeBytes + (preallocates ? ZEROS.length : 0)
-      const grownBytes = Math.max(0, offset + allBytes - head.sizeBytes)
-      this.#database.free.spend(grownBytes)
-      head.sizeBytes += grownBytes
-      await this.#writeAll(head.path, offset, preallocates ? [...parts, ZEROS] : parts, allBytes)
-    }), done)
+    this.#report(
+      this.#withSpace(sizeBytes, async (isRepeated) => {
+        if (isRepeated) await this.#database.writeSomething() // a failed compaction may have the space
+        if (performance.now() >= this.#checkAtMs) await this.#checkExistence(segment)
+        if (this.#head.segment !== segment)
+          this.#head = { segment, path: this.nameOf(segment), sizeBytes: this.sizeOf(segment) }
+        const head = this.#head
+        const preallocates = offset + sizeBytes > head.sizeBytes && sizeBytes < SMALL_WRITE_BYTES && !isRepeated
+        const allBytes = sizeBytes + (preallocates ? ZEROS.length : 0)
+        const grownBytes = Math.max(0, offset + allBytes - head.sizeBytes)
+        this.#database.free.spend(grownBytes)
+        head.sizeBytes += grownBytes
+        await this.#writeAll(head.path, offset, preallocates ? [...parts, ZEROS] : parts, allBytes)
+      }),
+      done
+    )
   }
 
   /** A write that is cut short reports no error, and need not be durable. Writing all of it again, in one piece, either succeeds or gives the reason. */
-  async #writeAll (path: string, offset: number, parts: readonly Uint8Array[], sizeBytes: number): Promise<void> {
+  async #writeAll(path: string, offset: number, parts: readonly Uint8Array[], sizeBytes: number): Promise<void> {
     const { descriptor, release } = this.#forWriting.use(path)
     try {
       if ((await writeAt(descriptor, parts, offset)).bytesWritten < sizeBytes) {
         const joined = Buffer.concat(parts)
-        for (let at = 0; at < sizeBytes;) at += (await writeAt(descriptor, [joined.subarray(at)], offset + at)).bytesWritten
+        for (let at = 0; at < sizeBytes;)
+          at += (await writeAt(descriptor, [joined.subarray(at)], offset + at)).bytesWritten
       }
       if (!WRITES_ARE_DURABLE) await syncData(descriptor)
     } finally {
@@ -151,29 +171,47 @@ export class SegmentDirectory implements SegmentFiles {
   }
 
   /** Writes to a deleted file succeed, although no later process can find them. */
-  async #checkExistence (segment: number): Promise<void> {
-    const gone = await Promise.all([isDatabaseGone(this.#dataDirectory), access(this.nameOf(segment)).then(() => false, (error: unknown) => hasCode(error, 'ENOENT'))])
-    if (gone.includes(true)) throw new DiskError('lost', `the database in ${this.#dataDirectory} was deleted or moved while this node was running`)
+  async #checkExistence(segment: number): Promise<void> {
+    const gone = await Promise.all([
+      isDatabaseGone(this.#dataDirectory),
+      access(this.nameOf(segment)).then(
+        () => false,
+        (error: unknown) => hasCode(error, 'ENOENT')
+      )
+    ])
+    if (gone.includes(true))
+      throw new DiskError(
+        'lost',
+        `the database in ${this.#dataDirectory} was deleted or moved while this node was running`
+      )
     this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
   }
 
-  create (segment: number, recycled: number | undefined, done: DiskDone): void {
+  create(segment: number, recycled: number | undefined, done: DiskDone): void {
     let old = recycled === undefined ? undefined : this.#forget(recycled)
-    this.#report(this.#withSpace(0, async () => {
-      if (this.#head.segment === 0) await makeDirectory(this.#directory)
-      if (old === undefined) await writeFile(this.nameOf(segment), '', { flag: 'a', mode: PRIVATE_FILE_MODE, flush: true })
-      else await rename(old, this.nameOf(segment))
-      old = undefined
-      await syncDirectory(this.#directory)
-    }), done)
+    this.#report(
+      this.#withSpace(0, async () => {
+        if (this.#head.segment === 0) await makeDirectory(this.#directory)
+        if (old === undefined)
+          await writeFile(this.nameOf(segment), '', { flag: 'a', mode: PRIVATE_FILE_MODE, flush: true })
+        else await rename(old, this.nameOf(segment))
+        old = undefined
+        await syncDirectory(this.#directory)
+      }),
+      done
+    )
   }
 
-  remove (segment: number, done: DiskDone): void {
-    if (!this.#isClosed) this.#report(this.#withSpace(0, () => rm(this.#forget(segment), { force: true })), done)
+  remove(segment: number, done: DiskDone): void {
+    if (!this.#isClosed)
+      this.#report(
+        this.#withSpace(0, () => rm(this.#forget(segment), { force: true })),
+        done
+      )
   }
 
   /** An open file would keep its space. @returns its path */
-  #forget (segment: number): string {
+  #forget(segment: number): string {
     const path = this.nameOf(segment)
     this.#forReading.forget(path)
     this.#forWriting.forget(path)
@@ -181,7 +219,7 @@ export class SegmentDirectory implements SegmentFiles {
   }
 
   /** Repeats a change while the disk is full. That is safe, because each attempt writes all of its bytes to the same place. */
-  async #withSpace (sizeBytes: number, change: (isRepeated: boolean) => Promise<void>): Promise<void> {
+  async #withSpace(sizeBytes: number, change: (isRepeated: boolean) => Promise<void>): Promise<void> {
     for (let isRepeated = false; ; isRepeated = true) {
       try {
         await change(isRepeated)
@@ -196,17 +234,19 @@ export class SegmentDirectory implements SegmentFiles {
   }
 
   /** @param work rejects only with a `DiskError`. An exception in `done` stops the process */
-  #report (work: Promise<unknown>, done: DiskDone): void {
+  #report(work: Promise<unknown>, done: DiskDone): void {
     const end = (error: unknown): void => {
       this.#running.delete(work)
       done(error as DiskError | undefined)
     }
     this.#running.add(work)
-    work.then(() => { end(undefined) }, end)
+    work.then(() => {
+      end(undefined)
+    }, end)
   }
 
   /** Resolves once nothing changes the files any more. A later `remove` is left to the next process. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true
     await Promise.allSettled(this.#running)
     this.#forReading.forgetAll()

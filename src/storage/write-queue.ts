@@ -24,9 +24,9 @@ const REST_MS_MAX = 50
 
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
-  write (operations: readonly DiskOperation[]): Promise<void>
+  write(operations: readonly DiskOperation[]): Promise<void>
   /** The next keys of a range after the key `after`, or from the beginning of the range. The result is empty if there are none. */
-  nextKeys (range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]>
+  nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]>
 }
 
 interface WriteJob {
@@ -75,12 +75,12 @@ export class WriteQueue {
   /** The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then. */
   #refusal: DiskError | undefined
 
-  constructor (target: WriteTarget, restMsMax = REST_MS_MAX) {
+  constructor(target: WriteTarget, restMsMax = REST_MS_MAX) {
     this.#target = target
     this.#restMsMax = restMsMax
   }
 
-  write (operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: readonly DiskOperation[], done: DiskDone): void {
     this.#add({ kind: 'write', operations, done })
   }
 
@@ -88,7 +88,7 @@ export class WriteQueue {
    * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead of clears that nobody waits
    * for.
    */
-  clear (range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
+  clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#add({ kind: 'clear', range, done, isAwaited })
   }
 
@@ -96,7 +96,7 @@ export class WriteQueue {
    * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for them. A clear may take minutes,
    * and the node will continue it after a restart. Resolves once nothing is running.
    */
-  async close (refusal: DiskError): Promise<void> {
+  async close(refusal: DiskError): Promise<void> {
     this.#refusal ??= refusal
     if (!this.#busy && this.#clears.length === 0) return
     await new Promise<void>((resolve) => {
@@ -105,10 +105,12 @@ export class WriteQueue {
     })
   }
 
-  #add (job: WriteJob | ClearJob): void {
+  #add(job: WriteJob | ClearJob): void {
     const refusal = this.#refusal
     if (refusal !== undefined) {
-      setImmediate(() => { job.done(refusal) })
+      setImmediate(() => {
+        job.done(refusal)
+      })
       return
     }
     assert(this.#waiting.length < JOBS_WAITING_MAX, `more than ${JOBS_WAITING_MAX} writes wait for the disk`)
@@ -116,19 +118,34 @@ export class WriteQueue {
     this.#next()
   }
 
-  #next (): void {
+  #next(): void {
     if (this.#busy) return
-    while (this.#waiting[0]?.kind === 'clear') this.#clears.push({ job: this.#waiting.shift() as ClearJob, after: undefined, hasBegun: false })
+    while (this.#waiting[0]?.kind === 'clear')
+      this.#clears.push({ job: this.#waiting.shift() as ClearJob, after: undefined, hasBegun: false })
     const head = this.#waiting[0]
-    const blocking = head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
+    const blocking =
+      head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
     // A clear that has not begun goes before those that have. The reason: installing a Raft snapshot starts with a clear, usually of an empty range,
     // and the installation should not have to wait until a large range has been cleared.
-    const clear = blocking ?? (this.#refusal === undefined ? this.#clears.find(({ hasBegun }) => !hasBegun) ?? this.#clears.find(({ job }) => job.isAwaited()) ?? this.#clears[0] : undefined)
-    const isResting = this.#rest !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
+    const clear =
+      blocking ??
+      (this.#refusal === undefined
+        ? (this.#clears.find(({ hasBegun }) => !hasBegun) ??
+          this.#clears.find(({ job }) => job.isAwaited()) ??
+          this.#clears[0])
+        : undefined)
+    const isResting =
+      this.#rest !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
     if (head !== undefined && blocking === undefined && (clear === undefined || this.#hasCleared || isResting)) {
       this.#waiting.shift()
       this.#hasCleared = false
-      this.#run(this.#target.write(head.operations), () => { head.done(undefined) }, head)
+      this.#run(
+        this.#target.write(head.operations),
+        () => {
+          head.done(undefined)
+        },
+        head
+      )
     } else if (clear !== undefined) {
       if (isResting) return
       clear.hasBegun = true
@@ -136,7 +153,8 @@ export class WriteQueue {
       const beganMs = performance.now()
       this.#run(this.#clearChunk(clear), (over) => {
         if (over) this.#endClear(clear)
-        else if (!clear.job.isAwaited()) this.#pause(Math.min(this.#restMsMax, REST_PER_CHUNK * (performance.now() - beganMs)))
+        else if (!clear.job.isAwaited())
+          this.#pause(Math.min(this.#restMsMax, REST_PER_CHUNK * (performance.now() - beganMs)))
       })
     } else {
       for (const { job } of this.#clears.splice(0)) job.done(this.#refusal) // only if the queue was closed
@@ -145,27 +163,30 @@ export class WriteQueue {
   }
 
   /** Runs one step. Its callbacks are called before the next step starts, and an exception in them stops the process. */
-  #run<Result> (step: Promise<Result>, succeed: (result: Result) => void, writing?: WriteJob): void {
+  #run<Result>(step: Promise<Result>, succeed: (result: Result) => void, writing?: WriteJob): void {
     this.#busy = true
-    step.then((result) => {
-      this.#busy = false
-      succeed(result)
-      this.#next()
-    }, (thrown: unknown) => {
-      this.#busy = false
-      this.#fail(toDiskError(thrown, 'write_failed', 'a write failed'), writing)
-    })
+    step.then(
+      (result) => {
+        this.#busy = false
+        succeed(result)
+        this.#next()
+      },
+      (thrown: unknown) => {
+        this.#busy = false
+        this.#fail(toDiskError(thrown, 'write_failed', 'a write failed'), writing)
+      }
+    )
   }
 
   /** Deletes the next chunk of a range. @returns true if nothing was left */
-  async #clearChunk (clear: RunningClear): Promise<boolean> {
+  async #clearChunk(clear: RunningClear): Promise<boolean> {
     const keys = await this.#target.nextKeys(clear.job.range, clear.after)
     if (keys.length > 0) await this.#target.write(keys.map((key) => ({ kind: 'delete', key })))
     clear.after = keys.at(-1)
     return keys.length === 0
   }
 
-  #pause (forMs: number): void {
+  #pause(forMs: number): void {
     clearTimeout(this.#rest)
     this.#rest = setTimeout(() => {
       this.#rest = undefined
@@ -173,14 +194,18 @@ export class WriteQueue {
     }, forMs)
   }
 
-  #endClear (clear: RunningClear): void {
+  #endClear(clear: RunningClear): void {
     this.#clears.splice(this.#clears.indexOf(clear), 1)
     clear.job.done(undefined)
   }
 
-  #fail (error: DiskError, writing: WriteJob | undefined): void {
+  #fail(error: DiskError, writing: WriteJob | undefined): void {
     this.#refusal = error
-    const failed: Array<WriteJob | ClearJob> = [...this.#clears.splice(0).map(({ job }) => job), ...writing === undefined ? [] : [writing], ...this.#waiting.splice(0)]
+    const failed: Array<WriteJob | ClearJob> = [
+      ...this.#clears.splice(0).map(({ job }) => job),
+      ...(writing === undefined ? [] : [writing]),
+      ...this.#waiting.splice(0)
+    ]
     for (const job of failed) job.done(error)
     this.#next()
   }

@@ -8,7 +8,7 @@ import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/i
 const MULTIADDR_CHARS_MAX = 512
 
 /** Parses a multiaddr. Returns undefined if the text is not one. */
-export function parseMultiaddr (text: string): Libp2pMultiaddr | undefined {
+export function parseMultiaddr(text: string): Libp2pMultiaddr | undefined {
   if (text.length > MULTIADDR_CHARS_MAX) return undefined
   try {
     return multiaddr(text)
@@ -25,12 +25,21 @@ export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
 
 /** Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host name, or the lookup fails. */
-export async function resolvedHost (address: Libp2pMultiaddr): Promise<string | undefined> {
+export async function resolvedHost(address: Libp2pMultiaddr): Promise<string | undefined> {
   const [host] = address.getComponents()
   const name = host !== undefined && /^dns[46]?$/.test(host.name) ? host.value : undefined
   if (name === undefined) return undefined
   return await new Promise((resolve) => {
-    dns.lookup(name, { all: true }, (error, found) => { resolve(error === null ? found.map(({ address: ip }) => ip).sort().join() : undefined) })
+    dns.lookup(name, { all: true }, (error, found) => {
+      resolve(
+        error === null
+          ? found
+              .map(({ address: ip }) => ip)
+              .sort()
+              .join()
+          : undefined
+      )
+    })
   })
 }
 
@@ -38,7 +47,7 @@ export async function resolvedHost (address: Libp2pMultiaddr): Promise<string | 
 export const toMultiaddr = (address: Libp2pMultiaddr): Multiaddr => address.toString() as Multiaddr
 
 /** The addresses of one peer, each with its `/p2p/…`. Invalid addresses and addresses of other peers are left out. */
-export function addressesOfPeer (peer: string, texts: readonly string[], countMax: number): Libp2pMultiaddr[] {
+export function addressesOfPeer(peer: string, texts: readonly string[], countMax: number): Libp2pMultiaddr[] {
   const addresses = new Map<string, Libp2pMultiaddr>()
   for (const text of texts) {
     if (addresses.size >= countMax) break
@@ -57,13 +66,18 @@ const isLoopback = (text: string): boolean => /^\/ip4\/127\.|^\/ip6\/::1\//.test
  * Addresses that other machines can seldom reach: those of Docker and Kubernetes networks in 172.16.0.0/12, and link-local ones, which can only be
  * dialled together with an interface name.
  */
-const isRarelyReachable = (text: string): boolean => /^\/ip4\/(172\.(1[6-9]|2\d|3[01])|169\.254)\.|^\/ip6\/fe80:/.test(text)
+const isRarelyReachable = (text: string): boolean =>
+  /^\/ip4\/(172\.(1[6-9]|2\d|3[01])|169\.254)\.|^\/ip6\/fe80:/.test(text)
 
 /**
  * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback comes first, because users are
  * shown only the first address, and a loopback address lets other nodes on the same machine join.
  */
-export function addressesToAnnounce (addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
-  const rank = (address: Libp2pMultiaddr): number => isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1
-  return addresses.filter((address) => bareText(address).length <= MULTIADDR_SIZE_BYTES_MAX).sort((a, b) => rank(a) - rank(b)).slice(0, MULTIADDR_COUNT_MAX)
+export function addressesToAnnounce(addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
+  const rank = (address: Libp2pMultiaddr): number =>
+    isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1
+  return addresses
+    .filter((address) => bareText(address).length <= MULTIADDR_SIZE_BYTES_MAX)
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, MULTIADDR_COUNT_MAX)
 }

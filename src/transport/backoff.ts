@@ -5,23 +5,23 @@ export class Backoff {
   #failures = 0
   #untilMs = 0
 
-  constructor (msMin: number, msMax: number) {
+  constructor(msMin: number, msMax: number) {
     this.#msMin = msMin
     this.#msMax = msMax
   }
 
   /** The time in ms until the next attempt may start. */
-  remainingMs (nowMs: number): number {
+  remainingMs(nowMs: number): number {
     return Math.max(0, this.#untilMs - nowMs)
   }
 
-  failed (nowMs: number): void {
+  failed(nowMs: number): void {
     const pauseMs = Math.min(this.#msMin * 2 ** Math.min(this.#failures, 30), this.#msMax)
     this.#failures++
     this.#untilMs = nowMs + pauseMs * (0.5 + Math.random() / 2)
   }
 
-  reset (): void {
+  reset(): void {
     this.#failures = 0
     this.#untilMs = 0
   }

@@ -28,7 +28,8 @@ const READ_LOW_CHUNKS = 4
  * Whether a writer should wait for the stream's `drain` event before sending more. A writer that passes 0 as `unsentBytesMax` should wait for the
  * `idle` event instead, which means that all bytes are sent.
  */
-export const isFull = (stream: Stream, unsentBytesMax = UNSENT_BYTES_MAX): boolean => stream.writableNeedsDrain || stream.writeBufferLength > unsentBytesMax
+export const isFull = (stream: Stream, unsentBytesMax = UNSENT_BYTES_MAX): boolean =>
+  stream.writableNeedsDrain || stream.writeBufferLength > unsentBytesMax
 
 /**
  * An it-pipe source that reads a stream only on demand, and buffers at most about `READ_HIGH_BYTES` plus the stream's window. It listens as soon as
@@ -44,7 +45,7 @@ export class StreamSource implements AsyncIterable<Chunks> {
   #resuming = false
   #wake: (() => void) | undefined
 
-  constructor (stream: Stream) {
+  constructor(stream: Stream) {
     this.#stream = stream
     stream.addEventListener('message', this.#onMessage)
     stream.addEventListener('remoteCloseWrite', this.#onEnd)
@@ -53,19 +54,20 @@ export class StreamSource implements AsyncIterable<Chunks> {
     else if (stream.remoteWriteStatus === 'closed') this.#ended = true
   }
 
-  detach (): void {
+  detach(): void {
     this.#stream.removeEventListener('message', this.#onMessage)
     this.#stream.removeEventListener('remoteCloseWrite', this.#onEnd)
     this.#stream.removeEventListener('close', this.#onClose)
   }
 
-  async * [Symbol.asyncIterator] (): AsyncGenerator<Chunks, void, undefined> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<Chunks, void, undefined> {
     const stream = this.#stream
     for (;;) {
       for (let chunk = this.#chunks.shift(); chunk !== undefined; chunk = this.#chunks.shift()) {
         this.#bytes -= chunk.byteLength
         yield chunk
-        if (this.#bytes <= READ_LOW_BYTES && this.#chunks.length <= READ_LOW_CHUNKS && stream.readStatus === 'paused') this.#resume()
+        if (this.#bytes <= READ_LOW_BYTES && this.#chunks.length <= READ_LOW_CHUNKS && stream.readStatus === 'paused')
+          this.#resume()
       }
       if (stream.readStatus === 'paused') {
         this.#resume()
@@ -73,7 +75,9 @@ export class StreamSource implements AsyncIterable<Chunks> {
       }
       if (this.#error !== undefined) throw this.#error
       if (this.#ended && stream.readBufferLength === 0) return
-      await new Promise<void>((resolve) => { this.#wake = resolve })
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
     }
   }
 
@@ -91,16 +95,21 @@ export class StreamSource implements AsyncIterable<Chunks> {
 
   readonly #onClose = (event: { readonly error?: Error }): void => {
     // when a connection ends, its streams close without an error, so the data are complete only if the writer closed its end before
-    if (event.error !== undefined || !this.#ended) this.#error = event.error ?? new Error('the connection closed before the end')
+    if (event.error !== undefined || !this.#ended)
+      this.#error = event.error ?? new Error('the connection closed before the end')
     this.#notify()
   }
 
-  #pauseIfFull (): void {
-    if ((this.#bytes > READ_HIGH_BYTES || this.#chunks.length >= READ_HIGH_CHUNKS) && this.#stream.readStatus === 'readable') this.#stream.pause()
+  #pauseIfFull(): void {
+    if (
+      (this.#bytes > READ_HIGH_BYTES || this.#chunks.length >= READ_HIGH_CHUNKS) &&
+      this.#stream.readStatus === 'readable'
+    )
+      this.#stream.pause()
   }
 
   /** `resume` delivers buffered data during the call, so pausing has to wait until it returns. */
-  #resume (): void {
+  #resume(): void {
     this.#resuming = true
     try {
       this.#stream.resume()
@@ -112,7 +121,7 @@ export class StreamSource implements AsyncIterable<Chunks> {
     this.#pauseIfFull()
   }
 
-  #notify (): void {
+  #notify(): void {
     const wake = this.#wake
     this.#wake = undefined
     wake?.()

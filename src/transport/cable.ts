@@ -2,8 +2,8 @@ import type { MessageStream } from '@libp2p/interface'
 
 /** The two methods through which a connection of @libp2p/tcp 11 passes the handshake to and from its socket. */
 interface SocketConnection {
-  sendData? (data: { readonly byteLength: number }): { sentBytes: number, canSendMore: boolean }
-  onData? (data: unknown): void
+  sendData?(data: { readonly byteLength: number }): { sentBytes: number; canSendMore: boolean }
+  onData?(data: unknown): void
 }
 
 /**
@@ -16,20 +16,26 @@ export class Cable {
   #isCut = false
 
   /** After the handshake, `NoiseSocket` drops the bytes while this is true. */
-  get isCut (): boolean {
+  get isCut(): boolean {
     return this.#isCut
   }
 
   /** To be called with each new TCP connection, before it is used. */
-  add (connection: MessageStream): void {
+  add(connection: MessageStream): void {
     if (connection.status !== 'open') return
     this.#connections.add(connection)
-    connection.addEventListener('close', () => { this.#connections.delete(connection) }, { once: true })
+    connection.addEventListener(
+      'close',
+      () => {
+        this.#connections.delete(connection)
+      },
+      { once: true }
+    )
     if (this.#isCut) silence(connection)
   }
 
   /** When the cut ends, its connections are reset: an encrypted stream cannot go on after a gap. */
-  setCut (isCut: boolean): void {
+  setCut(isCut: boolean): void {
     if (isCut === this.#isCut) return
     this.#isCut = isCut
     for (const connection of this.#connections) {
@@ -39,7 +45,7 @@ export class Cable {
   }
 }
 
-function silence (connection: MessageStream): void {
+function silence(connection: MessageStream): void {
   const ofSocket = connection as SocketConnection
   ofSocket.sendData = ({ byteLength }) => ({ sentBytes: byteLength, canSendMore: true })
   ofSocket.onData = () => {}

@@ -1,4 +1,11 @@
-import { CLUSTER_PROTOCOL, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL } from '../../protocols/index.js'
+import {
+  CLUSTER_PROTOCOL,
+  KV_PROTOCOL,
+  KV_VALUES_PROTOCOL,
+  MEMBERSHIP_PROTOCOL,
+  REPLICATION_PROTOCOL,
+  URGENT_REPLICATION_PROTOCOL
+} from '../../protocols/index.js'
 import { channelLimits } from '../ports/index.js'
 import type { ChannelLimit, ChannelName } from '../ports/index.js'
 import type { Priority } from './write-scheduler.js'

@@ -14,9 +14,13 @@ export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math
  * @param intervalMs the least time between two of its searches for this node's id, which maintain its routing table. They can be rare, because every
  * peer that connects is offered to that table anyway
  */
-export function createDht (components: KadDHTComponents, intervalMs: number): KadDHT {
+export function createDht(components: KadDHTComponents, intervalMs: number): KadDHT {
   limitRecords(components.datastore)
   return kadDHT({
-    protocol: DHT_PROTOCOL, clientMode: false, peerInfoMapper: passthroughMapper, allowQueryWithZeroPeers: true, querySelfInterval: withJitter(intervalMs)
+    protocol: DHT_PROTOCOL,
+    clientMode: false,
+    peerInfoMapper: passthroughMapper,
+    allowQueryWithZeroPeers: true,
+    querySelfInterval: withJitter(intervalMs)
   })(components)
 }

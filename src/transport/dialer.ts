@@ -41,7 +41,7 @@ export class Dialer {
   readonly #pending = new Set<PendingDial>()
   #stopped = false
 
-  constructor (node: Libp2p, limits: TransportLimits, counters: Counters, hasFallbackSecret: boolean) {
+  constructor(node: Libp2p, limits: TransportLimits, counters: Counters, hasFallbackSecret: boolean) {
     this.#node = node
     this.#limits = limits
     this.#counters = counters
@@ -54,12 +54,20 @@ export class Dialer {
    * has unsent frames.
    * @throws {DialError}
    */
-  async dial (addresses: Libp2pMultiaddr[]): Promise<Connection> {
+  async dial(addresses: Libp2pMultiaddr[]): Promise<Connection> {
     const expectedPeer = addresses.map(peerOfMultiaddr).find((peer) => peer !== undefined)
     const texts = new Set(addresses.map(bareText))
-    for (let other = this.#pendingTo(expectedPeer, texts); other !== undefined; other = this.#pendingTo(expectedPeer, texts)) {
+    for (
+      let other = this.#pendingTo(expectedPeer, texts);
+      other !== undefined;
+      other = this.#pendingTo(expectedPeer, texts)
+    ) {
       const connection = await other.connection.catch(() => undefined)
-      if (connection?.status === 'open' && (expectedPeer === undefined || expectedPeer === connection.remotePeer.toString())) return connection
+      if (
+        connection?.status === 'open' &&
+        (expectedPeer === undefined || expectedPeer === connection.remotePeer.toString())
+      )
+        return connection
     }
     const dial: PendingDial = { expectedPeer, addresses: texts, connection: this.#enqueue(addresses) }
     this.#pending.add(dial)
@@ -71,7 +79,7 @@ export class Dialer {
   }
 
   /** Aborts running dials and rejects waiting ones. */
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     for (const { reject } of this.#waiting.splice(0)) reject(new DialError(STOPPING))
     for (const controller of this.#running) controller.abort()
@@ -81,7 +89,7 @@ export class Dialer {
    * A dial in progress that may lead to the same peer. Dials that expect a different peer do not count, because different machines can have the same
    * address (such as Docker's 172.17.0.1).
    */
-  #pendingTo (expectedPeer: string | undefined, addresses: ReadonlySet<string>): PendingDial | undefined {
+  #pendingTo(expectedPeer: string | undefined, addresses: ReadonlySet<string>): PendingDial | undefined {
     for (const dial of this.#pending) {
       if (expectedPeer !== undefined && dial.expectedPeer !== undefined && expectedPeer !== dial.expectedPeer) continue
       for (const address of addresses) if (dial.addresses.has(address)) return dial
@@ -89,32 +97,45 @@ export class Dialer {
     return undefined
   }
 
-  async #enqueue (addresses: Libp2pMultiaddr[]): Promise<Connection> {
+  async #enqueue(addresses: Libp2pMultiaddr[]): Promise<Connection> {
     if (this.#stopped) throw new DialError(STOPPING)
-    if (this.#waiting.length >= this.#limits.dialsWaitingMax) throw new DialError({ reason: `${this.#waiting.length} dials are waiting already`, refused: false })
+    if (this.#waiting.length >= this.#limits.dialsWaitingMax)
+      throw new DialError({ reason: `${this.#waiting.length} dials are waiting already`, refused: false })
     return await new Promise((resolve, reject) => {
       this.#waiting.push({ addresses, resolve, reject })
       this.#startNext()
     })
   }
 
-  #startNext (): void {
+  #startNext(): void {
     if (this.#running.size >= this.#limits.dialsMax) return
     const dial = this.#waiting.shift()
     if (dial !== undefined) void this.#run(dial)
   }
 
-  async #run ({ addresses, resolve, reject }: WaitingDial): Promise<void> {
+  async #run({ addresses, resolve, reject }: WaitingDial): Promise<void> {
     const controller = new AbortController()
     this.#running.add(controller)
     this.#counters.dials++
     // without its own signal, a dial may stay in libp2p's queue for ever (js-libp2p #3289)
-    const timer = setTimeout(() => { controller.abort() }, this.#limits.dialTimeoutMs)
+    const timer = setTimeout(() => {
+      controller.abort()
+    }, this.#limits.dialTimeoutMs)
     try {
       resolve(await this.#connect(addresses, controller.signal))
     } catch (error) {
       this.#counters.dialsFailed++
-      reject(new DialError(this.#stopped ? STOPPING : describeDialError(error, controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs), { cause: error }))
+      reject(
+        new DialError(
+          this.#stopped
+            ? STOPPING
+            : describeDialError(
+                error,
+                controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs
+              ),
+          { cause: error }
+        )
+      )
     } finally {
       clearTimeout(timer)
       this.#running.delete(controller)
@@ -127,18 +148,26 @@ export class Dialer {
    * them accepts, the dial to the first address is aborted and the reachable address is dialled. The addresses are not passed to libp2p in one
    * call, because libp2p would try them one by one.
    */
-  async #connect ([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
+  async #connect([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
     if (others.length === 0) return await this.#dialAddress(first, signal)
     const headStart = new AbortController()
     let reachable: ReachableAddresses | undefined
-    const tryOthers = (): ReachableAddresses => reachable ??= new ReachableAddresses(others, () => { headStart.abort() })
+    const tryOthers = (): ReachableAddresses =>
+      (reachable ??= new ReachableAddresses(others, () => {
+        headStart.abort()
+      }))
     const timer = setTimeout(tryOthers, HEAD_START_MS)
-    const stop = (): void => { reachable?.end() }
+    const stop = (): void => {
+      reachable?.end()
+    }
     signal.addEventListener('abort', stop)
     const errors: unknown[] = []
     const attempt = async (address: Libp2pMultiaddr, until: AbortSignal): Promise<Connection | undefined> =>
-      await this.#dialAddress(address, until).catch((error: unknown) => { errors.push(error); return undefined })
+      await this.#dialAddress(address, until).catch((error: unknown) => {
+        errors.push(error)
+        return undefined
+      })
     try {
       let connection = await attempt(first, AbortSignal.any([signal, headStart.signal]))
       if (connection !== undefined) return connection
@@ -150,8 +179,10 @@ export class Dialer {
       }
       // The dial to the first address was aborted because other addresses were reachable. None of those led to the peer, so the first address is
       // dialled again.
-      if (connection === undefined && headStart.signal.aborted && !signal.aborted) connection = await attempt(first, signal)
-      if (connection === undefined) throw new AggregateError([...errors, ...found.errors], 'no address leads to the peer')
+      if (connection === undefined && headStart.signal.aborted && !signal.aborted)
+        connection = await attempt(first, signal)
+      if (connection === undefined)
+        throw new AggregateError([...errors, ...found.errors], 'no address leads to the peer')
       return connection
     } finally {
       clearTimeout(timer)
@@ -164,7 +195,7 @@ export class Dialer {
    * If the peer rejects the cluster secret and this node has a fallback secret, redials immediately. The handshake (`encrypter.ts`) switches to the
    * other secret by itself.
    */
-  async #dialAddress (address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+  async #dialAddress(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
     try {
       return await this.#node.dial(address, { signal })
     } catch (error) {

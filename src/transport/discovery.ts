@@ -17,8 +17,8 @@ export interface DiscoveryHost {
   readonly limits: TransportLimits
   readonly log: Logger
   readonly self: PeerId
-  deliver (input: TransportInput): void
-  storedAddresses (peer: PeerId): Promise<Libp2pMultiaddr[]>
+  deliver(input: TransportInput): void
+  storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
 }
 
 /** The time of each peer's last address lookup is remembered, to avoid repeating the lookup too soon. At most this many peers are remembered. */
@@ -47,7 +47,7 @@ export class Discovery {
   #isRoundDue = false
   #isStopped = false
 
-  constructor (host: DiscoveryHost) {
+  constructor(host: DiscoveryHost) {
     this.#host = host
   }
 
@@ -55,7 +55,7 @@ export class Discovery {
    * Searches for members. This can be called repeatedly. If this node has connections and its record is published, it searches at most once every
    * `discoverySpacingMs`.
    */
-  discover (rendezvous: string): void {
+  discover(rendezvous: string): void {
     const { node, limits } = this.#host
     if (this.#rendezvous !== rendezvous) this.#providedAtMs = undefined
     this.#rendezvous = rendezvous
@@ -66,13 +66,13 @@ export class Discovery {
   }
 
   /** A peer has connected. It may be the first peer to accept our record, and it may know other members. */
-  peerConnected (): void {
+  peerConnected(): void {
     if (this.#rendezvous === undefined || this.#providedAtMs !== undefined) return
     this.#isRoundDue = true
     this.#roundIn(this.#host.limits.discoveryDelayMs)
   }
 
-  findAddresses (peer: PeerId): void {
+  findAddresses(peer: PeerId): void {
     const { limits, log } = this.#host
     const nowMs = performance.now()
     if (nowMs - (this.#lookups.get(peer) ?? -Infinity) < limits.lookupSpacingMs) return
@@ -81,11 +81,15 @@ export class Discovery {
     this.#lookups.set(peer, nowMs)
     this.#lookupsRunning++
     this.#findAddresses(peer)
-      .catch((error: unknown) => { log.debug('the DHT does not know where a peer is', { peer, reason: messageOf(error) }) })
-      .finally(() => { this.#lookupsRunning-- })
+      .catch((error: unknown) => {
+        log.debug('the DHT does not know where a peer is', { peer, reason: messageOf(error) })
+      })
+      .finally(() => {
+        this.#lookupsRunning--
+      })
   }
 
-  stop (): void {
+  stop(): void {
     clearTimeout(this.#roundTimer)
     this.#rendezvous = undefined
     this.#isStopped = true
@@ -96,14 +100,16 @@ export class Discovery {
    * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single one for the node's
    * lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
    */
-  async * #limited<T> (search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
+  async *#limited<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
     const controller = new AbortController()
-    const timer = setTimeout(() => { controller.abort() }, this.#host.limits.lookupTimeoutMs)
+    const timer = setTimeout(() => {
+      controller.abort()
+    }, this.#host.limits.lookupTimeoutMs)
     timer.unref()
     this.#searches.add(controller)
     if (this.#isStopped) controller.abort()
     try {
-      yield * search(controller.signal)
+      yield* search(controller.signal)
     } finally {
       clearTimeout(timer)
       this.#searches.delete(controller)
@@ -111,12 +117,14 @@ export class Discovery {
   }
 
   /** Asks only other nodes, because our own peer store would return the peer's old address. */
-  async #findAddresses (peer: PeerId): Promise<void> {
+  async #findAddresses(peer: PeerId): Promise<void> {
     const { node, limits } = this.#host
     const found = new Set<string>()
     let answers = 0
     try {
-      for await (const event of this.#limited((signal) => node.services.dht.findPeer(peerIdFromString(peer), { useCache: false, signal }))) {
+      for await (const event of this.#limited((signal) =>
+        node.services.dht.findPeer(peerIdFromString(peer), { useCache: false, signal })
+      )) {
         if (event.name !== 'FINAL_PEER') continue
         for (const address of event.peer.multiaddrs) found.add(address.toString())
         if (++answers >= ANSWERS_MAX) break
@@ -127,18 +135,26 @@ export class Discovery {
     // new addresses come first, because a peer is only looked up when it does not answer at the known ones
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
     const addresses = addressesOfPeer(peer, [...found], limits.addressesPerPeerMax)
-    this.#report(peer, [...addresses.filter((each) => !stored.has(each.toString())), ...addresses.filter((each) => stored.has(each.toString()))])
+    this.#report(peer, [
+      ...addresses.filter((each) => !stored.has(each.toString())),
+      ...addresses.filter((each) => stored.has(each.toString()))
+    ])
   }
 
-  #roundIn (delayMs: number): void {
+  #roundIn(delayMs: number): void {
     if (this.#rendezvous === undefined) return
     const { lookupSpacingMs } = this.#host.limits
     clearTimeout(this.#roundTimer)
-    this.#roundTimer = setTimeout(() => { void this.#round() }, Math.max(delayMs, this.#lastRoundAtMs + lookupSpacingMs - performance.now(), 0))
+    this.#roundTimer = setTimeout(
+      () => {
+        void this.#round()
+      },
+      Math.max(delayMs, this.#lastRoundAtMs + lookupSpacingMs - performance.now(), 0)
+    )
     this.#roundTimer.unref()
   }
 
-  async #round (): Promise<void> {
+  async #round(): Promise<void> {
     const rendezvous = this.#rendezvous
     if (rendezvous === undefined || this.#roundRunning) return
     this.#roundRunning = true
@@ -148,7 +164,8 @@ export class Discovery {
       const cid = CID.createV1(raw.code, await sha256.digest(new TextEncoder().encode(rendezvous)))
       await this.#findProviders(cid)
       const dueAtMs = (this.#providedAtMs ?? -Infinity) + this.#host.limits.discoveryIntervalMs
-      if (performance.now() >= dueAtMs && await this.#provide(cid) && this.#rendezvous === rendezvous) this.#providedAtMs = performance.now()
+      if (performance.now() >= dueAtMs && (await this.#provide(cid)) && this.#rendezvous === rendezvous)
+        this.#providedAtMs = performance.now()
     } catch (error) {
       this.#host.log.debug('the DHT cannot be searched', { reason: messageOf(error) })
     } finally {
@@ -159,7 +176,7 @@ export class Discovery {
     else this.#roundIn(this.#providedAtMs === undefined ? discoveryRetryMs : withJitter(discoveryIntervalMs))
   }
 
-  async #findProviders (cid: CID): Promise<void> {
+  async #findProviders(cid: CID): Promise<void> {
     const { node, self, limits } = this.#host
     const seen = new Set<string>([self])
     try {
@@ -180,19 +197,21 @@ export class Discovery {
   }
 
   /** Publishes this node's provider record. Returns true if a peer accepted it. */
-  async #provide (cid: CID): Promise<boolean> {
+  async #provide(cid: CID): Promise<boolean> {
     let isAccepted = false
     try {
       for await (const event of this.#limited((signal) => this.#host.node.services.dht.provide(cid, { signal }))) {
         if (event.name === 'PEER_RESPONSE' && event.messageName === 'ADD_PROVIDER') isAccepted = true
       }
     } catch (error) {
-      this.#host.log.debug('the provider record of this node could not be published in the DHT', { reason: messageOf(error) })
+      this.#host.log.debug('the provider record of this node could not be published in the DHT', {
+        reason: messageOf(error)
+      })
     }
     return isAccepted
   }
 
-  #report (peer: PeerId, addresses: readonly Libp2pMultiaddr[]): void {
+  #report(peer: PeerId, addresses: readonly Libp2pMultiaddr[]): void {
     if (peer === this.#host.self || addresses.length === 0) return
     this.#host.deliver({ kind: 'peer-found', peer, multiaddrs: addresses.map(toMultiaddr) })
   }

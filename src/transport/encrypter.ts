@@ -19,7 +19,7 @@ const ADDRESSES_MAX = 4096
  * learnt anything from the other side, so only the side that dials can try both. A failed handshake closes the connection, so the encrypter remembers
  * the address and uses the other prologue the next time the `Dialer` dials that address.
  */
-export function encrypter ({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
+export function encrypter({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
   return (components) => {
     const first = noise({ prologueBytes: own })(components)
     if (fallback === undefined) return first
@@ -47,4 +47,5 @@ export function encrypter ({ own, fallback }: Prologues): (components: NoiseComp
 }
 
 /** libp2p's types declare a plain stream, but at run time it passes the transport's connection, which has an address. */
-const addressOf = (connection: MessageStream): string => 'remoteAddr' in connection ? String(connection.remoteAddr) : ''
+const addressOf = (connection: MessageStream): string =>
+  'remoteAddr' in connection ? String(connection.remoteAddr) : ''

@@ -11,14 +11,14 @@ export class TransportError extends Error {
   override readonly name = 'TransportError'
   readonly code: TransportErrorCode
 
-  constructor (code: TransportErrorCode, message: string, options?: ErrorOptions) {
+  constructor(code: TransportErrorCode, message: string, options?: ErrorOptions) {
     super(message, options)
     this.code = code
   }
 }
 
 /** The message of any thrown value. */
-export const messageOf = (thrown: unknown): string => thrown instanceof Error ? thrown.message : String(thrown)
+export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown))
 
 /** Converts any thrown value to an error. */
-export const toError = (thrown: unknown): Error => thrown instanceof Error ? thrown : new Error(String(thrown))
+export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)))

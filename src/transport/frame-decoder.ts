@@ -14,7 +14,7 @@ type OnFrame = (payload: Uint8Array, isView: boolean) => void
 export class FrameTooLongError extends Error {
   override readonly name = 'FrameTooLongError'
 
-  constructor (frameBytes: number, frameBytesMax: number) {
+  constructor(frameBytes: number, frameBytesMax: number) {
     super(`a frame of ${frameBytes} bytes was announced, at most ${frameBytesMax} are allowed`)
   }
 }
@@ -39,24 +39,28 @@ export class FrameDecoder {
    * @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers; returns false to skip it
    * @param firstAllocationBytes frames up to this size get their whole buffer with their first byte, and so are copied only once
    */
-  constructor (frameBytesMax: number, allows: (frameBytes: number) => boolean = () => true, firstAllocationBytes = FIRST_ALLOCATION_BYTES) {
+  constructor(
+    frameBytesMax: number,
+    allows: (frameBytes: number) => boolean = () => true,
+    firstAllocationBytes = FIRST_ALLOCATION_BYTES
+  ) {
     this.#firstAllocationBytes = firstAllocationBytes
     this.#frameBytesMax = frameBytesMax
     this.#allows = allows
   }
 
   /** Whether the stream is between two frames. */
-  get atBoundary (): boolean {
+  get atBoundary(): boolean {
     return this.#lengthBytes === 0
   }
 
   /** @throws {FrameTooLongError} after which the decoder can no longer be used */
-  push (data: Chunks, onFrame: OnFrame): void {
+  push(data: Chunks, onFrame: OnFrame): void {
     if (data instanceof Uint8Array) this.#pushChunk(data, onFrame)
     else for (const chunk of data) this.#pushChunk(chunk, onFrame)
   }
 
-  #pushChunk (chunk: Uint8Array, onFrame: OnFrame): void {
+  #pushChunk(chunk: Uint8Array, onFrame: OnFrame): void {
     let at = 0
     while (at < chunk.length) {
       if (this.#lengthBytes < FRAME_LENGTH_BYTES) {
@@ -71,7 +75,8 @@ export class FrameDecoder {
       } else {
         const bytes = chunk.subarray(at, at + this.#length - this.#gatheredBytes)
         at += bytes.length
-        if (this.#gatheredBytes === 0) this.#skips = this.#length > UNTRUSTED_FRAME_SIZE_BYTES_MAX && !this.#allows(this.#length)
+        if (this.#gatheredBytes === 0)
+          this.#skips = this.#length > UNTRUSTED_FRAME_SIZE_BYTES_MAX && !this.#allows(this.#length)
         if (!this.#skips) this.#gather(bytes)
         this.#gatheredBytes += bytes.length
         if (this.#gatheredBytes < this.#length) return
@@ -89,7 +94,7 @@ export class FrameDecoder {
     }
   }
 
-  #readLength (chunk: Uint8Array, at: number): number {
+  #readLength(chunk: Uint8Array, at: number): number {
     if (this.#lengthBytes === 0) this.#length = 0
     while (this.#lengthBytes < FRAME_LENGTH_BYTES && at < chunk.length) {
       this.#length = this.#length * 256 + (chunk[at++] ?? 0)
@@ -101,10 +106,12 @@ export class FrameDecoder {
     return at
   }
 
-  #gather (bytes: Uint8Array): void {
+  #gather(bytes: Uint8Array): void {
     const needed = this.#gatheredBytes + bytes.length
     if (this.#gathered === undefined || this.#gathered.length < needed) {
-      const grown = Buffer.allocUnsafeSlow(Math.min(this.#length, Math.max(needed, 2 * this.#gatheredBytes, this.#firstAllocationBytes)))
+      const grown = Buffer.allocUnsafeSlow(
+        Math.min(this.#length, Math.max(needed, 2 * this.#gatheredBytes, this.#firstAllocationBytes))
+      )
       this.#gathered?.copy(grown, 0, 0, this.#gatheredBytes)
       this.#gathered = grown
     }
@@ -113,13 +120,17 @@ export class FrameDecoder {
 }
 
 /** An it-pipe transform from chunks to single frames. @throws {Error} if a frame is too long or incomplete */
-export function decodeFrames (frameBytesMax: number): (source: AsyncIterable<Chunks>) => AsyncGenerator<Uint8Array, void, undefined> {
-  return async function * (source) {
+export function decodeFrames(
+  frameBytesMax: number
+): (source: AsyncIterable<Chunks>) => AsyncGenerator<Uint8Array, void, undefined> {
+  return async function* (source) {
     const decoder = new FrameDecoder(frameBytesMax)
     for await (const data of source) {
       const frames: Uint8Array[] = []
-      decoder.push(data, (payload) => { frames.push(payload) })
-      yield * frames
+      decoder.push(data, (payload) => {
+        frames.push(payload)
+      })
+      yield* frames
     }
     if (!decoder.atBoundary) throw new Error('the stream ended inside a frame')
   }

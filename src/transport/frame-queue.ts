@@ -18,17 +18,17 @@ export class FrameQueue {
   #bytes = 0
 
   /** Number of frames that are not completely taken. */
-  get count (): number {
+  get count(): number {
     return this.#frames.length - this.#head
   }
 
   /** Number of bytes that are not taken, including length prefixes. */
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
   /** The frame is not copied, so the caller must not change it. */
-  push (frame: Bytes): void {
+  push(frame: Bytes): void {
     this.#frames.push(frame)
     this.#bytes += FRAME_LENGTH_BYTES + frame.length
   }
@@ -37,9 +37,11 @@ export class FrameQueue {
    * Drops the oldest frame whose sending has not begun. Frames that `keeps` selects are dropped only if there are no others. Returns false if no
    * frame can be dropped.
    */
-  dropOldest (keeps: (frame: Uint8Array) => boolean = () => false): boolean {
+  dropOldest(keeps: (frame: Uint8Array) => boolean = () => false): boolean {
     const first = this.#headTaken === 0 ? this.#head : this.#head + 1
-    const other = this.#frames.findIndex((frame, index) => index >= first && frame !== undefined && !keeps(joinBytes(frame)))
+    const other = this.#frames.findIndex(
+      (frame, index) => index >= first && frame !== undefined && !keeps(joinBytes(frame))
+    )
     const index = other === -1 ? first : other
     const frame = this.#frames[index]
     if (frame === undefined) return false
@@ -50,7 +52,7 @@ export class FrameQueue {
   }
 
   /** Drops all frames, and returns their number. */
-  clear (): number {
+  clear(): number {
     const { count } = this
     this.#frames = []
     this.#head = 0
@@ -60,14 +62,14 @@ export class FrameQueue {
   }
 
   /** Removes all frames, and returns them whole. */
-  takeFrames (): Bytes[] {
+  takeFrames(): Bytes[] {
     const frames = this.#frames.filter((frame) => frame !== undefined)
     this.clear()
     return frames
   }
 
   /** The stream has ended: its partly sent frame will be sent again from its beginning. */
-  rewind (): void {
+  rewind(): void {
     this.#bytes += this.#headTaken
     this.#headTaken = 0
   }
@@ -76,7 +78,7 @@ export class FrameQueue {
    * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at most `bytesMax` bytes, and
    * `bytesMax` must be greater than 4.
    */
-  take (bytesMax: number): ByteParts {
+  take(bytesMax: number): ByteParts {
     const size = this.#measure(bytesMax)
     const parts: Uint8Array[] = []
     let at = 0
@@ -100,7 +102,7 @@ export class FrameQueue {
     return { parts, length: size }
   }
 
-  #measure (bytesMax: number): number {
+  #measure(bytesMax: number): number {
     let size = 0
     let taken = this.#headTaken
     for (let index = this.#head; index < this.#frames.length; index++) {
@@ -114,7 +116,7 @@ export class FrameQueue {
     return size
   }
 
-  #advance (): void {
+  #advance(): void {
     this.#frames[this.#head++] = undefined
     this.#headTaken = 0
     if (this.#head === this.#frames.length) {
@@ -128,7 +130,7 @@ export class FrameQueue {
 }
 
 /** Adds views of a frame's bytes from `start` up to `end` to `parts`. */
-function addRange (parts: Uint8Array[], frame: Bytes, start: number, end: number): void {
+function addRange(parts: Uint8Array[], frame: Bytes, start: number, end: number): void {
   let at = 0
   for (const part of frame instanceof Uint8Array ? [frame] : frame.parts) {
     if (at >= end) return

@@ -11,10 +11,11 @@ closedPort.close()
  * Frees the memory of large buffers at once. They and all views of them are empty afterwards. A buffer that is only a part of its memory is skipped.
  * node:crypto returns each result in a new buffer, and V8 collects its whole heap for every 64 MiB of those, even if they are garbage already.
  */
-export function freeBuffers (buffers: readonly Uint8Array[]): void {
+export function freeBuffers(buffers: readonly Uint8Array[]): void {
   let freed: ArrayBuffer[] | undefined
   for (const bytes of buffers) {
-    if (bytes.length >= FREED_BYTES_MIN && bytes.length === bytes.buffer.byteLength) (freed ??= []).push(bytes.buffer as ArrayBuffer)
+    if (bytes.length >= FREED_BYTES_MIN && bytes.length === bytes.buffer.byteLength)
+      (freed ??= []).push(bytes.buffer as ArrayBuffer)
   }
   try {
     if (freed !== undefined) closedPort.postMessage(undefined, freed)
@@ -24,7 +25,7 @@ export function freeBuffers (buffers: readonly Uint8Array[]): void {
 }
 
 /** A copy in memory of its own. One from Node's pool would keep 8 KiB alive for as long as it is used, for example by a log entry. */
-export function copyOf (bytes: Uint8Array): Buffer {
+export function copyOf(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy

@@ -13,12 +13,12 @@ const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 export class HandshakeGuard implements ConnectionProtector {
   readonly #cable: Cable | undefined
 
-  constructor (cable?: Cable) {
+  constructor(cable?: Cable) {
     this.#cable = cable
   }
 
   /** @throws {Error} if the first bytes differ, or do not arrive in time; libp2p then closes the connection */
-  async protect (connection: MessageStream, options?: AbortOptions): Promise<MessageStream> {
+  async protect(connection: MessageStream, options?: AbortOptions): Promise<MessageStream> {
     this.#cable?.add(connection)
     if (connection.direction === 'inbound') await readHandshakeStart(connection, options?.signal)
     writeInOnePiece(connection)
@@ -27,12 +27,12 @@ export class HandshakeGuard implements ConnectionProtector {
 }
 
 /** @libp2p/tcp 11 makes one system call for each chunk of a list, and the handshake sends the length of a message as a separate chunk. */
-function writeInOnePiece (connection: MessageStream): void {
+function writeInOnePiece(connection: MessageStream): void {
   const send = connection.send.bind(connection)
   connection.send = (data) => send(data.subarray())
 }
 
-async function readHandshakeStart (connection: MessageStream, signal: AbortSignal | undefined): Promise<void> {
+async function readHandshakeStart(connection: MessageStream, signal: AbortSignal | undefined): Promise<void> {
   let seen = Buffer.alloc(0)
   await new Promise<void>((resolve, reject) => {
     const finish = (error: Error | undefined): void => {
@@ -42,14 +42,18 @@ async function readHandshakeStart (connection: MessageStream, signal: AbortSigna
       if (error === undefined) resolve()
       else reject(error)
     }
-    const onMessage = (event: { readonly data: { subarray (): Uint8Array } }): void => {
+    const onMessage = (event: { readonly data: { subarray(): Uint8Array } }): void => {
       seen = Buffer.concat([seen, event.data.subarray()])
       const expected = HANDSHAKE_START.subarray(0, Math.min(seen.length, HANDSHAKE_START.length))
       if (!seen.subarray(0, expected.length).equals(expected)) finish(new Error('not a libp2p handshake'))
       else if (seen.length >= HANDSHAKE_START.length) finish(undefined)
     }
-    const onClose = (): void => { finish(new Error('the connection closed')) }
-    const onAbort = (): void => { finish(new Error('no handshake in time')) }
+    const onClose = (): void => {
+      finish(new Error('the connection closed'))
+    }
+    const onAbort = (): void => {
+      finish(new Error('no handshake in time'))
+    }
     connection.addEventListener('message', onMessage)
     connection.addEventListener('close', onClose)
     signal?.addEventListener('abort', onAbort)

@@ -1,8 +1,8 @@
 /** What `IdleTurns` needs from the event loop. */
 export interface Loop {
-  nowMs (): number
+  nowMs(): number
   /** Calls back in the next turn, after that turn's input was handled. */
-  nextTurn (call: () => void): void
+  nextTurn(call: () => void): void
 }
 
 /** A turn of the event loop that takes at most this many ms counts as empty (measured here: an empty turn takes 0.02 ms). */
@@ -25,28 +25,40 @@ export class IdleTurns {
   /** Start of the turn that is being measured. */
   #turnMs = NaN
 
-  constructor (loop: Loop = { nowMs: () => performance.now(), nextTurn: (call) => { setImmediate(call) } }) {
+  constructor(
+    loop: Loop = {
+      nowMs: () => performance.now(),
+      nextTurn: (call) => {
+        setImmediate(call)
+      }
+    }
+  ) {
     this.#loop = loop
   }
 
   /** Resolves after an empty turn, or after `WAIT_MS_MAX`. This wait begins once all earlier callers have continued. */
-  async wait (): Promise<void> {
+  async wait(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#waiting.push(resolve)
       if (this.#waiting.length > 1) return
       this.#untilMs = this.#loop.nowMs() + WAIT_MS_MAX
       this.#turnMs = NaN // the current turn may have begun long ago, and may already have read its input: it does not count as empty
-      this.#loop.nextTurn(() => { this.#check() })
+      this.#loop.nextTurn(() => {
+        this.#check()
+      })
     })
   }
 
-  #check (): void {
+  #check(): void {
     const nowMs = this.#loop.nowMs()
     if (nowMs - this.#turnMs <= EMPTY_TURN_MS || nowMs >= this.#untilMs) {
       this.#untilMs = nowMs + WAIT_MS_MAX
       this.#waiting.shift()?.()
     }
     this.#turnMs = nowMs
-    if (this.#waiting.length > 0) this.#loop.nextTurn(() => { this.#check() })
+    if (this.#waiting.length > 0)
+      this.#loop.nextTurn(() => {
+        this.#check()
+      })
   }
 }

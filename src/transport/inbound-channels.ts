@@ -26,7 +26,8 @@ const UNPOOLED_FRAME_BYTES_MIN = 64
 /** A member that sends a piece of this size has its connection read in larger steps from then on. */
 const LONG_PIECE_BYTES = 32 * 1024
 
-const copyFrame = (frame: Uint8Array): Buffer => frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
+const copyFrame = (frame: Uint8Array): Buffer =>
+  frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
 
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
 export interface NonMemberSpace {
@@ -39,7 +40,7 @@ export interface InboundHost {
   readonly log: Logger
   readonly nonMemberSpace: NonMemberSpace
   /** Passes a frame to the node's main loop; never throws. */
-  receive (channel: ChannelName, payload: Uint8Array): void
+  receive(channel: ChannelName, payload: Uint8Array): void
 }
 
 /**
@@ -56,11 +57,11 @@ export class InboundChannels {
   /** See `Transport.arrivedValueBytes`. */
   valueBytes = 0
 
-  constructor (host: InboundHost) {
+  constructor(host: InboundHost) {
     this.#host = host
   }
 
-  accept (channel: ChannelName, stream: Stream): void {
+  accept(channel: ChannelName, stream: Stream): void {
     if (stream.status !== 'open') return
     const older = this.#streams.get(channel)
     this.#streams.set(channel, stream)
@@ -71,13 +72,17 @@ export class InboundChannels {
       space.freeBytes += takenBytes
       takenBytes = 0
     }
-    const decoder = new FrameDecoder(channelTable[channel].frameBytesMax, (frameBytes) => {
-      if (!this.#isTrusted || this.#isMember) return this.#isTrusted
-      if (frameBytes > space.freeBytes) return false
-      space.freeBytes -= frameBytes
-      takenBytes = frameBytes
-      return true
-    }, FIRST_ALLOCATION_BYTES)
+    const decoder = new FrameDecoder(
+      channelTable[channel].frameBytesMax,
+      (frameBytes) => {
+        if (!this.#isTrusted || this.#isMember) return this.#isTrusted
+        if (frameBytes > space.freeBytes) return false
+        space.freeBytes -= frameBytes
+        takenBytes = frameBytes
+        return true
+      },
+      FIRST_ALLOCATION_BYTES
+    )
     const onFrame = (payload: Uint8Array, isView: boolean): void => {
       if (takenBytes > 0) release()
       if (this.#streams.get(channel) !== stream) return
@@ -103,36 +108,39 @@ export class InboundChannels {
       }
     })
     // the stream is one-way: our writing end is closed at once, so that the stream ends when the peer closes its own
-    stream.close().catch((error: unknown) => { stream.abort(toError(error)) })
+    stream.close().catch((error: unknown) => {
+      stream.abort(toError(error))
+    })
   }
 
   /** The peer has disconnected: further bytes from its streams are ignored. */
-  clear (): void {
+  clear(): void {
     this.#streams.clear()
     this.#isTrusted = false
     this.#isMember = false
   }
 
   /** Whether long frames and snapshots of the peer are accepted. */
-  get isTrusted (): boolean {
+  get isTrusted(): boolean {
     return this.#isTrusted
   }
 
   /** Whether the peer is both trusted and listed in the cluster map. */
-  get isMember (): boolean {
+  get isMember(): boolean {
     return this.#isMember
   }
 
   /** From now on, this peer may also send snapshots and long frames (over 64 KiB). */
-  trust (isMember: boolean): void {
+  trust(isMember: boolean): void {
     this.#isTrusted = true
     this.#isMember = isMember
   }
 
-  #refuse (channel: ChannelName, stream: Stream, error: unknown): void {
+  #refuse(channel: ChannelName, stream: Stream, error: unknown): void {
     this.#streams.delete(channel)
     if (error instanceof FrameTooLongError) this.#host.counters.framesTooLong++
-    if (!this.#hasWarned) this.#host.log.warn('a peer sent invalid data; its stream was reset', { channel, reason: messageOf(error) })
+    if (!this.#hasWarned)
+      this.#host.log.warn('a peer sent invalid data; its stream was reset', { channel, reason: messageOf(error) })
     this.#hasWarned = true
     stream.abort(toError(error))
   }

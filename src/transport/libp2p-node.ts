@@ -42,7 +42,7 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
  * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The options are rebuilt for each
  * call, because `createLibp2p` changes the object that it gets (`docs/measured.md`, "Options that libp2p changes").
  */
-export async function createNode (options: NodeOptions): Promise<Node> {
+export async function createNode(options: NodeOptions): Promise<Node> {
   const { limits, prologues } = options
   return await createLibp2p({
     start: false,
@@ -77,7 +77,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
 }
 
 /** Starts the node. @throws {TransportError} if it cannot listen on an address; the message names the address and the reason */
-export async function startLibp2p (node: Node): Promise<void> {
+export async function startLibp2p(node: Node): Promise<void> {
   try {
     await node.start()
   } catch (cause) {
@@ -86,12 +86,19 @@ export async function startLibp2p (node: Node): Promise<void> {
 }
 
 /** Parses libp2p's error, which lists all failed addresses in one text: `  /ip4/…/tcp/9080: Error: listen EADDRINUSE: …`. */
-function listenError (cause: unknown): TransportError {
+function listenError(cause: unknown): TransportError {
   const text = messageOf(cause)
-  const failed = [...text.matchAll(/^\s*(\/\S+): (?:Error: )?(.*)$/gm)].map(([, address = '', reason = '']) => ({ address, reason }))
+  const failed = [...text.matchAll(/^\s*(\/\S+): (?:Error: )?(.*)$/gm)].map(([, address = '', reason = '']) => ({
+    address,
+    reason
+  }))
   const inUse = failed.find(({ reason }) => reason.includes('EADDRINUSE'))
   if (inUse !== undefined) {
-    return new TransportError('address_in_use', `${inUse.address} is in use by another process; stop it or choose another port`, { cause })
+    return new TransportError(
+      'address_in_use',
+      `${inUse.address} is in use by another process; stop it or choose another port`,
+      { cause }
+    )
   }
   const [first] = failed
   const why = first === undefined ? text : `${first.address}: ${first.reason}`

@@ -17,9 +17,9 @@ const NATIVE_BYTES_MIN = 1200
 /** The result of the library's handshake. Keys, nonces and the choice of the cipher stay in there. Both methods return new memory, or `into`. */
 export interface Ciphers {
   /** @throws {Error} if the nonces are used up */
-  encrypt (plaintext: Uint8Array | Uint8ArrayList): Uint8Array | Uint8ArrayList
+  encrypt(plaintext: Uint8Array | Uint8ArrayList): Uint8Array | Uint8ArrayList
   /** @throws {Error} if the message is not authentic, or not the next one */
-  decrypt (message: Uint8Array, into?: Uint8Array): Uint8Array
+  decrypt(message: Uint8Array, into?: Uint8Array): Uint8Array
 }
 
 /** Each message of any connection is put together here. A copy to memory that is in the cache costs less than a call of the cipher for each part. */
@@ -28,7 +28,7 @@ const plaintext = Buffer.allocUnsafeSlow(MESSAGE_BYTES_MAX - TAG_BYTES)
 const shortContent = Buffer.allocUnsafeSlow(NATIVE_BYTES_MIN)
 
 /** Encrypts the parts in as few messages as possible. @returns the bytes for the socket @throws {Error} if the nonces are used up */
-export function seal (ciphers: Ciphers, parts: readonly Uint8Array[]): Uint8Array[] {
+export function seal(ciphers: Ciphers, parts: readonly Uint8Array[]): Uint8Array[] {
   const sealed: Uint8Array[] = []
   let size = 0
   for (let rest of parts) {
@@ -45,7 +45,7 @@ export function seal (ciphers: Ciphers, parts: readonly Uint8Array[]): Uint8Arra
   return sealed
 }
 
-function sealMessage (ciphers: Ciphers, content: Uint8Array, sealed: Uint8Array[]): void {
+function sealMessage(ciphers: Ciphers, content: Uint8Array, sealed: Uint8Array[]): void {
   const message = ciphers.encrypt(content.length < NATIVE_BYTES_MIN ? content : new Uint8ArrayList(content))
   const isFlat = message instanceof Uint8Array
   const first = Buffer.allocUnsafe(LENGTH_BYTES + (isFlat ? message.length : 0))
@@ -67,7 +67,7 @@ export class MessageOpener {
   #partialBytes = 0
 
   /** @param onPlaintext gets the content of each authentic message. It is only valid during the call */
-  constructor (ciphers: Ciphers, onPlaintext: (bytes: Uint8Array) => void) {
+  constructor(ciphers: Ciphers, onPlaintext: (bytes: Uint8Array) => void) {
     this.#ciphers = ciphers
     this.#onPlaintext = onPlaintext
   }
@@ -76,11 +76,12 @@ export class MessageOpener {
    * Takes the first `size` bytes of `buffer`, which may be overwritten after the call.
    * @throws {Error} if a message is not authentic, after which the opener must not be used
    */
-  push (buffer: Uint8Array, size: number): void {
+  push(buffer: Uint8Array, size: number): void {
     for (let at = 0; at < size;) {
       if (this.#lengthBytes < LENGTH_BYTES) {
-        this.#length = this.#length << 8 | buffer[at++] as number
-        if (++this.#lengthBytes === LENGTH_BYTES && this.#length < TAG_BYTES) throw new Error('a noise message without an authentication tag')
+        this.#length = (this.#length << 8) | (buffer[at++] as number)
+        if (++this.#lengthBytes === LENGTH_BYTES && this.#length < TAG_BYTES)
+          throw new Error('a noise message without an authentication tag')
         continue
       }
       const bytes = buffer.subarray(at, Math.min(size, at + this.#length - this.#partialBytes))
@@ -90,16 +91,19 @@ export class MessageOpener {
     }
   }
 
-  #gather (bytes: Uint8Array): void {
+  #gather(bytes: Uint8Array): void {
     if (this.#partial.length < this.#length) this.#partial = Buffer.allocUnsafeSlow(this.#length)
     this.#partial.set(bytes, this.#partialBytes)
     this.#partialBytes += bytes.length
     if (this.#partialBytes === this.#length) this.#open(this.#partial.subarray(0, this.#length))
   }
 
-  #open (message: Uint8Array): void {
+  #open(message: Uint8Array): void {
     this.#lengthBytes = this.#length = this.#partialBytes = 0
-    const content = this.#ciphers.decrypt(message, message.length < NATIVE_BYTES_MIN ? shortContent.subarray(0, message.length - TAG_BYTES) : undefined)
+    const content = this.#ciphers.decrypt(
+      message,
+      message.length < NATIVE_BYTES_MIN ? shortContent.subarray(0, message.length - TAG_BYTES) : undefined
+    )
     this.#onPlaintext(content)
     freeBuffers([content])
   }

@@ -16,15 +16,15 @@ interface NoiseConnection extends MessageStream {
   /** Holds the beginning of the next message. */
   readonly decoder: { readonly buffer: Uint8ArrayList }
   /** The TCP connection, with the bytes that it has not passed on yet. */
-  readonly stream: MessageStream & { readonly socket: Socket, readonly readBuffer: Uint8ArrayList }
+  readonly stream: MessageStream & { readonly socket: Socket; readonly readBuffer: Uint8ArrayList }
 }
 
 export interface SocketListener {
   /** Gets decrypted bytes, which are only valid during the call. If it throws, the connection is reset. */
-  data (bytes: Uint8Array): void
+  data(bytes: Uint8Array): void
   /** Writers should wait until `drained` is called. */
-  full (): void
-  drained (): void
+  full(): void
+  drained(): void
 }
 
 /**
@@ -38,21 +38,22 @@ export class NoiseSocket {
   readonly #opener: MessageOpener
   #isFull = false
 
-  constructor (connection: MessageStream, cable: Cable | undefined, listener: SocketListener) {
+  constructor(connection: MessageStream, cable: Cable | undefined, listener: SocketListener) {
     this.#connection = connection as NoiseConnection
     this.#cable = cable
     this.#listener = listener
     this.#opener = new MessageOpener(this.#connection.handshake, listener.data)
   }
 
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.#isFull
   }
 
   /** Takes the socket over, and passes on what has arrived since the handshake. @throws {Error} if the connection cannot be used */
-  start (): void {
+  start(): void {
     const { readBuffer, decoder, stream: tcp } = this.#connection
-    if (tcp.writableNeedsDrain || this.#connection.writeBufferLength > 0) throw new Error('the other side has not read the handshake')
+    if (tcp.writableNeedsDrain || this.#connection.writeBufferLength > 0)
+      throw new Error('the other side has not read the handshake')
     tcp.socket.removeAllListeners('drain').on('drain', () => {
       if (!this.#isFull) return
       this.#isFull = false
@@ -61,17 +62,22 @@ export class NoiseSocket {
     this.#listener.data(takeAll(readBuffer))
     for (const bytes of [takeAll(decoder.buffer), takeAll(tcp.readBuffer)]) this.#read(bytes, bytes.length)
     if (tcp.status !== 'open') throw new Error('the connection closed at once')
-    readBorrowed(tcp.socket.removeAllListeners('data'), (buffer, size) => { this.#read(buffer, size) })
+    readBorrowed(tcp.socket.removeAllListeners('data'), (buffer, size) => {
+      this.#read(buffer, size)
+    })
   }
 
   /** Reads more at a time from now on. Only for members. */
-  enlargeReads (): void {
+  enlargeReads(): void {
     enlargeReads(this.#connection.stream.socket)
   }
 
   /** Encrypts and writes the parts, even if the socket is full. Does nothing if it is closed. @throws {Error} if the nonces are used up */
-  write (parts: readonly Uint8Array[]): void {
-    const { handshake, stream: { socket } } = this.#connection
+  write(parts: readonly Uint8Array[]): void {
+    const {
+      handshake,
+      stream: { socket }
+    } = this.#connection
     if (!socket.writable || this.#cable?.isCut === true) return
     const sealed = seal(handshake, parts)
     if (writeAllDirectly(socket, sealed)) freeBuffers(sealed)
@@ -81,11 +87,11 @@ export class NoiseSocket {
   }
 
   /** Resets the connection. */
-  abort (error: Error): void {
+  abort(error: Error): void {
     this.#connection.abort(error)
   }
 
-  #read (buffer: Uint8Array, size: number): void {
+  #read(buffer: Uint8Array, size: number): void {
     if (this.#connection.status !== 'open' || this.#cable?.isCut === true) return
     try {
       this.#opener.push(buffer, size)
@@ -95,7 +101,7 @@ export class NoiseSocket {
   }
 }
 
-function takeAll (list: Uint8ArrayList): Uint8Array {
+function takeAll(list: Uint8ArrayList): Uint8Array {
   const bytes = list.subarray()
   list.consume(bytes.length)
   return bytes

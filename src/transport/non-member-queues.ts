@@ -16,7 +16,7 @@ export class NonMemberQueues {
   readonly #long = new Set<Queue>()
 
   /** Whether a frame may be added to a queue. If so, the caller has to add it at once. */
-  admits (queue: Queue, frameBytes: number): boolean {
+  admits(queue: Queue, frameBytes: number): boolean {
     if (queue.queuedBytes + frameBytes <= OWN_BYTES) return true
     let bytes = queue.queuedBytes + frameBytes
     for (const other of this.#long) {
@@ -29,7 +29,7 @@ export class NonMemberQueues {
   }
 
   /** Stops counting a queue, because its peer has become a member. */
-  release (queue: Queue): void {
+  release(queue: Queue): void {
     this.#long.delete(queue)
   }
 }

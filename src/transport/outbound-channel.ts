@@ -22,7 +22,7 @@ export interface ChannelHost {
   /** Decides which of the streams to this peer writes next. */
   readonly writeScheduler: WriteScheduler
   /** Opens a stream on any open connection. @throws {Error} if that fails */
-  openStream (protocol: string): Promise<Stream>
+  openStream(protocol: string): Promise<Stream>
 }
 
 /**
@@ -41,7 +41,7 @@ export class OutboundChannel implements Writer {
   /** Runs while the stream accepts no data; when it fires, the stream is reset. */
   #drainTimer: NodeJS.Timeout | undefined
 
-  constructor (host: ChannelHost, rules: ChannelRules) {
+  constructor(host: ChannelHost, rules: ChannelRules) {
     this.#host = host
     this.#rules = rules
     this.#backoff = new Backoff(host.limits.backoffMsMin, host.limits.backoffMsMax)
@@ -49,23 +49,26 @@ export class OutboundChannel implements Writer {
   }
 
   /** Number of waiting frames. */
-  get queued (): number {
+  get queued(): number {
     return this.#queue.count
   }
 
   /** Total size of the waiting frames. */
-  get queuedBytes (): number {
+  get queuedBytes(): number {
     return this.#queue.bytes
   }
 
   /** The limit of `queuedBytes` while the peer is connected. */
-  get queuedBytesMax (): number {
+  get queuedBytesMax(): number {
     return this.#rules.queueBytesMax
   }
 
   /** Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides which frames are dropped. */
-  send (frame: Bytes): void {
-    assert(frame.length <= this.#rules.frameBytesMax, `a frame of ${frame.length} bytes for ${this.#rules.protocol}, at most ${this.#rules.frameBytesMax} are allowed`)
+  send(frame: Bytes): void {
+    assert(
+      frame.length <= this.#rules.frameBytesMax,
+      `a frame of ${frame.length} bytes for ${this.#rules.protocol}, at most ${this.#rules.frameBytesMax} are allowed`
+    )
     if (!this.#makeRoom(frame)) return
     this.#queue.push(frame)
     if (this.#stream === undefined) this.open()
@@ -73,14 +76,14 @@ export class OutboundChannel implements Writer {
   }
 
   /** Opens the stream if there are frames and a connection. */
-  open (): void {
+  open(): void {
     if (this.#stream !== undefined || this.#opening || this.#queue.count === 0 || !this.#host.connected) return
     const waitMs = this.#backoff.remainingMs(performance.now())
     if (waitMs === 0) void this.#open()
     else this.#reopenIn(waitMs)
   }
 
-  write (): boolean {
+  write(): boolean {
     const stream = this.#stream
     if (stream === undefined || this.#queue.count === 0) return false
     if (isFull(stream)) {
@@ -103,7 +106,7 @@ export class OutboundChannel implements Writer {
   }
 
   /** To be called when a connection has opened. Sends the waiting frames right away, ignoring any backoff from earlier failures. */
-  reconnected (): void {
+  reconnected(): void {
     this.#backoff.reset()
     clearTimeout(this.#reopenTimer)
     this.#reopenTimer = undefined
@@ -111,14 +114,14 @@ export class OutboundChannel implements Writer {
   }
 
   /** Drops all queued frames and resets the stream, because the peer has disconnected or this node is stopping. */
-  drop (): void {
+  drop(): void {
     this.#dropQueue()
     clearTimeout(this.#reopenTimer)
     this.#reopenTimer = undefined
     this.#stream?.abort(new Error('the channel was dropped'))
   }
 
-  async #open (): Promise<void> {
+  async #open(): Promise<void> {
     this.#opening = true
     try {
       this.#attach(await this.#host.openStream(this.#rules.protocol))
@@ -132,17 +135,25 @@ export class OutboundChannel implements Writer {
     else this.#host.writeScheduler.request()
   }
 
-  #attach (stream: Stream): void {
-    stream.addEventListener('message', () => { stream.abort(new Error('nothing may be sent back on this stream')) })
-    stream.addEventListener('drain', () => { this.#host.writeScheduler.request() })
-    stream.addEventListener('idle', () => { this.#host.writeScheduler.request() })
-    stream.addEventListener('close', () => { this.#detach(stream) })
+  #attach(stream: Stream): void {
+    stream.addEventListener('message', () => {
+      stream.abort(new Error('nothing may be sent back on this stream'))
+    })
+    stream.addEventListener('drain', () => {
+      this.#host.writeScheduler.request()
+    })
+    stream.addEventListener('idle', () => {
+      this.#host.writeScheduler.request()
+    })
+    stream.addEventListener('close', () => {
+      this.#detach(stream)
+    })
     if (stream.status !== 'open') throw new Error(`the stream is ${stream.status}`)
     this.#stream = toYamuxStream(stream)
     this.#openedAtMs = performance.now()
   }
 
-  #detach (stream: Stream): void {
+  #detach(stream: Stream): void {
     if (this.#stream !== stream) return
     this.#stream = undefined
     clearTimeout(this.#drainTimer)
@@ -155,7 +166,7 @@ export class OutboundChannel implements Writer {
     this.open()
   }
 
-  #reopenIn (waitMs: number): void {
+  #reopenIn(waitMs: number): void {
     if (this.#reopenTimer !== undefined) return
     this.#reopenTimer = setTimeout(() => {
       this.#reopenTimer = undefined
@@ -165,7 +176,7 @@ export class OutboundChannel implements Writer {
   }
 
   /** Makes room for a frame in a full queue. Returns false if the frame itself must be dropped. */
-  #makeRoom (frame: Bytes): boolean {
+  #makeRoom(frame: Bytes): boolean {
     const { counters } = this.#host
     const size = FRAME_LENGTH_BYTES + frame.length
     if (this.#fits(size)) return true
@@ -184,18 +195,18 @@ export class OutboundChannel implements Writer {
     }
   }
 
-  #fits (size: number): boolean {
+  #fits(size: number): boolean {
     const { count, bytes } = this.#queue
     if (count === 0) return true
     if (this.#host.connected) return count < this.#rules.queueFramesMax && bytes + size <= this.#rules.queueBytesMax
     return count < this.#rules.waitingFramesMax && bytes + size <= this.#rules.waitingBytesMax
   }
 
-  #dropQueue (): void {
+  #dropQueue(): void {
     this.#host.counters.framesDropped += this.#queue.clear()
   }
 
-  #awaitDrain (stream: Stream): NodeJS.Timeout {
+  #awaitDrain(stream: Stream): NodeJS.Timeout {
     const timer = setTimeout(() => {
       stream.abort(new Error(`the other side has read nothing for ${this.#host.limits.drainTimeoutMs} ms`))
     }, this.#host.limits.drainTimeoutMs)

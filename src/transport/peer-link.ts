@@ -28,13 +28,13 @@ export interface LinkHost {
   readonly nonMemberSpace: NonMemberSpace
   readonly nonMemberQueues: NonMemberQueues
   /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
-  deliver (input: TransportInput): void
+  deliver(input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
-  storedAddresses (peer: PeerId): Promise<Libp2pMultiaddr[]>
+  storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
   /** Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1. */
-  nextAnnouncement (): number
+  nextAnnouncement(): number
   /** Removes the link of a peer. */
-  forget (link: PeerLink): void
+  forget(link: PeerLink): void
 }
 
 /**
@@ -75,7 +75,7 @@ export class PeerLink implements ChannelHost {
   #dialing = false
   #redialTimer: NodeJS.Timeout | undefined
 
-  constructor (peer: PeerId, host: LinkHost) {
+  constructor(peer: PeerId, host: LinkHost) {
     this.peer = peer
     this.limits = host.limits
     this.counters = host.counters
@@ -86,54 +86,60 @@ export class PeerLink implements ChannelHost {
       counters: host.counters,
       log: host.log,
       nonMemberSpace: host.nonMemberSpace,
-      receive: (channel, payload) => { if (this.connected) host.deliver({ kind: 'frame', peer, channel, payload }) }
+      receive: (channel, payload) => {
+        if (this.connected) host.deliver({ kind: 'frame', peer, channel, payload })
+      }
     })
   }
 
-  get connected (): boolean {
+  get connected(): boolean {
     return this.#connections.size > 0
   }
 
   /** The number of this peer's last `peer-connected` input (`LinkHost.nextAnnouncement`), or 0 if there was none. */
-  get announcement (): number {
+  get announcement(): number {
     return this.#announcement
   }
 
   /** Number of frames that wait to be sent, or 0 if the peer is not connected. */
-  get queued (): number {
+  get queued(): number {
     let count = 0
     if (this.connected) for (const channel of this.#channels.values()) count += channel.queued
     return count
   }
 
-  get channels (): Iterable<OutboundChannel> {
+  get channels(): Iterable<OutboundChannel> {
     return this.#channels.values()
   }
 
-  get connections (): ReadonlySet<Connection> {
+  get connections(): ReadonlySet<Connection> {
     return this.#connections
   }
 
-  send (channel: ChannelName, frame: Bytes): void {
+  send(channel: ChannelName, frame: Bytes): void {
     let outbound = this.#channels.get(channel)
     if (outbound === undefined) {
       const rules = channelTable[channel]
-      outbound = new OutboundChannel(this, { ...rules, queueBytesMax: Math.min(rules.queueBytesMax, this.limits.sendQueueBytesMax) })
+      outbound = new OutboundChannel(this, {
+        ...rules,
+        queueBytesMax: Math.min(rules.queueBytesMax, this.limits.sendQueueBytesMax)
+      })
       this.#channels.set(channel, outbound)
     }
-    if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length)) outbound.send(frame)
+    if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length))
+      outbound.send(frame)
     else this.counters.framesDropped++
     if (!this.connected) this.#scheduleDial()
   }
 
   /** See `Transport.trust`. */
-  trust (isMember: boolean): void {
+  trust(isMember: boolean): void {
     this.inbound.trust(isMember)
     if (isMember) for (const channel of this.#channels.values()) this.#host.nonMemberQueues.release(channel)
   }
 
   /** Replaces the peer's known addresses. If one of them is new, a planned redial starts at once. */
-  setAddresses (multiaddrs: readonly Multiaddr[]): void {
+  setAddresses(multiaddrs: readonly Multiaddr[]): void {
     const known = new Set(this.#addresses.map(String))
     this.#addresses = addressesOfPeer(this.peer, multiaddrs, this.limits.addressesPerPeerMax)
     if (this.#addresses.every((address) => known.has(address.toString()))) return
@@ -147,7 +153,7 @@ export class PeerLink implements ChannelHost {
    * Adds an open connection. If the peer is already connected, the new connection is not used until this node knows which process it leads to. Closed
    * connections are ignored, because their 'close' event has already fired.
    */
-  add (connection: Connection): void {
+  add(connection: Connection): void {
     if (connection.status !== 'open') return
     if (this.connected) {
       this.#waiting.set(connection, [])
@@ -160,18 +166,27 @@ export class PeerLink implements ChannelHost {
    * may also be a new process, if the previous one died unnoticed. If there are two processes and both are alive, one of them runs on a copy of the
    * other's disk. In that case, the process that is already connected stays, and the other one is refused.
    */
-  async #identify (connection: Connection): Promise<void> {
+  async #identify(connection: Connection): Promise<void> {
     const { processes, deliver } = this.#host
     const [incumbent] = this.#connections
     const relation = incumbent === undefined ? 'same' : await processes.compare(incumbent, connection)
     if (!this.#waiting.has(connection)) return // the first connection has ended in the meantime, and `#remove` has admitted this one
-    if (incumbent !== undefined && !this.#connections.has(incumbent)) { // the first connection has ended, and the one that is now in use may lead to another process
+    if (incumbent !== undefined && !this.#connections.has(incumbent)) {
+      // the first connection has ended, and the one that is now in use may lead to another process
       await this.#identify(connection)
       return
     }
     if (relation === 'rival' || relation === 'silent' || connection.status !== 'open') {
       this.#waiting.delete(connection)
-      if (relation === 'rival') deliver({ kind: 'duplicate-connected', peer: this.peer, remote: processes.addressOf(connection), refuse: (frame) => { void processes.refuse(connection, frame) } })
+      if (relation === 'rival')
+        deliver({
+          kind: 'duplicate-connected',
+          peer: this.peer,
+          remote: processes.addressOf(connection),
+          refuse: (frame) => {
+            void processes.refuse(connection, frame)
+          }
+        })
       else connection.abort(new Error('the other side did not identify itself'))
       return
     }
@@ -190,14 +205,19 @@ export class PeerLink implements ChannelHost {
    * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is broken, for
    * example after a firewall dropped it.
    */
-  async #dropIfSilent (connection: Connection): Promise<void> {
-    if (await this.#host.processes.answers(connection) || !this.#connections.has(connection) || this.#connections.size === 1) return
+  async #dropIfSilent(connection: Connection): Promise<void> {
+    if (
+      (await this.#host.processes.answers(connection)) ||
+      !this.#connections.has(connection) ||
+      this.#connections.size === 1
+    )
+      return
     this.#remove(connection, 'this connection does not answer, but a newer one does')
     connection.abort(new Error('replaced by a newer connection'))
   }
 
   /** Takes a waiting connection into use, and accepts the streams that the peer has opened on it. */
-  #admit (connection: Connection): void {
+  #admit(connection: Connection): void {
     const streams = this.#waiting.get(connection)
     if (streams === undefined) return
     this.#waiting.delete(connection)
@@ -207,16 +227,18 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to be used. */
-  whenInUse (connection: Connection, accept: () => void): boolean {
+  whenInUse(connection: Connection, accept: () => void): boolean {
     if (this.#connections.has(connection)) accept()
     else if (this.#waiting.get(connection)?.push(accept) === undefined) return false
     return true
   }
 
-  #use (connection: Connection): void {
+  #use(connection: Connection): void {
     this.#connections.add(connection)
     if (connection.direction === 'outbound') this.#lastReachedAddress = bareText(connection.remoteAddr)
-    connection.addEventListener('close', (event) => { this.#remove(connection, closeReason(event)) })
+    connection.addEventListener('close', (event) => {
+      this.#remove(connection, closeReason(event))
+    })
     if (this.#connections.size > 1) return
     this.#announcedConnection = connection
     this.#connectedAtMs = performance.now()
@@ -226,7 +248,7 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already connected. */
-  announce (): void {
+  announce(): void {
     const connection = this.#announcedConnection
     if (connection === undefined) return
     this.#announcement = this.#host.nextAnnouncement()
@@ -234,27 +256,29 @@ export class PeerLink implements ChannelHost {
   }
 
   /** @throws {Error} if no connection is open, or the peer accepts no more streams */
-  async openStream (protocol: string): Promise<Stream> {
+  async openStream(protocol: string): Promise<Stream> {
     const connection = [...this.#connections].find(({ status }) => status === 'open')
     if (connection === undefined) throw new Error('no open connection')
-    const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs) })
+    const stream = await connection.newStream(protocol, {
+      signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
+    })
     // a peer at its stream limit just resets the new stream, and `newStream` does not throw (docs/measured.md, "Streams beyond a limit")
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }
 
   /** Sends waiting frames now instead of at the end of this tick, as far as the streams accept them. */
-  flush (): void {
+  flush(): void {
     this.writeScheduler.run()
   }
 
   /** Drops all queued frames and cancels a planned redial, but keeps the connections. */
-  drop (): void {
+  drop(): void {
     this.#cancelRedial()
     for (const channel of this.#channels.values()) channel.drop()
   }
 
-  #remove (connection: Connection, reason: string): void {
+  #remove(connection: Connection, reason: string): void {
     if (!this.#connections.delete(connection)) return
     if (this.connected) {
       if (this.#announcedConnection === connection) [this.#announcedConnection] = this.#connections
@@ -272,16 +296,16 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Whether there is no connection, and no dial in progress or planned. Addresses may still be known. */
-  get idle (): boolean {
+  get idle(): boolean {
     return !this.connected && this.#waiting.size === 0 && !this.#dialing && this.#redialTimer === undefined
   }
 
   /** Removes the link if it is idle and no address of the peer is known. */
-  forgetIfIdle (): void {
+  forgetIfIdle(): void {
     if (this.idle && this.#addresses.length === 0) this.#host.forget(this)
   }
 
-  #scheduleDial (): void {
+  #scheduleDial(): void {
     if (this.#dialing || this.#redialTimer !== undefined) return
     const waitMs = this.#backoff.remainingMs(performance.now())
     if (waitMs === 0) {
@@ -295,17 +319,19 @@ export class PeerLink implements ChannelHost {
     this.#redialTimer.unref()
   }
 
-  #cancelRedial (): void {
+  #cancelRedial(): void {
     clearTimeout(this.#redialTimer)
     this.#redialTimer = undefined
   }
 
-  async #dial (): Promise<void> {
+  async #dial(): Promise<void> {
     this.#dialing = true
     try {
       const addresses = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
       if (addresses.length === 0) throw new Error('no address of this peer is known')
-      await this.#host.dialer.dial([...addresses].sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a))))
+      await this.#host.dialer.dial(
+        [...addresses].sort((a, b) => Number(this.#isLastReached(b)) - Number(this.#isLastReached(a)))
+      )
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
       this.#dialFailed(dialFailureOf(error))
@@ -316,11 +342,11 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Whether this node last reached the peer at this address. */
-  #isLastReached (address: Libp2pMultiaddr): boolean {
+  #isLastReached(address: Libp2pMultiaddr): boolean {
     return bareText(address) === this.#lastReachedAddress
   }
 
-  #dialFailed (failure: DialFailure): void {
+  #dialFailed(failure: DialFailure): void {
     if (this.connected) return // the peer has connected to this node in the meantime
     this.#backoff.failed(performance.now())
     this.drop()
@@ -328,7 +354,7 @@ export class PeerLink implements ChannelHost {
   }
 }
 
-function closeReason (event: { readonly error?: Error, readonly local?: boolean }): string {
+function closeReason(event: { readonly error?: Error; readonly local?: boolean }): string {
   if (event.error !== undefined) return `lost (${event.error.message})`
   return event.local === true ? 'closed by this node' : 'closed by the other side'
 }

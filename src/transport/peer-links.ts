@@ -51,7 +51,7 @@ export class PeerLinks implements LinkHost {
   #announcements = 0
   #hasWarned = false
 
-  constructor (options: PeerLinksOptions) {
+  constructor(options: PeerLinksOptions) {
     this.limits = options.limits
     this.counters = options.counters
     this.log = options.log
@@ -62,19 +62,19 @@ export class PeerLinks implements LinkHost {
   }
 
   /** How many times a connected peer has been announced to the node (as a `peer-connected` input). */
-  get announcements (): number {
+  get announcements(): number {
     return this.#announcements
   }
 
-  nextAnnouncement (): number {
+  nextAnnouncement(): number {
     return ++this.#announcements
   }
 
-  get (peer: string): PeerLink | undefined {
+  get(peer: string): PeerLink | undefined {
     return this.#links.get(peer)
   }
 
-  get count (): number {
+  get count(): number {
     return this.#links.size
   }
 
@@ -82,7 +82,7 @@ export class PeerLinks implements LinkHost {
    * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle one (not connected
    * and not being dialled). If no link is idle then, returns undefined.
    */
-  getOrAdd (peer: PeerId): PeerLink | undefined {
+  getOrAdd(peer: PeerId): PeerLink | undefined {
     let link = this.#links.get(peer)
     if (link !== undefined) return link
     if (this.#links.size >= this.limits.peersMax && !this.#makeRoom()) {
@@ -96,7 +96,7 @@ export class PeerLinks implements LinkHost {
   }
 
   /** Adds an open connection, dialled by either side. Returns undefined if there are too many peers. */
-  addConnection (connection: Connection): PeerLink | undefined {
+  addConnection(connection: Connection): PeerLink | undefined {
     const link = this.getOrAdd(toPeerId(connection.remotePeer.toString()))
     if (link === undefined) {
       connection.abort(new Error('too many peers'))
@@ -108,7 +108,7 @@ export class PeerLinks implements LinkHost {
     return link
   }
 
-  #makeRoom (): boolean {
+  #makeRoom(): boolean {
     for (const link of this.#links.values()) {
       if (!link.idle) continue
       this.forget(link)
@@ -118,27 +118,29 @@ export class PeerLinks implements LinkHost {
   }
 
   /** The bytes and the limit of the send queue that is nearest to its limit. */
-  fullestQueue (): { readonly used: number, readonly limit: number } {
+  fullestQueue(): { readonly used: number; readonly limit: number } {
     let fullest = { used: 0, limit: this.limits.sendQueueBytesMax }
     for (const link of this.#links.values()) {
-      for (const { queuedBytes: used, queuedBytesMax: limit } of link.channels) if (used / limit > fullest.used / fullest.limit) fullest = { used, limit }
+      for (const { queuedBytes: used, queuedBytesMax: limit } of link.channels)
+        if (used / limit > fullest.used / fullest.limit) fullest = { used, limit }
     }
     return fullest
   }
 
   /** Sends all queued frames to connected peers. Waits until all of them are sent, but for at most `timeoutMs`. */
-  async flush (timeoutMs: number): Promise<void> {
+  async flush(timeoutMs: number): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs
     for (const link of this.#links.values()) link.flush()
-    while ([...this.#links.values()].some(({ queued }) => queued > 0) && performance.now() < deadlineMs) await wait(FLUSH_POLL_MS)
+    while ([...this.#links.values()].some(({ queued }) => queued > 0) && performance.now() < deadlineMs)
+      await wait(FLUSH_POLL_MS)
   }
 
-  drop (): void {
+  drop(): void {
     for (const link of this.#links.values()) link.drop()
     clearInterval(this.#unlinkedTimer)
   }
 
-  forget (link: PeerLink): void {
+  forget(link: PeerLink): void {
     if (this.#links.get(link.peer) !== link) return
     this.#links.delete(link.peer)
     this.#forgetStored(link.peer)
@@ -148,7 +150,7 @@ export class PeerLinks implements LinkHost {
    * Removes a peer from libp2p's peer store after a while, unless it has a link again. Otherwise the store would keep some 8 KiB for every peer that
    * ever connected.
    */
-  #forgetStored (peer: PeerId): void {
+  #forgetStored(peer: PeerId): void {
     this.#unlinked.set(peer, performance.now() + FORGET_STORED_AFTER_MS)
     this.#unlinkedTimer ??= setInterval(() => {
       for (const [each, dueMs] of this.#unlinked) {
@@ -166,7 +168,7 @@ export class PeerLinks implements LinkHost {
    * Deletes a peer from libp2p's peer store. The id may be invalid, because it may come from another node's request to probe a member. In this case,
    * `peerIdFromString` throws.
    */
-  async #deleteStored (peer: PeerId): Promise<void> {
+  async #deleteStored(peer: PeerId): Promise<void> {
     try {
       await this.#node.peerStore.delete(peerIdFromString(peer))
     } catch (error) {
@@ -175,14 +177,18 @@ export class PeerLinks implements LinkHost {
   }
 
   /** Number of peers in libp2p's peer store, with or without a link. */
-  async storedCount (): Promise<number> {
+  async storedCount(): Promise<number> {
     return (await this.#node.peerStore.all()).length
   }
 
-  async storedAddresses (peer: PeerId): Promise<Libp2pMultiaddr[]> {
+  async storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]> {
     try {
       const { addresses } = await this.#node.peerStore.get(peerIdFromString(peer))
-      return addressesOfPeer(peer, addresses.map(({ multiaddr }) => multiaddr.toString()), this.limits.addressesPerPeerMax)
+      return addressesOfPeer(
+        peer,
+        addresses.map(({ multiaddr }) => multiaddr.toString()),
+        this.limits.addressesPerPeerMax
+      )
     } catch {
       return [] // the peer store throws for a peer it does not know
     }

@@ -37,17 +37,20 @@ export class Processes {
    */
   readonly #waiting = new Set<(connection: Connection) => void>()
 
-  constructor (node: Node, limits: TransportLimits) {
+  constructor(node: Node, limits: TransportLimits) {
     this.#limits = limits
     node.addEventListener('peer:identify', ({ detail: { connection, agentVersion, listenAddrs } }) => {
       const [listening] = listenAddrs
-      this.#identities.set(connection, { agent: agentVersion ?? '', listening: listening === undefined ? undefined : toMultiaddr(listening) })
+      this.#identities.set(connection, {
+        agent: agentVersion ?? '',
+        listening: listening === undefined ? undefined : toMultiaddr(listening)
+      })
       for (const identified of this.#waiting) identified(connection)
     })
   }
 
   /** Compares the processes on the connection in use and on a new one. */
-  async compare (incumbent: Connection, newcomer: Connection): Promise<Relation> {
+  async compare(incumbent: Connection, newcomer: Connection): Promise<Relation> {
     const agent = await this.#agentOf(newcomer)
     if (agent === undefined) return 'silent'
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
@@ -58,20 +61,22 @@ export class Processes {
   }
 
   /** Whether the process at the other end of a connection still answers. */
-  async answers (connection: Connection): Promise<boolean> {
+  async answers(connection: Connection): Promise<boolean> {
     return await answersWithin(connection, INCUMBENT_ANSWER_MS)
   }
 
   /** The address on which a process listens or, if that is unknown, the address from which it connected. */
-  addressOf (connection: Connection): Multiaddr {
+  addressOf(connection: Connection): Multiaddr {
     return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
   }
 
   /** Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the connection without further use. */
-  async refuse (connection: Connection, frame: Uint8Array): Promise<void> {
+  async refuse(connection: Connection, frame: Uint8Array): Promise<void> {
     const { protocol } = channelTable.cluster
     try {
-      const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(this.#limits.streamOpenTimeoutMs) })
+      const stream = await connection.newStream(protocol, {
+        signal: AbortSignal.timeout(this.#limits.streamOpenTimeoutMs)
+      })
       const piece = Buffer.alloc(FRAME_LENGTH_BYTES + frame.length)
       piece.writeUInt32BE(frame.length)
       piece.set(frame, FRAME_LENGTH_BYTES)
@@ -84,7 +89,7 @@ export class Processes {
   }
 
   /** The user agent of the process on a connection, or undefined if it does not identify itself in time. */
-  async #agentOf (connection: Connection): Promise<string | undefined> {
+  async #agentOf(connection: Connection): Promise<string | undefined> {
     if (!this.#identities.has(connection) && connection.status === 'open') {
       await new Promise<void>((resolve) => {
         const over = (other: Connection): void => {
@@ -95,7 +100,9 @@ export class Processes {
         }
         const timer = setTimeout(over, this.#limits.streamOpenTimeoutMs, connection)
         this.#waiting.add(over)
-        connection.addEventListener('close', () => { over(connection) })
+        connection.addEventListener('close', () => {
+          over(connection)
+        })
       })
     }
     return this.#identities.get(connection)?.agent

@@ -3,9 +3,15 @@ import type { Socket } from 'node:net'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 
 /** Host and port of a TCP address. Undefined if it is another kind of address, or leads through a relay. */
-function endpointOf (address: Libp2pMultiaddr): { readonly host: string, readonly port: number } | undefined {
+function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly port: number } | undefined {
   const [host, transport, ...rest] = address.getComponents()
-  if (host?.value === undefined || transport?.name !== 'tcp' || !/^(ip4|ip6|dns4|dns6|dns)$/.test(host.name) || rest.some(({ name }) => name !== 'p2p')) return undefined
+  if (
+    host?.value === undefined ||
+    transport?.name !== 'tcp' ||
+    !/^(ip4|ip6|dns4|dns6|dns)$/.test(host.name) ||
+    rest.some(({ name }) => name !== 'p2p')
+  )
+    return undefined
   return { host: host.value, port: Number(transport.value) }
 }
 
@@ -23,7 +29,7 @@ export class ReachableAddresses {
   readonly errors: Error[] = []
 
   /** @param onReachable called for each address that answers */
-  constructor (addresses: readonly Libp2pMultiaddr[], onReachable: () => void) {
+  constructor(addresses: readonly Libp2pMultiaddr[], onReachable: () => void) {
     this.#onReachable = onReachable
     for (const address of addresses) {
       const endpoint = endpointOf(address)
@@ -32,7 +38,7 @@ export class ReachableAddresses {
     }
   }
 
-  #tryAddress (address: Libp2pMultiaddr, endpoint: { readonly host: string, readonly port: number }): void {
+  #tryAddress(address: Libp2pMultiaddr, endpoint: { readonly host: string; readonly port: number }): void {
     const socket = connect(endpoint)
     this.#sockets.add(socket)
     socket.on('connect', () => {
@@ -40,7 +46,9 @@ export class ReachableAddresses {
       socket.destroy()
       this.#onReachable()
     })
-    socket.on('error', (error) => { this.errors.push(error) })
+    socket.on('error', (error) => {
+      this.errors.push(error)
+    })
     socket.on('close', () => {
       this.#sockets.delete(socket)
       this.#wake()
@@ -48,12 +56,15 @@ export class ReachableAddresses {
   }
 
   /** Waits for the next address that answers. Resolves to undefined once no address is left, or after `end`. */
-  async next (): Promise<Libp2pMultiaddr | undefined> {
-    while (this.#found.length === 0 && this.#sockets.size > 0) await new Promise<void>((resolve) => { this.#wake = resolve })
+  async next(): Promise<Libp2pMultiaddr | undefined> {
+    while (this.#found.length === 0 && this.#sockets.size > 0)
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
     return this.#found.shift()
   }
 
-  end (): void {
+  end(): void {
     this.#found.length = 0
     for (const socket of this.#sockets) socket.destroy()
   }

@@ -11,7 +11,7 @@ const PROLOGUE_BYTES = 32
  * it, Noise encrypts the connection, and an active attacker can read a node's peer id (`docs/measured.md`, "A secret in the noise prologue"). Without
  * a secret the prologue is empty, which is Noise's default.
  */
-export async function derivePrologue (secret: string | undefined): Promise<Uint8Array> {
+export async function derivePrologue(secret: string | undefined): Promise<Uint8Array> {
   if (secret === undefined) return new Uint8Array(0)
   return await new Promise((resolve, reject) => {
     scrypt(secret, SALT, PROLOGUE_BYTES, (error, key) => {

@@ -10,7 +10,10 @@ const ANSWER_BYTES_MAX = 256 * 1024
 const CHUNK_OVERHEAD_BYTES = 128
 
 /** Streams of these protocols have limits of their own. */
-const OWN_PROTOCOLS: ReadonlySet<string> = new Set([SNAPSHOT_PROTOCOL, ...channelNames.map((channel) => channelTable[channel].protocol)])
+const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
+  SNAPSHOT_PROTOCOL,
+  ...channelNames.map((channel) => channelTable[channel].protocol)
+])
 
 /**
  * Limits what a peer can send to libp2p's own services: the DHT, identify, ping, and the negotiation of a stream's protocol. These services answer
@@ -20,17 +23,17 @@ export class ServiceAllowance {
   readonly #stream: Stream
   #bytes = 0
 
-  constructor (stream: Stream) {
+  constructor(stream: Stream) {
     this.#stream = stream
   }
 
   /** False once the peer has chosen one of our own protocols for the stream. */
-  get applies (): boolean {
+  get applies(): boolean {
     return this.#stream.direction === 'outbound' || !OWN_PROTOCOLS.has(this.#stream.protocol)
   }
 
   /** Counts a received chunk. @returns whether the stream is still within its limit */
-  take (bytes: number): boolean {
+  take(bytes: number): boolean {
     this.#bytes += bytes + CHUNK_OVERHEAD_BYTES
     return this.#bytes <= (this.#stream.direction === 'inbound' ? REQUEST_BYTES_MAX : ANSWER_BYTES_MAX)
   }

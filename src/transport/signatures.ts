@@ -19,9 +19,13 @@ const KEY_COUNT_MAX = 1024
  * Ed25519 (RFC 8032) through node:crypto, because libp2p's own implementation is asynchronous. A peer's id contains its public key, so signatures of
  * unknown peers can be verified too. If a peer's id contains only a hash of its key, verification always fails.
  */
-export function createSignatures (privateKey: PrivateKey): Signatures {
-  assert(privateKey.type === 'Ed25519', 'a node\'s identity is an Ed25519 key')
-  const own = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, privateKey.raw.subarray(0, SEED_SIZE_BYTES)]), format: 'der', type: 'pkcs8' })
+export function createSignatures(privateKey: PrivateKey): Signatures {
+  assert(privateKey.type === 'Ed25519', "a node's identity is an Ed25519 key")
+  const own = createPrivateKey({
+    key: Buffer.concat([PKCS8_HEAD, privateKey.raw.subarray(0, SEED_SIZE_BYTES)]),
+    format: 'der',
+    type: 'pkcs8'
+  })
   const keys = new Map<PeerId, KeyObject | undefined>()
   const keyOf = (peer: PeerId): KeyObject | undefined => {
     if (keys.has(peer)) return keys.get(peer)
@@ -41,7 +45,7 @@ export function createSignatures (privateKey: PrivateKey): Signatures {
 }
 
 /** The Ed25519 key in a peer id, or undefined if the id has none. */
-function publicKeyOf (peer: PeerId): KeyObject | undefined {
+function publicKeyOf(peer: PeerId): KeyObject | undefined {
   try {
     const id = peerIdFromString(peer)
     if (id.type !== 'Ed25519') return undefined

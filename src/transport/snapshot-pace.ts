@@ -12,7 +12,7 @@ const DISK_CHECK_MS = 20
 /** The disk to which incoming snapshots are written. */
 export interface ReceivingDisk {
   /** Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those of clients. */
-  isBehind (): boolean
+  isBehind(): boolean
   /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender gives up. */
   readonly waitMsMax: number
 }
@@ -27,24 +27,28 @@ export class SnapshotPace {
   #bytes = 0
 
   /** @param disk undefined for outgoing snapshots */
-  constructor (idleTurns: Pick<IdleTurns, 'wait'>, disk?: ReceivingDisk) {
+  constructor(idleTurns: Pick<IdleTurns, 'wait'>, disk?: ReceivingDisk) {
     this.#idleTurns = idleTurns
     this.#disk = disk
   }
 
   /** Counts the bytes of a frame, and resolves when its stream may continue. */
-  async #after (frameBytes: number): Promise<void> {
+  async #after(frameBytes: number): Promise<void> {
     this.#bytes += frameBytes
     if (this.#bytes < BYTES_PER_WAIT) return
     this.#bytes = 0
     await this.#idleTurns.wait()
     const disk = this.#disk
     if (disk === undefined) return
-    for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;) await pause(DISK_CHECK_MS, undefined, { ref: false })
+    for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;)
+      await pause(DISK_CHECK_MS, undefined, { ref: false })
   }
 
   /** Passes frames on at this pace. It does not wait while `isUrgent` returns true. */
-  async * pass (frames: AsyncIterable<Uint8Array>, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
+  async *pass(
+    frames: AsyncIterable<Uint8Array>,
+    isUrgent = (): boolean => false
+  ): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const frame of frames) {
       yield frame
       if (!isUrgent()) await this.#after(frame.length)

@@ -38,7 +38,12 @@ export class InboundSnapshots {
   readonly #snapshots = new Map<number, InboundSnapshot>()
   #lastNumber = 0
 
-  constructor (limits: TransportLimits, counters: Counters, pace: SnapshotPace, deliver: (input: TransportInput) => void) {
+  constructor(
+    limits: TransportLimits,
+    counters: Counters,
+    pace: SnapshotPace,
+    deliver: (input: TransportInput) => void
+  ) {
     this.#limits = limits
     this.#counters = counters
     this.#pace = pace
@@ -46,7 +51,7 @@ export class InboundSnapshots {
   }
 
   /** @param isTrusted whether this node trusts the peer. If not, the stream is refused, and none of its data is buffered. */
-  accept (stream: Stream, peer: PeerId, isTrusted: boolean): void {
+  accept(stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
     if (!isTrusted) {
       refuse(stream, 'the sender is not accepted here')
@@ -64,12 +69,16 @@ export class InboundSnapshots {
       stream,
       source,
       frames: this.#pace.pass(pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX))),
-      watchdog: new Watchdog(snapshotStallMs, () => { this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`) }),
+      watchdog: new Watchdog(snapshotStallMs, () => {
+        this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`)
+      }),
       wanted: 0,
       pumping: false
     }
     this.#snapshots.set(number, snapshot)
-    stream.addEventListener('message', () => { snapshot.watchdog.touch() })
+    stream.addEventListener('message', () => {
+      snapshot.watchdog.touch()
+    })
     stream.addEventListener('close', (event) => {
       this.#fail(snapshot, event.error?.message ?? 'the connection closed before the end')
     })
@@ -80,7 +89,7 @@ export class InboundSnapshots {
    * Requests one frame, which is delivered as a `snapshot-frame` input. If no frames are left, `snapshot-closed` is delivered instead, without an
    * error.
    */
-  next (number: number): void {
+  next(number: number): void {
     const snapshot = this.#snapshots.get(number)
     if (snapshot === undefined) return
     snapshot.watchdog.touch()
@@ -89,7 +98,7 @@ export class InboundSnapshots {
   }
 
   /** Confirms to the sender that everything was received and stored, or sends it the error. Nothing is delivered afterwards. */
-  close (number: number, error: string | undefined): void {
+  close(number: number, error: string | undefined): void {
     const snapshot = this.#snapshots.get(number)
     if (snapshot === undefined) return
     this.#forget(snapshot)
@@ -100,26 +109,32 @@ export class InboundSnapshots {
       return
     }
     this.#counters.snapshotsReceived++
-    const timer = setTimeout(() => { stream.abort(new Error('the sender did not close the stream')) }, CLOSE_GRACE_MS)
+    const timer = setTimeout(() => {
+      stream.abort(new Error('the sender did not close the stream'))
+    }, CLOSE_GRACE_MS)
     timer.unref()
-    stream.addEventListener('close', () => { clearTimeout(timer) })
+    stream.addEventListener('close', () => {
+      clearTimeout(timer)
+    })
     try {
       stream.send(Uint8Array.of(ANSWER_OK))
-      stream.close({ signal: AbortSignal.timeout(CLOSE_GRACE_MS) }).catch((cause: unknown) => { stream.abort(toError(cause)) })
+      stream.close({ signal: AbortSignal.timeout(CLOSE_GRACE_MS) }).catch((cause: unknown) => {
+        stream.abort(toError(cause))
+      })
     } catch (cause) {
       stream.abort(toError(cause)) // the sender has disconnected, and gets no confirmation
     }
   }
 
   /** Aborts all streams without delivering inputs. */
-  stop (): void {
+  stop(): void {
     for (const snapshot of this.#snapshots.values()) {
       this.#forget(snapshot)
       snapshot.stream.abort(new Error('this node is stopping'))
     }
   }
 
-  async #pump (snapshot: InboundSnapshot): Promise<void> {
+  async #pump(snapshot: InboundSnapshot): Promise<void> {
     snapshot.pumping = true
     const { number, frames } = snapshot
     try {
@@ -137,7 +152,7 @@ export class InboundSnapshots {
     }
   }
 
-  #fail (snapshot: InboundSnapshot, reason: string): void {
+  #fail(snapshot: InboundSnapshot, reason: string): void {
     if (!this.#snapshots.has(snapshot.number)) return
     this.#forget(snapshot)
     this.#counters.snapshotsFailed++
@@ -145,7 +160,7 @@ export class InboundSnapshots {
     this.#deliver({ kind: 'snapshot-closed', stream: snapshot.number, error: reason })
   }
 
-  #forget (snapshot: InboundSnapshot): void {
+  #forget(snapshot: InboundSnapshot): void {
     this.#snapshots.delete(snapshot.number)
     snapshot.watchdog.stop()
     snapshot.source.detach()
@@ -153,7 +168,7 @@ export class InboundSnapshots {
 }
 
 /** Sends the reason, then resets the stream. The reason arrives before the reset, unless the connection is congested. */
-function refuse (stream: Stream, reason: string): void {
+function refuse(stream: Stream, reason: string): void {
   try {
     const text = Buffer.from(reason).subarray(0, REASON_BYTES_MAX)
     stream.send(Buffer.concat([Buffer.of(ANSWER_FAILED), text]))

@@ -22,11 +22,24 @@ export const REASON_BYTES_MAX = 512
  * Sends frames over a fresh stream with back-pressure and resolves once the receiver has confirmed the end.
  * @throws {Error} if either side gave up, with the receiver's reason if it gave one; the stream is then reset, and `frames` is closed
  */
-export async function sendSnapshot (stream: Stream, frames: AsyncIterable<Uint8Array>, writeScheduler: WriteScheduler, stallMs: number): Promise<void> {
+export async function sendSnapshot(
+  stream: Stream,
+  frames: AsyncIterable<Uint8Array>,
+  writeScheduler: WriteScheduler,
+  stallMs: number
+): Promise<void> {
   const answer = new Answer(stream)
-  const watchdog = new Watchdog(stallMs, () => { stream.abort(new Error(`no progress for ${stallMs} ms`)) })
+  const watchdog = new Watchdog(stallMs, () => {
+    stream.abort(new Error(`no progress for ${stallMs} ms`))
+  })
   try {
-    const sent = pipe(frames, lengthPrefixed(() => { watchdog.touch() }), toSink(stream, writeScheduler, stallMs))
+    const sent = pipe(
+      frames,
+      lengthPrefixed(() => {
+        watchdog.touch()
+      }),
+      toSink(stream, writeScheduler, stallMs)
+    )
     // an answer before the last frame is a refusal; its reason says more than the error from the stream reset that follows
     await Promise.race([sent, answer.failure])
     watchdog.touch()
@@ -41,12 +54,16 @@ export async function sendSnapshot (stream: Stream, frames: AsyncIterable<Uint8A
 }
 
 /** An it-pipe transform: prefixes each frame with its length, and cuts the result into pieces that each fit in one send. */
-function lengthPrefixed (onProgress: () => void): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {
-  return async function * (source) {
+function lengthPrefixed(
+  onProgress: () => void
+): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {
+  return async function* (source) {
     const queue = new FrameQueue()
     for await (const frame of source) {
       if (frame.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
-        throw new Error(`a snapshot frame of ${frame.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`)
+        throw new Error(
+          `a snapshot frame of ${frame.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`
+        )
       }
       onProgress()
       queue.push(frame)
@@ -67,7 +84,7 @@ class Answer {
   /** The receiver's reason, if it gave one. */
   reason: Error | undefined
 
-  constructor (stream: Stream) {
+  constructor(stream: Stream) {
     let bytes = Buffer.alloc(0)
     this.received = new Promise((resolve, reject) => {
       stream.addEventListener('message', (event) => {
@@ -76,10 +93,16 @@ class Answer {
         if (bytes[0] === ANSWER_OK) resolve()
         else this.reason = new Error(`the receiver gave up: ${bytes.subarray(1).toString()}`)
       })
-      stream.addEventListener('remoteCloseWrite', () => { reject(this.reason ?? new Error('the receiver closed the stream without confirming the end')) })
-      stream.addEventListener('close', (event) => { reject(this.reason ?? event.error ?? new Error('the connection closed before the receiver confirmed the end')) })
+      stream.addEventListener('remoteCloseWrite', () => {
+        reject(this.reason ?? new Error('the receiver closed the stream without confirming the end'))
+      })
+      stream.addEventListener('close', (event) => {
+        reject(this.reason ?? event.error ?? new Error('the connection closed before the receiver confirmed the end'))
+      })
     })
-    this.failure = new Promise((_resolve, reject) => { this.received.catch(reject) })
+    this.failure = new Promise((_resolve, reject) => {
+      this.received.catch(reject)
+    })
     this.failure.catch(() => {}) // the error is handled through `received`
   }
 }

@@ -7,7 +7,11 @@ import type { WriteScheduler, Writer } from './write-scheduler.js'
  * An it-pipe sink that writes each piece of a snapshot to `stream` when `writeScheduler` allows it. After the last piece, it closes the stream for
  * writing. An error resets the stream.
  */
-export function toSink (stream: Stream, writeScheduler: WriteScheduler, closeTimeoutMs: number): (source: AsyncIterable<Uint8Array>) => Promise<void> {
+export function toSink(
+  stream: Stream,
+  writeScheduler: WriteScheduler,
+  closeTimeoutMs: number
+): (source: AsyncIterable<Uint8Array>) => Promise<void> {
   return async (source) => {
     const writer = new PieceWriter(stream, writeScheduler)
     writeScheduler.add(writer, 'bulk')
@@ -30,19 +34,25 @@ export function toSink (stream: Stream, writeScheduler: WriteScheduler, closeTim
 class PieceWriter implements Writer {
   readonly #stream: Stream
   readonly #writeScheduler: WriteScheduler
-  #waiting: { readonly piece: Uint8Array, readonly resolve: () => void, readonly reject: (error: Error) => void } | undefined
+  #waiting:
+    | { readonly piece: Uint8Array; readonly resolve: () => void; readonly reject: (error: Error) => void }
+    | undefined
 
-  constructor (stream: Stream, writeScheduler: WriteScheduler) {
+  constructor(stream: Stream, writeScheduler: WriteScheduler) {
     this.#stream = stream
     this.#writeScheduler = writeScheduler
-    const onRoom = (): void => { writeScheduler.request() }
+    const onRoom = (): void => {
+      writeScheduler.request()
+    }
     stream.addEventListener('drain', onRoom)
     stream.addEventListener('idle', onRoom)
-    stream.addEventListener('close', (event) => { this.#waiting?.reject(event.error ?? new Error('the stream closed')) })
+    stream.addEventListener('close', (event) => {
+      this.#waiting?.reject(event.error ?? new Error('the stream closed'))
+    })
   }
 
   /** Resolves once the muxer has the piece. @throws {Error} if the stream closes first */
-  async send (piece: Uint8Array): Promise<void> {
+  async send(piece: Uint8Array): Promise<void> {
     if (this.#stream.writeStatus !== 'writable') throw new Error('the stream closed')
     await new Promise<void>((resolve, reject) => {
       this.#waiting = { piece, resolve, reject }
@@ -50,7 +60,7 @@ class PieceWriter implements Writer {
     })
   }
 
-  write (): boolean {
+  write(): boolean {
     const waiting = this.#waiting
     if (waiting === undefined || isFull(this.#stream, 0)) return false
     this.#waiting = undefined

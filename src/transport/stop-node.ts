@@ -14,7 +14,7 @@ const ANSWER_CHECK_INTERVAL_MS = 100
  * Closes every connection and stops the node within `CLOSE_TIMEOUT_MS + STOP_TIMEOUT_MS`, even if peers do not respond. Connections are closed first,
  * because `node.stop()` destroys inbound sockets even if they have unsent bytes.
  */
-export async function stopLibp2p (node: Node): Promise<void> {
+export async function stopLibp2p(node: Node): Promise<void> {
   await Promise.all(node.getConnections().map(closeConnection))
   await within(STOP_TIMEOUT_MS, node.stop())
   for (const connection of node.getConnections()) connection.abort(new Error('this node is stopping'))
@@ -25,40 +25,56 @@ export async function stopLibp2p (node: Node): Promise<void> {
  * sending on it (for example the stream muxer's window updates), this node's kernel resets the connection. The peer then loses all data that it has
  * not read yet.
  */
-export async function awaitPeersRead (connections: readonly Connection[], timeoutMs: number): Promise<void> {
-  const written = connections.filter(({ streams }) => streams.some(({ direction, protocol }) => direction === 'outbound' && protocol.startsWith('/gokeydb/')))
-  await Promise.all(written.map(async (connection) => {
-    try {
-      await within(timeoutMs, roundTrip(connection, timeoutMs))
-    } catch {
-      // the connection has closed, so there is nothing to wait for
-    }
-  }))
+export async function awaitPeersRead(connections: readonly Connection[], timeoutMs: number): Promise<void> {
+  const written = connections.filter(({ streams }) =>
+    streams.some(({ direction, protocol }) => direction === 'outbound' && protocol.startsWith('/gokeydb/'))
+  )
+  await Promise.all(
+    written.map(async (connection) => {
+      try {
+        await within(timeoutMs, roundTrip(connection, timeoutMs))
+      } catch {
+        // the connection has closed, so there is nothing to wait for
+      }
+    })
+  )
 }
 
 /**
  * Whether the other end answers a ping in time. Time in which this process was blocked does not count, because an answer may already be
  * waiting to be read.
  */
-export async function answersWithin (connection: Connection, timeoutMs: number): Promise<boolean> {
+export async function answersWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
   let outcome: 'answered' | 'failed' | undefined
-  const asked = roundTrip(connection, ANSWER_MS_MAX).then(() => { outcome = connection.status === 'open' ? 'answered' : 'failed' }, () => { outcome = 'failed' })
-  for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += ANSWER_CHECK_INTERVAL_MS) await within(ANSWER_CHECK_INTERVAL_MS, asked)
+  const asked = roundTrip(connection, ANSWER_MS_MAX).then(
+    () => {
+      outcome = connection.status === 'open' ? 'answered' : 'failed'
+    },
+    () => {
+      outcome = 'failed'
+    }
+  )
+  for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += ANSWER_CHECK_INTERVAL_MS)
+    await within(ANSWER_CHECK_INTERVAL_MS, asked)
   return outcome === 'answered'
 }
 
 /** A connection's bytes are read in order, so the answer to a ping shows that all earlier bytes were read. */
-async function roundTrip (connection: Connection, timeoutMs: number): Promise<void> {
+async function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
   const stream = await connection.newStream(PING_PROTOCOL, { signal: AbortSignal.timeout(timeoutMs) })
   await new Promise<void>((resolve) => {
-    stream.addEventListener('message', () => { resolve() })
-    stream.addEventListener('close', () => { resolve() })
+    stream.addEventListener('message', () => {
+      resolve()
+    })
+    stream.addEventListener('close', () => {
+      resolve()
+    })
     stream.send(new Uint8Array(PING_BYTES))
   })
 }
 
 /** Closes a connection once its streams are flushed; resets it if that takes too long. */
-export async function closeConnection (connection: Connection): Promise<void> {
+export async function closeConnection(connection: Connection): Promise<void> {
   try {
     await within(CLOSE_TIMEOUT_MS, connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }))
   } catch {
@@ -67,9 +83,11 @@ export async function closeConnection (connection: Connection): Promise<void> {
   if (connection.status !== 'closed') connection.abort(new Error('closed by this node'))
 }
 
-async function within (timeoutMs: number, work: void | Promise<void>): Promise<void> {
+async function within(timeoutMs: number, work: void | Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<void>((resolve) => { timer = setTimeout(resolve, timeoutMs) })
+  const timeout = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, timeoutMs)
+  })
   try {
     await Promise.race([work, timeout])
   } finally {

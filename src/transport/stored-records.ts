@@ -17,7 +17,7 @@ const PEER_RECORD_SIZE_BYTES_MAX = 64 * 1024
  * connect, and keeps them for 48 hours. With this limit, the oldest DHT record is deleted when there are too many, and a record that is too large is
  * not stored.
  */
-export function limitRecords (datastore: Datastore): void {
+export function limitRecords(datastore: Datastore): void {
   /** The keys of the DHT's records, the oldest first. */
   const keys = new Map<string, Key>()
   const put = datastore.put.bind(datastore)

@@ -17,8 +17,11 @@ import { derivePrologue } from './secret.js'
  * called for the first time after the returned promise has settled.
  * @throws {TransportError} if an address is not a multiaddr, or this node cannot listen on it
  */
-export async function createTransport (options: TransportOptions, onInput: (input: TransportInput) => void): Promise<Libp2pTransport> {
-  for (const address of [...options.listen, ...options.announce ?? []]) {
+export async function createTransport(
+  options: TransportOptions,
+  onInput: (input: TransportInput) => void
+): Promise<Libp2pTransport> {
+  for (const address of [...options.listen, ...(options.announce ?? [])]) {
     if (parseMultiaddr(address) === undefined) {
       throw new TransportError('address_invalid', `${address} is not a multiaddr; write it like /ip4/0.0.0.0/tcp/9080`)
     }
@@ -31,17 +34,29 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
     privateKey: options.privateKey,
     listen: options.listen,
     announce: options.announce ?? [],
-    prologues: { own: await derivePrologue(options.secret), fallback: options.fallback && await derivePrologue(options.fallback.secret) },
+    prologues: {
+      own: await derivePrologue(options.secret),
+      fallback: options.fallback && (await derivePrologue(options.fallback.secret))
+    },
     limits,
     cable: options.cable,
-    announceFilter: (verified) => announced ? verified : listeningAt(listeners, self)
+    announceFilter: (verified) => (announced ? verified : listeningAt(listeners, self))
   })
-  node.addEventListener('transport:listening', ({ detail }) => { listeners.add(detail) })
-  node.addEventListener('transport:close', ({ detail }) => { listeners.delete(detail) })
+  node.addEventListener('transport:listening', ({ detail }) => {
+    listeners.add(detail)
+  })
+  node.addEventListener('transport:close', ({ detail }) => {
+    listeners.delete(detail)
+  })
   const transport = new NodeTransport(node, limits, options, onInput)
   await transport.start()
   for (const [peer, addresses] of options.knownPeers ?? []) transport.setAddresses(peer, addresses)
-  options.logger.info('listening for other nodes', { cluster: options.clusterName, peer: self, multiaddrs: transport.multiaddrs(), secret: options.secret !== undefined })
+  options.logger.info('listening for other nodes', {
+    cluster: options.clusterName,
+    peer: self,
+    multiaddrs: transport.multiaddrs(),
+    secret: options.secret !== undefined
+  })
   return transport
 }
 
@@ -50,4 +65,6 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
  * (libp2p's reachability check) has not verified.
  */
 const listeningAt = (listeners: ReadonlySet<Listener>, self: string): Libp2pMultiaddr[] =>
-  addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) => address.encapsulate(`/p2p/${self}`))
+  addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) =>
+    address.encapsulate(`/p2p/${self}`)
+  )

@@ -13,14 +13,17 @@ export type HandshakeOutcome = 'accepted' | 'wrong_secret' | 'unanswered'
  * Finds out for each address whether the node there has the secret or the fallback, within `dialTimeoutMs` for each of the two. Each dial expects a
  * made-up peer id, so it ends after the handshake's second message, which proves the secret. The other node thus never gets a connection.
  */
-export async function tryHandshakes (multiaddrs: readonly string[], { secret, fallback }: Pick<TransportOptions, 'secret' | 'fallback'>): Promise<HandshakeOutcome[]> {
+export async function tryHandshakes(
+  multiaddrs: readonly string[],
+  { secret, fallback }: Pick<TransportOptions, 'secret' | 'fallback'>
+): Promise<HandshakeOutcome[]> {
   const first = await tryWith(secret, multiaddrs)
   if (fallback === undefined || !first.includes('wrong_secret')) return first
   const second = await tryWith(fallback.secret, multiaddrs)
-  return first.map((outcome, at) => outcome === 'wrong_secret' ? second[at] ?? outcome : outcome)
+  return first.map((outcome, at) => (outcome === 'wrong_secret' ? (second[at] ?? outcome) : outcome))
 }
 
-async function tryWith (secret: string | undefined, multiaddrs: readonly string[]): Promise<HandshakeOutcome[]> {
+async function tryWith(secret: string | undefined, multiaddrs: readonly string[]): Promise<HandshakeOutcome[]> {
   const node = await createNode({
     privateKey: (await createIdentity()).privateKey,
     listen: [],
@@ -37,8 +40,12 @@ async function tryWith (secret: string | undefined, multiaddrs: readonly string[
   }
 }
 
-async function tryHandshake (node: Node, multiaddr: string): Promise<HandshakeOutcome> {
+async function tryHandshake(node: Node, multiaddr: string): Promise<HandshakeOutcome> {
   const address = parseMultiaddr(`${multiaddr.replace(/\/p2p\/.*/, '')}/p2p/${(await createIdentity()).peer}`)
-  const error: unknown = address && await node.dial(address, { signal: AbortSignal.timeout(transportLimits.dialTimeoutMs) }).catch((thrown: unknown) => thrown)
+  const error: unknown =
+    address &&
+    (await node
+      .dial(address, { signal: AbortSignal.timeout(transportLimits.dialTimeoutMs) })
+      .catch((thrown: unknown) => thrown))
   return isWrongSecret(error) ? 'wrong_secret' : isWrongIdentity(error) ? 'accepted' : 'unanswered'
 }

@@ -2,17 +2,17 @@
 export class Watchdog {
   readonly #timer: NodeJS.Timeout
 
-  constructor (stallMs: number, onStall: () => void) {
+  constructor(stallMs: number, onStall: () => void) {
     this.#timer = setTimeout(onStall, stallMs)
     this.#timer.unref()
   }
 
   /** Reports progress, which restarts the timer. */
-  touch (): void {
+  touch(): void {
     this.#timer.refresh()
   }
 
-  stop (): void {
+  stop(): void {
     clearTimeout(this.#timer)
   }
 }

@@ -7,12 +7,12 @@ export interface Writer {
    * Passes one piece of data to the writer's stream and returns true. Returns false if the writer has no data or the stream is full; the writer then
    * calls `WriteScheduler.request` when it can write again. Never throws.
    */
-  write (): boolean
+  write(): boolean
 }
 
 /** The priorities, highest first. Writers of one priority write everything they can before those of the next priority write anything. */
 export const PRIORITIES = ['probes', 'control', 'bulk'] as const
-export type Priority = typeof PRIORITIES[number]
+export type Priority = (typeof PRIORITIES)[number]
 
 /**
  * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams. The stream that was opened
@@ -26,11 +26,11 @@ export class WriteScheduler {
   /** Whether `run` will be called at the end of this tick. */
   #requested = false
 
-  add (writer: Writer, priority: Priority): void {
+  add(writer: Writer, priority: Priority): void {
     this.#writers[priority].push(writer)
   }
 
-  remove (writer: Writer): void {
+  remove(writer: Writer): void {
     for (const priority of PRIORITIES) {
       const index = this.#writers[priority].indexOf(writer)
       if (index !== -1) this.#writers[priority].splice(index, 1)
@@ -38,14 +38,16 @@ export class WriteScheduler {
   }
 
   /** To be called when a writer has data. Writing starts at the end of this tick, so that everything from this tick is sent together. */
-  request (): void {
+  request(): void {
     if (this.#requested) return
     this.#requested = true
-    inMicrotask(() => { this.run() })
+    inMicrotask(() => {
+      this.run()
+    })
   }
 
   /** Writes now, until the streams accept no more. */
-  run (): void {
+  run(): void {
     this.#requested = false
     for (const priority of PRIORITIES) {
       const writers = this.#writers[priority]

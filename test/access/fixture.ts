@@ -42,30 +42,72 @@ interface Options {
   readonly log?: Logger
 }
 
-export async function withGuarded ({ trusts = 'none', quota = {}, requestsMax = 10_000, ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
-  const node = options.node ?? await startGatedNode()
+export async function withGuarded(
+  { trusts = 'none', quota = {}, requestsMax = 10_000, ...options }: Options,
+  body: (guarded: Guarded) => Promise<void>
+): Promise<void> {
+  const node = options.node ?? (await startGatedNode())
   let tokens: readonly MapToken[] = []
   const audited: string[] = []
-  const log: Logger = { ...silentLogger, info: (_text, fields) => { audited.push([fields?.['who'], fields?.['act'], fields?.['outcome']].join(': ')) } }
+  const log: Logger = {
+    ...silentLogger,
+    info: (_text, fields) => {
+      audited.push([fields?.['who'], fields?.['act'], fields?.['outcome']].join(': '))
+    }
+  }
   const members = node.accessList()?.members ?? []
-  const gate = new Gate({ accessList: () => ({ members, tokens }) }, log, { ...options.gate, trusts, limits: new Limits({ quota, requestsMax }) })
+  const gate = new Gate({ accessList: () => ({ members, tokens }) }, log, {
+    ...options.gate,
+    trusts,
+    limits: new Limits({ quota, requestsMax })
+  })
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, options.log ?? silentLogger, gate)
-  const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, options.log ?? silentLogger, options.middleware, redis, gate)
+  const http = createHttpServer(
+    node.api,
+    { ...httpOptionsDefault, ...options.http },
+    options.log ?? silentLogger,
+    options.middleware,
+    redis,
+    gate
+  )
   const { port } = await http.listen('127.0.0.1', 0)
   const clients: RespClient[] = []
   try {
     await body({
-      node, redis, port, audited, limits: gate.limits,
+      node,
+      redis,
+      port,
+      audited,
+      limits: gate.limits,
       grant: (name, rights) => {
         const { secret, hash } = newSecret()
-        tokens = [...tokens, { name, hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: [], write: [], databases: [], ...rights }]
+        tokens = [
+          ...tokens,
+          {
+            name,
+            hash,
+            createdAtMs: 0,
+            expiresAtMs: undefined,
+            isAdmin: false,
+            read: [],
+            write: [],
+            databases: [],
+            ...rights
+          }
+        ]
         return secret
       },
-      revoke: (name) => { tokens = tokens.filter((token) => token.name !== name) },
+      revoke: (name) => {
+        tokens = tokens.filter((token) => token.name !== name)
+      },
       connect: () => clients[clients.push(new RespClient(port)) - 1] as RespClient,
       send: async (request, token, text, headers = {}) => {
         const [method = '', path] = request.split(' ')
-        const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, body: text ?? null, headers: { ...headers, ...token === undefined ? {} : { authorization: `Bearer ${token}` } } })
+        const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+          method,
+          body: text ?? null,
+          headers: { ...headers, ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) }
+        })
         return `${response.status} ${await response.text()}`
       }
     })

@@ -16,14 +16,22 @@ const JSON_TYPE = 'Content-Type: application/json'
 const MULTIPART = 'Content-Type: multipart/form-data; boundary="B"; charset=utf-8'
 
 /** Adds the headers that every request needs, unless the sample has its own. */
-export function http (status: number, request: string, headers: readonly string[] = [], body: string | object = ''): HttpSample {
+export function http(
+  status: number,
+  request: string,
+  headers: readonly string[] = [],
+  body: string | object = ''
+): HttpSample {
   const [method = '', target = ''] = request.split(' ')
-  const usual = ['Host: localhost:80', 'Authorization: Bearer $admin'].filter((header) => !headers.some((own) => own.startsWith(header.slice(0, 5))))
+  const usual = ['Host: localhost:80', 'Authorization: Bearer $admin'].filter(
+    (header) => !headers.some((own) => own.startsWith(header.slice(0, 5)))
+  )
   if (typeof body === 'string') return { status, method, target, headers: [...usual, ...headers], body }
   return { status, method, target, headers: [...usual, ...headers, JSON_TYPE], body: JSON.stringify(body) }
 }
 
-const multipart = (...parts: string[]): string => `${parts.map((part) => `--B\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--B--\r\n`
+const multipart = (...parts: string[]): string =>
+  `${parts.map((part) => `--B\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--B--\r\n`
 
 /** The values that only the node can make: the request that asks for each, and where the answer has it. */
 export const ISSUED: Readonly<Record<string, readonly [HttpSample, RegExp]>> = {
@@ -35,30 +43,80 @@ export const ISSUED: Readonly<Record<string, readonly [HttpSample, RegExp]>> = {
 }
 
 /** Comes before each sample, so that it finds the keys that it expects. */
-export const PREPARATION = 'FLUSHALL; MSET s3232 1 k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000; SELECT 1; MSET k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000'
+export const PREPARATION =
+  'FLUSHALL; MSET s3232 1 k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000; SELECT 1; MSET k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000'
 
 const operations = [
-  { op: 'get', key: 'k' }, { op: 'set', key: '/w==', keyEncoding: 'base64', value: 'AP8=', encoding: 'base64', ttl: 60 },
-  { op: 'add', key: 'n', by: '-2', ttl: 9 }, { op: 'add', key: 'n', by: 3 }, { op: 'set', key: 'e', value: 'v', ttl: 'keep' },
-  { op: 'expire', key: 'k', expiresAt: 4_000_000_000_000 }, { op: 'persist', key: 'k' }, { op: 'delete', key: 'k' }
+  { op: 'get', key: 'k' },
+  { op: 'set', key: '/w==', keyEncoding: 'base64', value: 'AP8=', encoding: 'base64', ttl: 60 },
+  { op: 'add', key: 'n', by: '-2', ttl: 9 },
+  { op: 'add', key: 'n', by: 3 },
+  { op: 'set', key: 'e', value: 'v', ttl: 'keep' },
+  { op: 'expire', key: 'k', expiresAt: 4_000_000_000_000 },
+  { op: 'persist', key: 'k' },
+  { op: 'delete', key: 'k' }
 ]
-const checks = [{ key: 'k', present: true }, { key: 'x', absent: true }, { key: 'n', value: '7' }, { key: 'x', revision: 0 }]
+const checks = [
+  { key: 'k', present: true },
+  { key: 'x', absent: true },
+  { key: 'n', value: '7' },
+  { key: 'x', revision: 0 }
+]
 
 /** The test adds `HEAD` for each `GET` that has one. Changes of the cluster come last, because their mutants leave it in any state. */
 export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /set', [FORM], 'key=k&value=a+b%FF'),
-  http(200, 'POST /set?timeout=900&ttl=60', [`${FORM}; charset=ISO-8859-1`, 'If-Match: "$revision"', 'X-Timing: 1'], 'key=k&value=v'),
-  http(200, 'POST /set', ['Authorization: Bearer $limited', 'Content-Encoding: identity'], { key: 'k', value: 'v', ttl: 0.5 }),
-  http(200, 'POST /set', ['Idempotency-Key: $unique'], { key: '/w==', keyEncoding: 'base64', value: 'AP8=', encoding: 'base64' }),
-  http(200, 'POST /set', [MULTIPART], multipart('name="key"\r\n\r\nk', 'name="value"; filename="a.txt"\r\nContent-Type: image/png\r\n\r\n\xff\0')),
-  http(200, 'POST /set', [MULTIPART], multipart('name=key\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\nk',
-    'name=ttl\r\n\r\n60', 'name=value; filename*=UTF-8\'\'a%20b.txt\r\n\r\nv')),
+  http(
+    200,
+    'POST /set?timeout=900&ttl=60',
+    [`${FORM}; charset=ISO-8859-1`, 'If-Match: "$revision"', 'X-Timing: 1'],
+    'key=k&value=v'
+  ),
+  http(200, 'POST /set', ['Authorization: Bearer $limited', 'Content-Encoding: identity'], {
+    key: 'k',
+    value: 'v',
+    ttl: 0.5
+  }),
+  http(200, 'POST /set', ['Idempotency-Key: $unique'], {
+    key: '/w==',
+    keyEncoding: 'base64',
+    value: 'AP8=',
+    encoding: 'base64'
+  }),
+  http(
+    200,
+    'POST /set',
+    [MULTIPART],
+    multipart('name="key"\r\n\r\nk', 'name="value"; filename="a.txt"\r\nContent-Type: image/png\r\n\r\n\xff\0')
+  ),
+  http(
+    200,
+    'POST /set',
+    [MULTIPART],
+    multipart(
+      'name=key\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\nk',
+      'name=ttl\r\n\r\n60',
+      "name=value; filename*=UTF-8''a%20b.txt\r\n\r\nv"
+    )
+  ),
   http(200, 'GET /get?key=k', ['Authorization: Bearer $proof', 'Connection: keep-alive']),
-  http(200, 'GET /get?key=k&timeout=900&consistency=local', ['Accept: application/json;q=0.9, */*;q=0.1', 'X-Forwarded-For: 10.0.0.1', 'Upgrade: h2c']),
-  http(200, 'GET http://localhost/get?key=k', [`Origin: ${ORIGIN}`, 'Sec-Fetch-Site: cross-site', 'Sec-Fetch-Mode: cors']),
+  http(200, 'GET /get?key=k&timeout=900&consistency=local', [
+    'Accept: application/json;q=0.9, */*;q=0.1',
+    'X-Forwarded-For: 10.0.0.1',
+    'Upgrade: h2c'
+  ]),
+  http(200, 'GET http://localhost/get?key=k', [
+    `Origin: ${ORIGIN}`,
+    'Sec-Fetch-Site: cross-site',
+    'Sec-Fetch-Mode: cors'
+  ]),
   http(200, 'GET /get?key=k', ['Host: [::1]:80', 'Accept-Language: en', `Referer: ${ORIGIN}/page`]),
-  http(204, 'OPTIONS /set', [`Origin: ${ORIGIN}`, 'Access-Control-Request-Method: POST', 'Access-Control-Request-Headers: if-match',
-    'Access-Control-Request-Private-Network: true']),
+  http(204, 'OPTIONS /set', [
+    `Origin: ${ORIGIN}`,
+    'Access-Control-Request-Method: POST',
+    'Access-Control-Request-Headers: if-match',
+    'Access-Control-Request-Private-Network: true'
+  ]),
   http(204, 'OPTIONS *'),
   http(200, 'POST /delete?timeout=900', [FORM], 'key=k'),
   http(200, 'POST /delete', [], { key: 'aw==', keyEncoding: 'base64' }),
@@ -74,11 +132,16 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'DELETE /v1/kv?db=all&all=true&timeout=900'),
   http(200, 'GET /v1/kv?limit=1&cursor=$cursor'),
   http(200, 'GET /v1/kv?limit=1&db=1&order=any&cursor=$anyCursor'),
-  http(200, 'GET /v1/kv?prefix=k&from=a&to=z&reverse=true&values=false&consistency=local', ['Authorization: Bearer $limited']),
+  http(200, 'GET /v1/kv?prefix=k&from=a&to=z&reverse=true&values=false&consistency=local', [
+    'Authorization: Bearer $limited'
+  ]),
   http(200, 'GET /v1/kv?after=a&through=z&db=1&limit=2', ['Accept: application/x-ndjson']),
   http(200, 'POST /v1/batch?timeout=900', ['Idempotency-Key: $unique'], { db: 1, checks, operations }),
   http(200, 'POST /v1/batch', [], { atomic: false, operations }),
-  http(200, 'POST /v1/batch', [], { checks: [{ key: 'k', revision: '$revision', expiresAt: null }], operations: [{ op: 'get', key: '{k}b' }] }),
+  http(200, 'POST /v1/batch', [], {
+    checks: [{ key: 'k', revision: '$revision', expiresAt: null }],
+    operations: [{ op: 'get', key: '{k}b' }]
+  }),
   http(200, 'GET /v1/watch?since=$position&previous=true'),
   http(200, 'GET /v1/watch?key=k&prefix=n&latest=1', ['Last-Event-ID: $position']),
   http(200, 'GET /v1/watch?key=k&since=$revision', ['Authorization: Bearer $limited']),
@@ -90,14 +153,37 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /v1/snapshots?bucket=512'),
   http(200, 'GET /', ['Accept: text/html', 'Sec-Fetch-Site: none', 'Sec-Fetch-Mode: navigate']),
   http(200, 'GET /page.js', ['Accept-Encoding: gzip;q=0.5, br', 'If-None-Match: W/"old"']),
-  ...['/', '/page.css', '/status', '/metrics', '/openapi.json', '/livez', '/readyz?verbose&caught-up'].map((target) => http(200, `GET ${target}`)),
-  ...['health', 'overview', 'activity', 'members?verbose', 'partitions', 'rights', 'tokens', 'invites', 'lab', 'lab/scenario', 'cluster/config?timeout=900',
-    'cluster/plan?partitions=8', 'cluster/map', 'cluster/map?after=0&timeout=9'].map((target) => http(200, `GET /v1/${target}`)),
+  ...['/', '/page.css', '/status', '/metrics', '/openapi.json', '/livez', '/readyz?verbose&caught-up'].map((target) =>
+    http(200, `GET ${target}`)
+  ),
+  ...[
+    'health',
+    'overview',
+    'activity',
+    'members?verbose',
+    'partitions',
+    'rights',
+    'tokens',
+    'invites',
+    'lab',
+    'lab/scenario',
+    'cluster/config?timeout=900',
+    'cluster/plan?partitions=8',
+    'cluster/map',
+    'cluster/map?after=0&timeout=9'
+  ].map((target) => http(200, `GET /v1/${target}`)),
   http(200, 'GET /v1/overview', ['Accept: text/event-stream']),
   http(200, 'POST /v1/lab/faults?kind=cut&node=a&seconds=1.5'),
   http(200, 'POST /v1/lab/repair', [], { node: 'a' }),
   ...['DELETE /v1/lab/faults', 'POST /v1/lab/check', 'DELETE /v1/lab/check'].map((request) => http(200, request)),
-  http(201, 'POST /v1/tokens?timeout=900', [], { name: 'web', read: ['a*', 'b'], write: ['*'], db: [0, 1], ttl: 60, admin: false }),
+  http(201, 'POST /v1/tokens?timeout=900', [], {
+    name: 'web',
+    read: ['a*', 'b'],
+    write: ['*'],
+    db: [0, 1],
+    ttl: 60,
+    admin: false
+  }),
   http(200, 'DELETE /v1/tokens?name=web'),
   http(201, 'POST /v1/invites', [], { ttl: 60, timeout: 900 }),
   http(200, 'DELETE /v1/invites?required=false'),
@@ -111,19 +197,82 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
 
 /** Commands are divided by `; `. None gets an error, except for those in `REFUSED`. */
 export const REDIS_SAMPLES: readonly string[] = [
-  'SET k v', 'SET k v XX GET EX 60', 'SET x v NX PXAT 4000000000000', 'SET e v IFEQ 1 KEEPTTL', 'SETNX x v', 'SETEX k 60 v', 'PSETEX k 900 v', 'GETSET k v',
-  'MSET k 1 n 2', 'MSETNX {t}x 1 {t}y 2', 'GET k; GET n; GET x', 'MGET k n x', 'GETDEL k', 'GETEX k EXAT 4000000000; GETEX k PERSIST', 'DELIFEQ k 1',
-  'STRLEN k', 'GETRANGE k 0 -1', 'SUBSTR k 0 1', 'SETRANGE k 2 v', 'APPEND k v', 'INCR n', 'DECR n', 'INCRBY n 2', 'DECRBY n 2', 'INCRBYFLOAT n 1.5e1',
-  'EXISTS k x', 'TOUCH k x', 'DEL k x', 'UNLINK k x', 'TYPE k', 'RENAME {t}a {t}b', 'RENAMENX {t}a {t}x', 'COPY {t}a {t}b REPLACE', 'MEMORY USAGE k',
-  'EXPIRE k 60 NX', 'PEXPIRE e 900 XX LT', 'EXPIREAT e 4000000000 GT', 'PEXPIREAT k 4000000000000', 'TTL e', 'PTTL e', 'EXPIRETIME e', 'PEXPIRETIME e',
-  'PERSIST e', 'SCAN 0 MATCH [a-z]* COUNT 1 TYPE string', 'SCAN 2147483649', 'KEYS \\k*[^a]?', 'RANDOMKEY', 'DBSIZE', 'FLUSHDB ASYNC', 'FLUSHALL SYNC',
-  'WATCH {t}a {t}b; MULTI; SET {t}a 1; INCR {t}a; EXEC', 'MULTI; GET k; DISCARD', 'WATCH k; UNWATCH',
-  `EVALSHA ${SUMS.countHit} 1 n 900; EVALSHA ${SUMS.readHits} 1 n`, `EVALSHA ${SUMS.consumePoints} 1 n 2 60`,
-  `EVALSHA ${SUMS.lock} 2 {t}x {t}y v 900; EVALSHA ${SUMS.extend} 1 {t}x v 900; EVALSHA ${SUMS.release} 2 {t}x {t}y v`, `EVALSHA ${SUMS.lockIn} 1 x 1 v 900`,
-  'EVAL return 1 k', 'SCRIPT LOAD return', `SCRIPT EXISTS ${SUMS.lock}; SCRIPT FLUSH SYNC`, 'FUNCTION FLUSH; FUNCTION LIST',
-  'HELLO 3 AUTH limited $limited SETNAME me; GET k', 'AUTH default $proof; GET k', 'PING; PING a', 'ECHO a', 'QUIT', 'RESET', 'SELECT 1; GET k',
-  'CLIENT SETNAME me; CLIENT SETINFO LIB-NAME js; CLIENT GETNAME; CLIENT ID; CLIENT INFO; CLIENT LIST', 'INFO; INFO keyspace server', 'CONFIG GET max* save',
-  'TIME', 'SLOWLOG GET 1; SLOWLOG LEN; SLOWLOG RESET', 'LATENCY LATEST', 'MODULE LIST', 'COMMAND COUNT; COMMAND LIST; COMMAND INFO get; COMMAND DOCS set'
+  'SET k v',
+  'SET k v XX GET EX 60',
+  'SET x v NX PXAT 4000000000000',
+  'SET e v IFEQ 1 KEEPTTL',
+  'SETNX x v',
+  'SETEX k 60 v',
+  'PSETEX k 900 v',
+  'GETSET k v',
+  'MSET k 1 n 2',
+  'MSETNX {t}x 1 {t}y 2',
+  'GET k; GET n; GET x',
+  'MGET k n x',
+  'GETDEL k',
+  'GETEX k EXAT 4000000000; GETEX k PERSIST',
+  'DELIFEQ k 1',
+  'STRLEN k',
+  'GETRANGE k 0 -1',
+  'SUBSTR k 0 1',
+  'SETRANGE k 2 v',
+  'APPEND k v',
+  'INCR n',
+  'DECR n',
+  'INCRBY n 2',
+  'DECRBY n 2',
+  'INCRBYFLOAT n 1.5e1',
+  'EXISTS k x',
+  'TOUCH k x',
+  'DEL k x',
+  'UNLINK k x',
+  'TYPE k',
+  'RENAME {t}a {t}b',
+  'RENAMENX {t}a {t}x',
+  'COPY {t}a {t}b REPLACE',
+  'MEMORY USAGE k',
+  'EXPIRE k 60 NX',
+  'PEXPIRE e 900 XX LT',
+  'EXPIREAT e 4000000000 GT',
+  'PEXPIREAT k 4000000000000',
+  'TTL e',
+  'PTTL e',
+  'EXPIRETIME e',
+  'PEXPIRETIME e',
+  'PERSIST e',
+  'SCAN 0 MATCH [a-z]* COUNT 1 TYPE string',
+  'SCAN 2147483649',
+  'KEYS \\k*[^a]?',
+  'RANDOMKEY',
+  'DBSIZE',
+  'FLUSHDB ASYNC',
+  'FLUSHALL SYNC',
+  'WATCH {t}a {t}b; MULTI; SET {t}a 1; INCR {t}a; EXEC',
+  'MULTI; GET k; DISCARD',
+  'WATCH k; UNWATCH',
+  `EVALSHA ${SUMS.countHit} 1 n 900; EVALSHA ${SUMS.readHits} 1 n`,
+  `EVALSHA ${SUMS.consumePoints} 1 n 2 60`,
+  `EVALSHA ${SUMS.lock} 2 {t}x {t}y v 900; EVALSHA ${SUMS.extend} 1 {t}x v 900; EVALSHA ${SUMS.release} 2 {t}x {t}y v`,
+  `EVALSHA ${SUMS.lockIn} 1 x 1 v 900`,
+  'EVAL return 1 k',
+  'SCRIPT LOAD return',
+  `SCRIPT EXISTS ${SUMS.lock}; SCRIPT FLUSH SYNC`,
+  'FUNCTION FLUSH; FUNCTION LIST',
+  'HELLO 3 AUTH limited $limited SETNAME me; GET k',
+  'AUTH default $proof; GET k',
+  'PING; PING a',
+  'ECHO a',
+  'QUIT',
+  'RESET',
+  'SELECT 1; GET k',
+  'CLIENT SETNAME me; CLIENT SETINFO LIB-NAME js; CLIENT GETNAME; CLIENT ID; CLIENT INFO; CLIENT LIST',
+  'INFO; INFO keyspace server',
+  'CONFIG GET max* save',
+  'TIME',
+  'SLOWLOG GET 1; SLOWLOG LEN; SLOWLOG RESET',
+  'LATENCY LATEST',
+  'MODULE LIST',
+  'COMMAND COUNT; COMMAND LIST; COMMAND INFO get; COMMAND DOCS set'
 ]
 
 /** Only the sums of the known scripts are in this repository, not their texts. */

@@ -5,10 +5,16 @@ import { AccessLog } from '../../src/http/middleware/access-log.js'
 import { expect, suite } from '../harness.js'
 import { withGuarded } from './fixture.js'
 
-const times = (count: number, text: (at: number) => string): string[] => Array.from({ length: count }, (_, at) => text(at))
+const times = (count: number, text: (at: number) => string): string[] =>
+  Array.from({ length: count }, (_, at) => text(at))
 
-function recording (lines: string[]): Logger {
-  return { ...silentLogger, info: (message, fields) => { lines.push([message, fields?.['who'], fields?.['times']].join(' ').trim()) } }
+function recording(lines: string[]): Logger {
+  return {
+    ...silentLogger,
+    info: (message, fields) => {
+      lines.push([message, fields?.['who'], fields?.['times']].join(' ').trim())
+    }
+  }
 }
 
 suite('lines that clients cause', ({ test }) => {
@@ -22,15 +28,19 @@ suite('lines that clients cause', ({ test }) => {
     expect.equal(lines, [...times(10, () => 'again'), 'again  990', ...times(10, () => 'again')])
   })
 
-  test('a reader\'s refused acts are summed up in both protocols, and hide no act of an administrator', () => withGuarded({}, async ({ grant, connect, send, audited }) => {
-    const [reader, root] = [grant('reader', { read: ['a'] }), grant('root', { isAdmin: true })]
-    const flushes = times(50, (at) => `SELECT ${at}`).flatMap((select) => [select, 'FLUSHDB'])
-    await connect().pipeline([`AUTH ${reader}`, ...flushes])
-    for (let at = 0; at < 20; at++) await send('POST /v1/tokens', reader)
-    await connect().pipeline([`AUTH ${root}`, ...flushes, ...times(50, () => 'FLUSHALL')])
-    const acts = [...times(10, (at) => `reader: clear database ${at}: forbidden`), ...times(50, (at) => `root: clear database ${at}: done`)]
-    expect.equal(audited, [...acts, ...times(10, () => 'root: clear all databases: done')])
-  }))
+  test("a reader's refused acts are summed up in both protocols, and hide no act of an administrator", () =>
+    withGuarded({}, async ({ grant, connect, send, audited }) => {
+      const [reader, root] = [grant('reader', { read: ['a'] }), grant('root', { isAdmin: true })]
+      const flushes = times(50, (at) => `SELECT ${at}`).flatMap((select) => [select, 'FLUSHDB'])
+      await connect().pipeline([`AUTH ${reader}`, ...flushes])
+      for (let at = 0; at < 20; at++) await send('POST /v1/tokens', reader)
+      await connect().pipeline([`AUTH ${root}`, ...flushes, ...times(50, () => 'FLUSHALL')])
+      const acts = [
+        ...times(10, (at) => `reader: clear database ${at}: forbidden`),
+        ...times(50, (at) => `root: clear database ${at}: done`)
+      ]
+      expect.equal(audited, [...acts, ...times(10, () => 'root: clear all databases: done')])
+    }))
 
   test('the access log has every request that is served, but only a few of outsiders and of refusals', () => {
     const lines: string[] = []
@@ -38,20 +48,26 @@ suite('lines that clients cause', ({ test }) => {
     const options = { log, middleware: [new AccessLog(log, new QuietLog(log), 'info')], redis: { hasAccessLog: true } }
     return withGuarded(options, async ({ grant, connect, send, audited }) => {
       const web = grant('web', { read: ['a'] })
-      for (let at = 0; at < 30; at++) await Promise.all([send('GET /livez'), send('GET /get?key=b', web), send('GET /get?key=a', web)])
+      for (let at = 0; at < 30; at++)
+        await Promise.all([send('GET /livez'), send('GET /get?key=b', web), send('GET /get?key=a', web)])
       await connect().pipeline(times(30, () => 'PING'))
       await connect().pipeline([`AUTH ${web}`, ...times(30, () => 'GET b'), ...times(30, () => 'GET a')])
       const count = (all: readonly string[], part: string): number => all.filter((line) => line.includes(part)).length
       expect.equal([count(lines, 'http request (anonymous)'), count(lines, 'http request web')], [10, 10 + 30])
-      expect.equal([count(audited, 'NOAUTH'), count(audited, 'NOPERM')], [10, 10], 'the gate\'s log has the refusals')
+      expect.equal([count(audited, 'NOAUTH'), count(audited, 'NOPERM')], [10, 10], "the gate's log has the refusals")
       expect.is(count(lines, 'redis command'), 1 + 30)
     })
   })
 
-  test('the access log has only a few of the requests that a client\'s rate does not limit', () => {
+  test("the access log has only a few of the requests that a client's rate does not limit", () => {
     const lines: string[] = []
     const log = recording(lines)
-    const options = { log, middleware: [new AccessLog(log, new QuietLog(log), 'info')], redis: { hasAccessLog: true }, quota: { requestsPerSecond: 2 } }
+    const options = {
+      log,
+      middleware: [new AccessLog(log, new QuietLog(log), 'info')],
+      redis: { hasAccessLog: true },
+      quota: { requestsPerSecond: 2 }
+    }
     return withGuarded(options, async ({ grant, connect, send, audited }) => {
       const web = grant('web', { read: ['a'] })
       for (let at = 0; at < 30; at++) await send('GET /livez', web)
@@ -60,8 +76,13 @@ suite('lines that clients cause', ({ test }) => {
     })
   })
 
-  test('a refused Redis command counts against its client\'s rate', () => withGuarded({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
-    const replies = await connect().pipeline([`AUTH ${grant('reader', { read: ['a'] })}`, ...times(20, () => 'FLUSHALL'), 'GET a'])
-    expect.match(replies.at(-1) as string, /^-BUSY/)
-  }))
+  test("a refused Redis command counts against its client's rate", () =>
+    withGuarded({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
+      const replies = await connect().pipeline([
+        `AUTH ${grant('reader', { read: ['a'] })}`,
+        ...times(20, () => 'FLUSHALL'),
+        'GET a'
+      ])
+      expect.match(replies.at(-1) as string, /^-BUSY/)
+    }))
 })

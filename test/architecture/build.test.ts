@@ -5,10 +5,13 @@ import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
 const root = temporaryDirectory()
-const write = (path: string, text: string): void => { writeFileSync(join(root, path), text) }
-const program = (word: string): string => `export const run = (): void => { console.log('${word}', import.meta.url.split('/').at(-2)) }`
+const write = (path: string, text: string): void => {
+  writeFileSync(join(root, path), text)
+}
+const program = (word: string): string =>
+  `export const run = (): void => { console.log('${word}', import.meta.url.split('/').at(-2)) }`
 
-function node (...args: string[]): string {
+function node(...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' })
   return `${status === 0 ? '' : 'failed: '}${stdout}${stderr}`.trim()
 }
@@ -16,7 +19,8 @@ function node (...args: string[]): string {
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
     for (const folder of ['src/page', 'protocols', 'sim', 'test']) mkdirSync(join(root, folder), { recursive: true })
-    for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts']) copyFileSync(file, join(root, file))
+    for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
+      copyFileSync(file, join(root, file))
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
     for (const file of ['src/page/main.tsx', 'src/page/index.html', 'test/a.ts']) write(file, '')
     write('src/program.ts', program('first'))
@@ -28,12 +32,18 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('makes a command that runs from the bundle, unless source maps are wanted', () => {
-    expect.equal([node('dist/src/main.js'), node('--enable-source-maps', 'dist/src/main.js')], ['first bundle', 'first src'])
+    expect.equal(
+      [node('dist/src/main.js'), node('--enable-source-maps', 'dist/src/main.js')],
+      ['first bundle', 'first src']
+    )
   })
 
   test('compiles only what has changed, and leaves no outdated bundle', () => {
     write('src/program.ts', program('second'))
-    expect.equal([node('build.js', '--no-bundle'), node('dist/src/main.js')], ['compiling src/program.ts', 'second src'])
+    expect.equal(
+      [node('build.js', '--no-bundle'), node('dist/src/main.js')],
+      ['compiling src/program.ts', 'second src']
+    )
   })
 
   test('removes what a deleted source has left', () => {

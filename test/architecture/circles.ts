@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 
 /** The file that a relative import in `path` refers to. */
-export function targetOf (path: string, specifier: string, files: ReadonlyMap<string, string>): string {
+export function targetOf(path: string, specifier: string, files: ReadonlyMap<string, string>): string {
   const target = posix.join(posix.dirname(path), specifier.replace(/\.js$/, '.ts'))
   return files.has(`${target}x`) ? `${target}x` : target
 }
@@ -12,7 +12,7 @@ export function targetOf (path: string, specifier: string, files: ReadonlyMap<st
  * @param imports for each file, the files that it imports, including type-only imports
  * @returns for each remaining file, the remaining files that it imports
  */
-export function findCircles (imports: ReadonlyMap<string, readonly string[]>): Map<string, readonly string[]> {
+export function findCircles(imports: ReadonlyMap<string, readonly string[]>): Map<string, readonly string[]> {
   let left = new Map(imports)
   for (;;) {
     const imported = new Set([...left.values()].flat())

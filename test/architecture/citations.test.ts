@@ -13,20 +13,31 @@ suite('documents that comments and other documents cite', ({ test }) => {
   })
 
   test('include the glossary, which names only existing files', () => {
-    const files = [...(texts.get('docs/glossary.md') ?? '').matchAll(/`([\w./-]+\/[\w.-]+)` \|$/gm)].map(([, file = '']) => file)
+    const files = [...(texts.get('docs/glossary.md') ?? '').matchAll(/`([\w./-]+\/[\w.-]+)` \|$/gm)].map(
+      ([, file = '']) => file
+    )
     expect.ok(files.length > 30, `only ${files.length} files were found`)
-    expect.equal(files.filter((file) => !texts.has(file)), [])
+    expect.equal(
+      files.filter((file) => !texts.has(file)),
+      []
+    )
   })
 
   test('are reported if they are missing', () => {
     const planted = new Map([
       ['README.md', '# All of it\n'],
       ['src/room/DESIGN.md', '# Room\n\n## One `turn`\n\n- **Leases.** They end.\n'],
-      ['src/room/good.ts', '// DESIGN.md, "One turn", "Leases"; `src/room/DESIGN.md`, "Room"; README.md; https://example.org/other.md'],
+      [
+        'src/room/good.ts',
+        '// DESIGN.md, "One turn", "Leases"; `src/room/DESIGN.md`, "Room"; README.md; https://example.org/other.md'
+      ],
       ['src/room/gone.ts', '/** Why: section 3 of PLAN.md. */'],
       ['src/room/renamed.ts', '/**\n * Why (`DESIGN.md`, "Two\n * turns").\n */']
     ])
-    expect.equal(wrongCitations(planted), ['src/room/gone.ts: PLAN.md is not there', 'src/room/renamed.ts: DESIGN.md has no heading "Two turns"'])
+    expect.equal(wrongCitations(planted), [
+      'src/room/gone.ts: PLAN.md is not there',
+      'src/room/renamed.ts: DESIGN.md has no heading "Two turns"'
+    ])
   })
 })
 
@@ -36,7 +47,13 @@ suite('source files that comments and documents name', ({ test }) => {
   })
 
   test('are reported if they are missing', () => {
-    const planted = new Map([['src/room/here.ts', ''], ['src/hall/DESIGN.md', '`src/room/here.ts`, `here.ts`, `../room/here.ts`, `hall/here.ts`, `ere.ts`']])
-    expect.equal(missingSources(planted), ['src/hall/DESIGN.md: hall/here.ts is not there', 'src/hall/DESIGN.md: ere.ts is not there'])
+    const planted = new Map([
+      ['src/room/here.ts', ''],
+      ['src/hall/DESIGN.md', '`src/room/here.ts`, `here.ts`, `../room/here.ts`, `hall/here.ts`, `ere.ts`']
+    ])
+    expect.equal(missingSources(planted), [
+      'src/hall/DESIGN.md: hall/here.ts is not there',
+      'src/hall/DESIGN.md: ere.ts is not there'
+    ])
   })
 })

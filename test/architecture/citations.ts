@@ -8,15 +8,18 @@ const CITATION = /(?<![\w./-])([\w./-]+\.md)`?((?:,? (?:and )?"[^"]+")*)/g
  * directory or from the root, or if the document lacks the quoted heading. Web addresses are ignored.
  * @param texts all texts, including the documents, by path from the root
  */
-export function wrongCitations (texts: ReadonlyMap<string, string>): string[] {
+export function wrongCitations(texts: ReadonlyMap<string, string>): string[] {
   const wrong: string[] = []
   for (const [path, text] of texts) {
     for (const [, document = '', quoted = ''] of inOneLine(text).matchAll(CITATION)) {
-      const found = [posix.join(posix.dirname(path), document), posix.normalize(document)].flatMap((each) => texts.get(each) ?? [])
+      const found = [posix.join(posix.dirname(path), document), posix.normalize(document)].flatMap(
+        (each) => texts.get(each) ?? []
+      )
       if (found.length === 0) wrong.push(`${path}: ${document} is not there`)
       else {
         const headings = new Set(found.flatMap(headingsOf))
-        for (const [, heading = ''] of quoted.matchAll(/"([^"]+)"/g)) if (!headings.has(heading)) wrong.push(`${path}: ${document} has no heading "${heading}"`)
+        for (const [, heading = ''] of quoted.matchAll(/"([^"]+)"/g))
+          if (!headings.has(heading)) wrong.push(`${path}: ${document} has no heading "${heading}"`)
       }
     }
   }
@@ -27,18 +30,23 @@ export function wrongCitations (texts: ReadonlyMap<string, string>): string[] {
 const SOURCE_FILE = /`([\w.][\w./-]*\.(?:tsx?|proto))`/g
 
 /** All source files that the texts name but that do not exist, one line for each. A name is a path from the text's directory, or the end of a path. */
-export function missingSources (texts: ReadonlyMap<string, string>): string[] {
-  const endings = new Set([...texts.keys()].flatMap((path) => path.split('/').map((_, index, parts) => parts.slice(index).join('/'))))
-  return [...texts].flatMap(([path, text]) => [...text.matchAll(SOURCE_FILE)]
-    .filter(([, file = '']) => !endings.has(file) && !texts.has(posix.join(posix.dirname(path), file)))
-    .map(([, file = '']) => `${path}: ${file} is not there`))
+export function missingSources(texts: ReadonlyMap<string, string>): string[] {
+  const endings = new Set(
+    [...texts.keys()].flatMap((path) => path.split('/').map((_, index, parts) => parts.slice(index).join('/')))
+  )
+  return [...texts].flatMap(([path, text]) =>
+    [...text.matchAll(SOURCE_FILE)]
+      .filter(([, file = '']) => !endings.has(file) && !texts.has(posix.join(posix.dirname(path), file)))
+      .map(([, file = '']) => `${path}: ${file} is not there`)
+  )
 }
 
 /** Joins the lines of a text, because a citation may continue on a comment's next line. Also removes web addresses. */
-const inOneLine = (text: string): string => text.replaceAll(/https?:\/\/\S+/g, '').replaceAll(/\s*\n\s*(?:\* |\/\/ |# +)?/g, ' ')
+const inOneLine = (text: string): string =>
+  text.replaceAll(/https?:\/\/\S+/g, '').replaceAll(/\s*\n\s*(?:\* |\/\/ |# +)?/g, ' ')
 
 /** Headings, and words in bold or italics at the beginning of a paragraph or list item. */
-function headingsOf (document: string): string[] {
+function headingsOf(document: string): string[] {
   const found = [...document.matchAll(/^#+ (.+)$/gm), ...document.matchAll(/^(?:- |\d+\. )?\*{1,2}([^*]+)\*/gm)]
   return found.map(([, heading = '']) => heading.replaceAll('`', '').replace(/[.:]$/, ''))
 }

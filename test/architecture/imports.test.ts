@@ -16,25 +16,30 @@ const CLEAN: Readonly<Record<string, string>> = {
   'protocols/kv/messages.ts': "import type { X } from '../types/index.js'",
   'protocols/kv/codec.ts': 'export const code = 1',
   'src/kv/index.ts': "import { x } from '../base/index.js'\nexport { y } from './state.js'",
-  'src/kv/state.ts': "import type { M } from '../../protocols/kv/index.js'\nexport interface Y { process: string, date: Date2 }\nexport const z = y.process + y . Date",
+  'src/kv/state.ts':
+    "import type { M } from '../../protocols/kv/index.js'\nexport interface Y { process: string, date: Date2 }\nexport const z = y.process + y . Date",
   'src/placement/index.ts': 'export const place = 1',
   'src/ports/index.ts': "export * from './disk.js'",
   'src/ports/disk.ts': 'export interface Disk {}',
   'src/node/index.ts': "export { place } from '../placement/index.js'\nimport type { Disk } from '../ports/index.js'",
   'src/node/driver.ts': "import type { R } from './replicas/replica.js'",
-  'src/node/replicas/replica.ts': "import type { B } from '../persistence/boot.js'\nimport { other } from './replica-set.js'",
+  'src/node/replicas/replica.ts':
+    "import type { B } from '../persistence/boot.js'\nimport { other } from './replica-set.js'",
   'src/node/replicas/replica-set.ts': 'export const other = 1',
   'src/node/persistence/boot.ts': 'export const boot = 1',
   'src/node/snapshots/snapshot-sender.ts': 'export async function * send () { await 1 }',
-  'src/storage/index.ts': "import type { Disk } from '../ports/index.js'\nimport { Level } from 'level'\nimport { readFile } from 'node:fs/promises'",
-  'src/transport/index.ts': "import '../runtime/polyfill.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
+  'src/storage/index.ts':
+    "import type { Disk } from '../ports/index.js'\nimport { Level } from 'level'\nimport { readFile } from 'node:fs/promises'",
+  'src/transport/index.ts':
+    "import '../runtime/polyfill.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
   'src/runtime/index.ts': 'export const now = () => performance.now() + Math.random()',
   'src/runtime/logger.ts': 'export const time = () => new Date().toISOString()',
   'src/runtime/polyfill.ts': 'export {}',
   'src/http/index.ts': "import type { Disk } from '../ports/index.js'",
   'src/config/index.ts': "import { parse } from 'yaml'",
   'src/cli/index.ts': "import { parse } from '../config/index.js'",
-  'src/main.ts': "import './runtime/polyfill.js'\nimport { open } from './storage/index.js'\nimport { run } from './start-node.js'",
+  'src/main.ts':
+    "import './runtime/polyfill.js'\nimport { open } from './storage/index.js'\nimport { run } from './start-node.js'",
   'src/start-node.ts': "import { listen } from './http/index.js'",
   'sim/world.ts': "import { place } from '../src/node/index.js'",
   'test/harness.ts': "import { suite } from 'uvu'",
@@ -42,72 +47,333 @@ const CLEAN: Readonly<Record<string, string>> = {
 }
 
 /** Each entry replaces or adds a file in the clean tree, which then violates one rule. */
-const PLANTED: ReadonlyArray<{ name: string, path: string, source: string, rule: Violation['rule'], line?: number }> = [
-  { name: 'base importing a core', path: 'src/base/errors.ts', source: "import { y } from '../kv/index.js'", rule: 'layer' },
-  { name: 'base importing a protocol', path: 'src/base/errors.ts', source: "import type { M } from '../../protocols/kv/index.js'", rule: 'layer' },
-  { name: 'a protocol importing the source', path: 'protocols/kv/codec.ts', source: "import { x } from '../../src/base/index.js'", rule: 'layer' },
-  { name: 'a protocol importing a core', path: 'protocols/kv/codec.ts', source: "import { y } from '../../src/kv/index.js'", rule: 'layer' },
-  { name: 'a core importing its sibling', path: 'src/kv/state.ts', source: "\n\nimport { place } from '../placement/index.js'", rule: 'layer', line: 3 },
-  { name: 'a core importing the node', path: 'src/kv/state.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },
-  { name: 'a room of the node importing one above it', path: 'src/node/persistence/boot.ts', source: "import type { R } from '../replicas/replica.js'", rule: 'layer' },
-  { name: 'a room of the node importing the driver', path: 'src/node/replicas/replica.ts', source: "import { turn } from '../driver.js'", rule: 'layer' },
-  { name: 'a new room of the node without a rule', path: 'src/node/cellar/wine.ts', source: "import { boot } from '../persistence/boot.js'", rule: 'unknown-room' },
-  { name: 'a new room of the node that imports nothing', path: 'src/node/cellar/wine.ts', source: 'export {}', rule: 'unknown-room' },
-  { name: 'a folder within a room of the node importing a room above it', path: 'src/node/persistence/logs/log.ts', source: "import { other } from '../../replicas/replica-set.js'", rule: 'layer' },
-  { name: 'a core importing the ports', path: 'src/kv/state.ts', source: "import type { Disk } from '../ports/index.js'", rule: 'layer' },
-  { name: 'the ports importing a core', path: 'src/ports/disk.ts', source: "import { y } from '../kv/index.js'", rule: 'layer' },
-  { name: 'the ports importing the node', path: 'src/ports/disk.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },
-  { name: 'an adapter importing the node', path: 'src/storage/index.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },
-  { name: 'HTTP importing the node', path: 'src/http/index.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },
-  { name: 'the node importing an adapter', path: 'src/node/index.ts', source: "export { open } from '../storage/index.js'", rule: 'layer' },
-  { name: 'the node importing a shell', path: 'src/node/index.ts', source: "import type { C } from '../config/index.js'", rule: 'layer' },
-  { name: 'an adapter importing another adapter', path: 'src/storage/index.ts', source: "import { now } from '../runtime/index.js'", rule: 'layer' },
-  { name: 'an adapter importing a core', path: 'src/storage/index.ts', source: "import { y } from '../kv/index.js'", rule: 'layer' },
-  { name: 'HTTP importing an adapter', path: 'src/http/index.ts', source: "import { open } from '../storage/index.js'", rule: 'layer' },
-  { name: 'the command line importing the node', path: 'src/cli/index.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },
-  { name: 'a room importing the program', path: 'src/http/index.ts', source: "import { run } from '../start-node.js'", rule: 'layer' },
-  { name: 'the simulator importing a real adapter', path: 'sim/world.ts', source: "import { open } from '../src/storage/index.js'", rule: 'layer' },
-  { name: 'the simulator importing the program', path: 'sim/world.ts', source: "import { run } from '../src/start-node.js'", rule: 'layer' },
-  { name: 'the source importing the simulator', path: 'src/main.ts', source: "import { world } from '../sim/world.js'", rule: 'layer' },
-  { name: 'the source importing tests', path: 'src/main.ts', source: "import { suite } from '../test/harness.js'", rule: 'layer' },
-  { name: 'a core importing tests by import()', path: 'src/kv/state.ts', source: "export const t = import('../../test/harness.js')", rule: 'layer' },
-  { name: 'a type taken by import()', path: 'src/kv/state.ts', source: "export type D = import('../ports/index.js').Disk", rule: 'layer' },
+const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule: Violation['rule']; line?: number }> = [
+  {
+    name: 'base importing a core',
+    path: 'src/base/errors.ts',
+    source: "import { y } from '../kv/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'base importing a protocol',
+    path: 'src/base/errors.ts',
+    source: "import type { M } from '../../protocols/kv/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a protocol importing the source',
+    path: 'protocols/kv/codec.ts',
+    source: "import { x } from '../../src/base/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a protocol importing a core',
+    path: 'protocols/kv/codec.ts',
+    source: "import { y } from '../../src/kv/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a core importing its sibling',
+    path: 'src/kv/state.ts',
+    source: "\n\nimport { place } from '../placement/index.js'",
+    rule: 'layer',
+    line: 3
+  },
+  {
+    name: 'a core importing the node',
+    path: 'src/kv/state.ts',
+    source: "import { place } from '../node/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a room of the node importing one above it',
+    path: 'src/node/persistence/boot.ts',
+    source: "import type { R } from '../replicas/replica.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a room of the node importing the driver',
+    path: 'src/node/replicas/replica.ts',
+    source: "import { turn } from '../driver.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a new room of the node without a rule',
+    path: 'src/node/cellar/wine.ts',
+    source: "import { boot } from '../persistence/boot.js'",
+    rule: 'unknown-room'
+  },
+  {
+    name: 'a new room of the node that imports nothing',
+    path: 'src/node/cellar/wine.ts',
+    source: 'export {}',
+    rule: 'unknown-room'
+  },
+  {
+    name: 'a folder within a room of the node importing a room above it',
+    path: 'src/node/persistence/logs/log.ts',
+    source: "import { other } from '../../replicas/replica-set.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a core importing the ports',
+    path: 'src/kv/state.ts',
+    source: "import type { Disk } from '../ports/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the ports importing a core',
+    path: 'src/ports/disk.ts',
+    source: "import { y } from '../kv/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the ports importing the node',
+    path: 'src/ports/disk.ts',
+    source: "import { place } from '../node/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'an adapter importing the node',
+    path: 'src/storage/index.ts',
+    source: "import { place } from '../node/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'HTTP importing the node',
+    path: 'src/http/index.ts',
+    source: "import { place } from '../node/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the node importing an adapter',
+    path: 'src/node/index.ts',
+    source: "export { open } from '../storage/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the node importing a shell',
+    path: 'src/node/index.ts',
+    source: "import type { C } from '../config/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'an adapter importing another adapter',
+    path: 'src/storage/index.ts',
+    source: "import { now } from '../runtime/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'an adapter importing a core',
+    path: 'src/storage/index.ts',
+    source: "import { y } from '../kv/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'HTTP importing an adapter',
+    path: 'src/http/index.ts',
+    source: "import { open } from '../storage/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the command line importing the node',
+    path: 'src/cli/index.ts',
+    source: "import { place } from '../node/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a room importing the program',
+    path: 'src/http/index.ts',
+    source: "import { run } from '../start-node.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the simulator importing a real adapter',
+    path: 'sim/world.ts',
+    source: "import { open } from '../src/storage/index.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the simulator importing the program',
+    path: 'sim/world.ts',
+    source: "import { run } from '../src/start-node.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the source importing the simulator',
+    path: 'src/main.ts',
+    source: "import { world } from '../sim/world.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'the source importing tests',
+    path: 'src/main.ts',
+    source: "import { suite } from '../test/harness.js'",
+    rule: 'layer'
+  },
+  {
+    name: 'a core importing tests by import()',
+    path: 'src/kv/state.ts',
+    source: "export const t = import('../../test/harness.js')",
+    rule: 'layer'
+  },
+  {
+    name: 'a type taken by import()',
+    path: 'src/kv/state.ts',
+    source: "export type D = import('../ports/index.js').Disk",
+    rule: 'layer'
+  },
   { name: 'a side-effect import', path: 'src/kv/state.ts', source: "import '../placement/index.js'", rule: 'layer' },
-  { name: 'an import over several lines', path: 'src/kv/state.ts', source: "import {\n  place,\n  from\n} from '../placement/index.js'", rule: 'layer' },
+  {
+    name: 'an import over several lines',
+    path: 'src/kv/state.ts',
+    source: "import {\n  place,\n  from\n} from '../placement/index.js'",
+    rule: 'layer'
+  },
   { name: 'a door passed by', path: 'src/node/index.ts', source: "import { z } from '../kv/state.js'", rule: 'door' },
-  { name: 'a protocol\'s door passed by', path: 'src/kv/state.ts', source: "import { code } from '../../protocols/kv/codec.js'", rule: 'door' },
-  { name: 'the ports\' inside taken by an adapter', path: 'src/storage/index.ts', source: "import type { Disk } from '../ports/disk.js'", rule: 'door' },
-  { name: 'the inside of a node in the page, after JSX', path: 'src/page/view.tsx', source: "export const v = <p></p>; import '../kv/index.js'", rule: 'layer' },
+  {
+    name: "a protocol's door passed by",
+    path: 'src/kv/state.ts',
+    source: "import { code } from '../../protocols/kv/codec.js'",
+    rule: 'door'
+  },
+  {
+    name: "the ports' inside taken by an adapter",
+    path: 'src/storage/index.ts',
+    source: "import type { Disk } from '../ports/disk.js'",
+    rule: 'door'
+  },
+  {
+    name: 'the inside of a node in the page, after JSX',
+    path: 'src/page/view.tsx',
+    source: "export const v = <p></p>; import '../kv/index.js'",
+    rule: 'layer'
+  },
   { name: 'a package in a core', path: 'src/kv/state.ts', source: "import { Level } from 'level'", rule: 'package' },
-  { name: 'libp2p in the storage', path: 'src/storage/index.ts', source: "import { createLibp2p } from 'libp2p'", rule: 'package' },
+  {
+    name: 'libp2p in the storage',
+    path: 'src/storage/index.ts',
+    source: "import { createLibp2p } from 'libp2p'",
+    rule: 'package'
+  },
   { name: 'a package in the program', path: 'src/main.ts', source: "import { Level } from 'level'", rule: 'package' },
-  { name: 'the file system in a core', path: 'src/kv/state.ts', source: "import { readFileSync } from 'node:fs'", rule: 'package' },
-  { name: 'timers as a module in a core', path: 'src/kv/state.ts', source: "import { setTimeout as wait } from 'node:timers/promises'", rule: 'package' },
+  {
+    name: 'the file system in a core',
+    path: 'src/kv/state.ts',
+    source: "import { readFileSync } from 'node:fs'",
+    rule: 'package'
+  },
+  {
+    name: 'timers as a module in a core',
+    path: 'src/kv/state.ts',
+    source: "import { setTimeout as wait } from 'node:timers/promises'",
+    rule: 'package'
+  },
   { name: 'a bare builtin in a core', path: 'src/kv/state.ts', source: "import fs from 'fs'", rule: 'package' },
   { name: 'the clock in a core', path: 'src/kv/state.ts', source: 'export const t = Date.now()', rule: 'purity' },
-  { name: 'the clock in a template', path: 'src/kv/state.ts', source: 'export const t = `at ${new Date().getTime()} ms`', rule: 'purity' },
-  { name: 'the other clock in base', path: 'src/base/errors.ts', source: 'export const t = performance.now()', rule: 'purity' },
+  {
+    name: 'the clock in a template',
+    path: 'src/kv/state.ts',
+    source: 'export const t = `at ${new Date().getTime()} ms`',
+    rule: 'purity'
+  },
+  {
+    name: 'the other clock in base',
+    path: 'src/base/errors.ts',
+    source: 'export const t = performance.now()',
+    rule: 'purity'
+  },
   { name: 'the clock spread out', path: 'src/kv/state.ts', source: 'export const t = [...Date.all]', rule: 'purity' },
   { name: 'chance in a core', path: 'src/kv/state.ts', source: 'export const t = Math . random()', rule: 'purity' },
-  { name: 'chance by a computed name', path: 'src/kv/state.ts', source: "export const t = Math['random']()", rule: 'purity' },
-  { name: 'chance in a protocol', path: 'protocols/kv/codec.ts', source: 'const id = crypto.randomUUID()', rule: 'purity' },
+  {
+    name: 'chance by a computed name',
+    path: 'src/kv/state.ts',
+    source: "export const t = Math['random']()",
+    rule: 'purity'
+  },
+  {
+    name: 'chance in a protocol',
+    path: 'protocols/kv/codec.ts',
+    source: 'const id = crypto.randomUUID()',
+    rule: 'purity'
+  },
   { name: 'a timer in the node', path: 'src/node/driver.ts', source: 'setTimeout(() => {}, 1)', rule: 'purity' },
-  { name: 'a promise in a core', path: 'src/kv/state.ts', source: 'export function f (): Promise<void>', rule: 'purity' },
-  { name: 'waiting in the ports', path: 'src/ports/disk.ts', source: 'export const f = async () => {}', rule: 'purity' },
-  { name: 'the process in a core', path: 'src/kv/state.ts', source: 'export const t = /["\'`]/.test(process.env.X)', rule: 'purity' },
-  { name: 'the process behind a division', path: 'src/kv/state.ts', source: "export const t = (1) / process.pid / 2 // '", rule: 'purity' },
-  { name: 'the global object in a core', path: 'src/kv/state.ts', source: 'export const t = globalThis.x', rule: 'purity' },
-  { name: 'the time of day in an adapter', path: 'src/http/index.ts', source: 'export const dueMs = Date.now() + 100', rule: 'wall-clock' },
-  { name: 'the time of day in the program', path: 'src/main.ts', source: 'export const startedMs = +new Date()', rule: 'wall-clock' },
-  { name: 'a computed import', path: 'src/http/index.ts', source: "export const t = import('../' + name)", rule: 'computed' },
+  {
+    name: 'a promise in a core',
+    path: 'src/kv/state.ts',
+    source: 'export function f (): Promise<void>',
+    rule: 'purity'
+  },
+  {
+    name: 'waiting in the ports',
+    path: 'src/ports/disk.ts',
+    source: 'export const f = async () => {}',
+    rule: 'purity'
+  },
+  {
+    name: 'the process in a core',
+    path: 'src/kv/state.ts',
+    source: 'export const t = /["\'`]/.test(process.env.X)',
+    rule: 'purity'
+  },
+  {
+    name: 'the process behind a division',
+    path: 'src/kv/state.ts',
+    source: "export const t = (1) / process.pid / 2 // '",
+    rule: 'purity'
+  },
+  {
+    name: 'the global object in a core',
+    path: 'src/kv/state.ts',
+    source: 'export const t = globalThis.x',
+    rule: 'purity'
+  },
+  {
+    name: 'the time of day in an adapter',
+    path: 'src/http/index.ts',
+    source: 'export const dueMs = Date.now() + 100',
+    rule: 'wall-clock'
+  },
+  {
+    name: 'the time of day in the program',
+    path: 'src/main.ts',
+    source: 'export const startedMs = +new Date()',
+    rule: 'wall-clock'
+  },
+  {
+    name: 'a computed import',
+    path: 'src/http/index.ts',
+    source: "export const t = import('../' + name)",
+    rule: 'computed'
+  },
   { name: 'require with a variable', path: 'src/http/index.ts', source: 'const t = require(name)', rule: 'computed' },
   { name: 'an import of nothing', path: 'src/kv/index.ts', source: "export { y } from './stat.js'", rule: 'missing' },
   { name: 'an import without .js', path: 'src/kv/index.ts', source: "export { y } from './state'", rule: 'extension' },
   { name: 'a new room without a rule', path: 'src/cache/index.ts', source: 'export {}', rule: 'unknown-room' },
-  { name: 'two files that import each other', path: 'src/node/replicas/replica-set.ts', source: "import { r } from './replica.js'", rule: 'circle' },
-  { name: 'a circle of three files, in which only types are imported', path: 'src/node/persistence/boot.ts', source: "import type { D } from '../driver.js'", rule: 'circle' },
-  { name: 'uvu without the harness', path: 'test/kv/state.test.ts', source: "import { test } from 'uvu'", rule: 'harness' },
-  { name: 'uvu\'s assertions without the harness', path: 'test/kv/state.test.ts', source: "import * as assert from 'uvu/assert'", rule: 'harness' }
+  {
+    name: 'two files that import each other',
+    path: 'src/node/replicas/replica-set.ts',
+    source: "import { r } from './replica.js'",
+    rule: 'circle'
+  },
+  {
+    name: 'a circle of three files, in which only types are imported',
+    path: 'src/node/persistence/boot.ts',
+    source: "import type { D } from '../driver.js'",
+    rule: 'circle'
+  },
+  {
+    name: 'uvu without the harness',
+    path: 'test/kv/state.test.ts',
+    source: "import { test } from 'uvu'",
+    rule: 'harness'
+  },
+  {
+    name: "uvu's assertions without the harness",
+    path: 'test/kv/state.test.ts',
+    source: "import * as assert from 'uvu/assert'",
+    rule: 'harness'
+  }
 ]
 
 suite('the import rules', ({ test }) => {
@@ -120,12 +386,16 @@ suite('the import rules', ({ test }) => {
     test(`find ${name}`, () => {
       const files = new Map(Object.entries({ ...CLEAN, [path]: source }))
       const found = checkImports(files).filter((violation) => violation.path === path)
-      expect.ok(found.some((violation) => violation.rule === rule && (line === undefined || violation.line === line)), `found only: ${formatViolations(found)}`)
+      expect.ok(
+        found.some((violation) => violation.rule === rule && (line === undefined || violation.line === line)),
+        `found only: ${formatViolations(found)}`
+      )
     })
   }
 
   test('ignore comments, strings and regular expressions', () => {
-    const source = "// import '../placement/index.js'\n/* Date.now()\n*/ const a = 'Date', b = \"import 'level'\", c = `process ${`nested ${1}`} setTimeout`, d = /Date'/g, e = a / b\n"
+    const source =
+      "// import '../placement/index.js'\n/* Date.now()\n*/ const a = 'Date', b = \"import 'level'\", c = `process ${`nested ${1}`} setTimeout`, d = /Date'/g, e = a / b\n"
     const found = checkImports(new Map(Object.entries({ ...CLEAN, 'src/kv/state.ts': source })))
     expect.is(formatViolations(found), '')
   })
@@ -135,7 +405,10 @@ suite('the import rules', ({ test }) => {
     const checked = [...files.keys()].filter((path) => !path.startsWith('test/'))
     expect.ok(checked.length > 30, `only ${checked.length} files were found to check`)
     for (const room of ['base', 'config', 'cli', 'ports', 'node', 'storage', 'transport']) {
-      expect.ok(checked.some((path) => path.startsWith(`src/${room}/`)), `nothing of src/${room} was found`)
+      expect.ok(
+        checked.some((path) => path.startsWith(`src/${room}/`)),
+        `nothing of src/${room} was found`
+      )
     }
     expect.is(formatViolations(checkImports(files)), '')
   })
@@ -152,11 +425,24 @@ suite('the import rules', ({ test }) => {
 })
 
 suite('the tokenizer', ({ test }) => {
-  const words = (source: string): string => tokenize(source).map(({ kind, text }) => `${kind[0] ?? ''}:${text}`).join(' ')
+  const words = (source: string): string =>
+    tokenize(source)
+      .map(({ kind, text }) => `${kind[0] ?? ''}:${text}`)
+      .join(' ')
 
   test('keeps the line of every token', () => {
     const tokens = tokenize("a\n/* \n */ 'b'\n`c\n${d}\n` e")
-    expect.equal(tokens.map(({ text, line }) => [text, line]), [['a', 1], ['b', 3], ['`c\n${', 4], ['d', 5], ['}\n`', 5], ['e', 6]])
+    expect.equal(
+      tokens.map(({ text, line }) => [text, line]),
+      [
+        ['a', 1],
+        ['b', 3],
+        ['`c\n${', 4],
+        ['d', 5],
+        ['}\n`', 5],
+        ['e', 6]
+      ]
+    )
   })
 
   test('distinguishes a division from a regular expression', () => {
@@ -184,6 +470,9 @@ suite('the tokenizer', ({ test }) => {
       const l = require("m12"), m = o.import('no'), n = import.meta.url, p = { import: 'no' }
       const q = import(\`m13\`), r = import(\`m\${q}\`)`
     const found = specifiersOf(tokenize(source))
-    expect.equal(found.map(({ text }) => text), ['m1', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7', 'm8', 'm9', 'm10', 'm11', 'm12', 'm13', undefined])
+    expect.equal(
+      found.map(({ text }) => text),
+      ['m1', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7', 'm8', 'm9', 'm10', 'm11', 'm12', 'm13', undefined]
+    )
   })
 })

@@ -14,8 +14,20 @@ const CORES = ['membership', 'placement', 'replication', 'cluster-map', 'kv', 'd
 /** Modules of Node.js that only compute, without I/O. */
 const PURE_MODULES = ['node:buffer', 'node:zlib']
 const LIBP2P = [
-  'libp2p', '@libp2p/interface', '@libp2p/crypto', '@libp2p/identify', '@libp2p/kad-dht', '@libp2p/peer-id', '@libp2p/ping', '@libp2p/tcp',
-  '@chainsafe/libp2p-noise', '@libp2p/utils', 'uint8arraylist', '@multiformats/multiaddr', 'multiformats', 'it-pipe'
+  'libp2p',
+  '@libp2p/interface',
+  '@libp2p/crypto',
+  '@libp2p/identify',
+  '@libp2p/kad-dht',
+  '@libp2p/peer-id',
+  '@libp2p/ping',
+  '@libp2p/tcp',
+  '@chainsafe/libp2p-noise',
+  '@libp2p/utils',
+  'uint8arraylist',
+  '@multiformats/multiaddr',
+  'multiformats',
+  'it-pipe'
 ]
 
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
@@ -23,7 +35,29 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'backup', 'cli']
+const ROOMS = [
+  'base',
+  'protocols',
+  'ports',
+  ...CORES,
+  'node',
+  'segment-log',
+  'storage',
+  'transport',
+  'runtime',
+  'certificates',
+  'sockets',
+  'access',
+  'metrics',
+  'overview',
+  'http',
+  'redis',
+  'config',
+  'client',
+  'lab',
+  'backup',
+  'cli'
+]
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -39,29 +73,67 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
-  metrics: { rooms: ['base', 'ports', 'certificates'], packages: ['node:fs', 'node:perf_hooks', 'prom-client'], pure: false },
+  metrics: {
+    rooms: ['base', 'ports', 'certificates'],
+    packages: ['node:fs', 'node:perf_hooks', 'prom-client'],
+    pure: false
+  },
   overview: { rooms: ['base', 'ports'], packages: [], pure: true },
-  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'], packages: ['node:', '@remix-run/multipart-parser'] },
+  http: {
+    ...adapter,
+    rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'],
+    packages: ['node:', '@remix-run/multipart-parser']
+  },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'placement'] },
-  config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
+  config: {
+    rooms: ['base', 'protocols', 'ports', 'certificates'],
+    packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'],
+    pure: false
+  },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
   lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
   backup: { rooms: ['base', 'protocols', 'placement', 'client'], packages: ['node:'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'backup', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
+  cli: {
+    rooms: ['base', 'protocols', 'backup', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'],
+    packages: ['node:'],
+    pure: false
+  },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
   page: { rooms: ['overview', 'ports', 'lab'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
-  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'], packages: ['node:', 'yaml'], pure: false }
+  sim: {
+    rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'],
+    packages: ['node:', 'yaml'],
+    pure: false
+  }
 }
 
 /** Names that a pure room must not use, except as names of properties. */
 export const IMPURE_NAMES: ReadonlySet<string> = new Set([
-  'Date', 'performance', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'clearTimeout', 'clearInterval', 'clearImmediate',
-  'process', 'globalThis', 'global', 'fetch', 'crypto', 'Promise', 'await', 'async', 'console', 'require', 'eval'
+  'Date',
+  'performance',
+  'setTimeout',
+  'setInterval',
+  'setImmediate',
+  'queueMicrotask',
+  'clearTimeout',
+  'clearInterval',
+  'clearImmediate',
+  'process',
+  'globalThis',
+  'global',
+  'fetch',
+  'crypto',
+  'Promise',
+  'await',
+  'async',
+  'console',
+  'require',
+  'eval'
 ])
 
 /** Exceptions for single files of pure rooms: a snapshot is read and sent as an asynchronous stream. */
@@ -75,17 +147,39 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
  * when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is written in dates.
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
-  'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts', 'src/cli/token.ts', 'src/cli/doctor/clock.ts',
-  'src/certificates/self-signed.ts', 'src/certificates/watcher.ts', 'src/certificates/x509.ts', 'src/sockets/certified-names.ts', 'src/backup/progress.ts'
+  'src/runtime/clock.ts',
+  'src/runtime/logger.ts',
+  'src/http/fast/answer-text.ts',
+  'src/cli/data/listings.ts',
+  'src/cli/token.ts',
+  'src/cli/doctor/clock.ts',
+  'src/certificates/self-signed.ts',
+  'src/certificates/watcher.ts',
+  'src/certificates/x509.ts',
+  'src/sockets/certified-names.ts',
+  'src/backup/progress.ts'
 ])
 
 /** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */
 export const NODE_ROOMS: readonly string[] = [
-  'persistence', 'connections', 'state-machines', 'replicas', 'cluster', 'requests', 'store', 'watches', 'snapshots', 'presence', 'coordination', 'rebalancing', 'peers', 'status'
+  'persistence',
+  'connections',
+  'state-machines',
+  'replicas',
+  'cluster',
+  'requests',
+  'store',
+  'watches',
+  'snapshots',
+  'presence',
+  'coordination',
+  'rebalancing',
+  'peers',
+  'status'
 ]
 
 /** The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room there. */
-export function floorOf (path: string): number | undefined {
+export function floorOf(path: string): number | undefined {
   const [, room = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
   if (file === undefined) return NODE_ROOMS.length
   const floor = NODE_ROOMS.indexOf(room)
@@ -93,14 +187,14 @@ export function floorOf (path: string): number | undefined {
 }
 
 /** The room of a file; undefined if it is in none. */
-export function roomOf (path: string): string | undefined {
+export function roomOf(path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
   if (top === 'src') return third === undefined ? 'program' : second
   return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 
 /** Whether other rooms may import this file. */
-export function isDoor (path: string): boolean {
+export function isDoor(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
   return /^src\/[\w-]+\/index\.ts$/.test(path) || path === POLYFILL
 }

@@ -6,12 +6,12 @@ const TOPS = ['src', 'protocols', 'sim', 'test']
 export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts', '.tsx'])
 
 /** All TypeScript files, protobuf schemas, YAML files and documents, keyed by their path relative to the working directory. */
-export function readTexts (): ReadonlyMap<string, string> {
+export function readTexts(): ReadonlyMap<string, string> {
   const inRoot = ['README.md', 'config.yaml'].map((path) => [path, readFileSync(path, 'utf8')] as const)
   return new Map([...readFiles([...TOPS, 'docs'], ['.ts', '.tsx', '.proto', '.yaml', '.md']), ...inRoot])
 }
 
-function readFiles (tops: readonly string[], endings: readonly string[]): ReadonlyMap<string, string> {
+function readFiles(tops: readonly string[], endings: readonly string[]): ReadonlyMap<string, string> {
   const files = new Map<string, string>()
   for (const top of tops) {
     for (const entry of readdirSync(top, { recursive: true, withFileTypes: true })) {

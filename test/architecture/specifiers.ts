@@ -8,7 +8,7 @@ export interface Specifier {
 }
 
 /** All modules that a file imports, re-exports or loads. The file is given as its tokens. */
-export function specifiersOf (tokens: readonly Token[]): Specifier[] {
+export function specifiersOf(tokens: readonly Token[]): Specifier[] {
   const found: Specifier[] = []
   for (const [index, token] of tokens.entries()) {
     if (token.kind !== 'word' || isMember(tokens, index)) continue
@@ -20,11 +20,12 @@ export function specifiersOf (tokens: readonly Token[]): Specifier[] {
 }
 
 /** Whether a word is a property (`a.import`, `{ import: 1 }`). The definition of a method named `import` is mistaken for an import. */
-const isMember = (tokens: readonly Token[], index: number): boolean => is(tokens[index - 1], '.') || is(tokens[index + 1], ':')
+const isMember = (tokens: readonly Token[], index: number): boolean =>
+  is(tokens[index - 1], '.') || is(tokens[index + 1], ':')
 
 const is = (token: Token | undefined, text: string): boolean => token?.kind === 'punctuation' && token.text === text
 
-function ofImport (tokens: readonly Token[], index: number): Specifier[] {
+function ofImport(tokens: readonly Token[], index: number): Specifier[] {
   const next = tokens[index + 1]
   const line = tokens[index]?.line ?? 0
   if (next === undefined || is(next, '.')) return [] // import.meta
@@ -33,7 +34,7 @@ function ofImport (tokens: readonly Token[], index: number): Specifier[] {
   return [{ text: fromClause(tokens, index + 1), line }]
 }
 
-function ofExport (tokens: readonly Token[], index: number): Specifier[] {
+function ofExport(tokens: readonly Token[], index: number): Specifier[] {
   const line = tokens[index]?.line ?? 0
   const start = tokens[index + 1]?.text === 'type' ? index + 2 : index + 1
   if (is(tokens[start], '*')) return [{ text: fromClause(tokens, start), line }]
@@ -47,7 +48,7 @@ function ofExport (tokens: readonly Token[], index: number): Specifier[] {
 const isFrom = (tokens: readonly Token[], index: number): boolean =>
   tokens[index]?.kind === 'word' && tokens[index]?.text === 'from' && tokens[index + 1]?.kind === 'string'
 
-function fromClause (tokens: readonly Token[], start: number): string | undefined {
+function fromClause(tokens: readonly Token[], start: number): string | undefined {
   for (let i = start; i < tokens.length; i++) {
     if (isFrom(tokens, i)) return tokens[i + 1]?.text
     if (is(tokens[i], '=') || is(tokens[i], ';')) return undefined // import x = require('…'): forbidden by erasableSyntaxOnly
@@ -56,7 +57,7 @@ function fromClause (tokens: readonly Token[], start: number): string | undefine
 }
 
 /** `import('…')` or `require('…')`. */
-function called (tokens: readonly Token[], index: number): Specifier {
+function called(tokens: readonly Token[], index: number): Specifier {
   const argument = tokens[index + 2]
   const plain = argument?.kind === 'string' && (is(tokens[index + 3], ')') || is(tokens[index + 3], ','))
   const template = argument?.kind === 'template' && argument.text.endsWith('`') && is(tokens[index + 3], ')')

@@ -8,10 +8,25 @@ export interface Token {
 }
 
 /** After these words a `/` starts a regular expression. */
-const BEFORE_REGEX = new Set(['return', 'typeof', 'case', 'in', 'of', 'delete', 'void', 'throw', 'new', 'else', 'do', 'instanceof', 'yield', 'await'])
+const BEFORE_REGEX = new Set([
+  'return',
+  'typeof',
+  'case',
+  'in',
+  'of',
+  'delete',
+  'void',
+  'throw',
+  'new',
+  'else',
+  'do',
+  'instanceof',
+  'yield',
+  'await'
+])
 
 /** Divides source into tokens, and distinguishes strings, templates, comments and regular expressions. */
-export function tokenize (source: string): Token[] {
+export function tokenize(source: string): Token[] {
   const tokens: Token[] = []
   /** For every open `{`: whether it belongs to a `${` in a template. */
   const braces: boolean[] = []
@@ -40,7 +55,7 @@ export function tokenize (source: string): Token[] {
     if (/\s/.test(char)) advance(at + 1)
     else if (rest === '//') advance(endOf(source, '\n', at))
     else if (rest === '/*') advance(endOf(source, '*/', at + 2) + 2)
-    else if (char === '\'' || char === '"') {
+    else if (char === "'" || char === '"') {
       const end = endOfString(source, at)
       push('string', end, unescape(source.slice(at + 1, end - 1)))
     } else if (char === '`') template()
@@ -56,24 +71,24 @@ export function tokenize (source: string): Token[] {
   return tokens
 }
 
-function regexMayStart (before: Token | undefined): boolean {
+function regexMayStart(before: Token | undefined): boolean {
   if (before === undefined) return true
   if (before.kind === 'word') return BEFORE_REGEX.has(before.text)
   // `</` closes an element of JSX
   return before.kind === 'punctuation' && !')]}<'.includes(before.text)
 }
 
-function endOf (source: string, text: string, from: number): number {
+function endOf(source: string, text: string, from: number): number {
   const found = source.indexOf(text, from)
   return found < 0 ? source.length : found
 }
 
-function endOfMatch (source: string, pattern: RegExp, from: number): number {
+function endOfMatch(source: string, pattern: RegExp, from: number): number {
   pattern.lastIndex = from
   return from + (pattern.exec(source)?.[0].length ?? 0)
 }
 
-function endOfString (source: string, from: number): number {
+function endOfString(source: string, from: number): number {
   const quote = source[from]
   for (let i = from + 1; i < source.length; i++) {
     if (source[i] === '\\') i++
@@ -82,7 +97,7 @@ function endOfString (source: string, from: number): number {
   return source.length
 }
 
-function endOfTemplateText (source: string, from: number): number {
+function endOfTemplateText(source: string, from: number): number {
   for (let i = from; i < source.length; i++) {
     if (source[i] === '\\') i++
     else if (source[i] === '`' || source.startsWith('${', i)) return i
@@ -90,7 +105,7 @@ function endOfTemplateText (source: string, from: number): number {
   return source.length
 }
 
-function endOfRegex (source: string, from: number): number {
+function endOfRegex(source: string, from: number): number {
   let inClass = false
   for (let i = from + 1; i < source.length; i++) {
     const char = source[i]
@@ -105,9 +120,9 @@ function endOfRegex (source: string, from: number): number {
 
 const ESCAPE = /\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|u\{([0-9a-fA-F]+)\}|(.))/gs
 
-function unescape (text: string): string {
+function unescape(text: string): string {
   return text.replace(ESCAPE, (_all, x?: string, u?: string, long?: string, other?: string): string => {
     const hex = x ?? u ?? long
-    return hex === undefined ? other ?? '' : String.fromCodePoint(Number.parseInt(hex, 16))
+    return hex === undefined ? (other ?? '') : String.fromCodePoint(Number.parseInt(hex, 16))
   })
 }

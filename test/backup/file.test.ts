@@ -17,11 +17,22 @@ import type { SavedKey } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
-const saved = (bucket: number, key: string, value: string | undefined, expiresAtMs?: number, database = 0): SavedKey =>
-  ({ bucket, database, key: Buffer.from(key), value: value === undefined ? undefined : Buffer.from(value), expiresAtMs })
+const saved = (
+  bucket: number,
+  key: string,
+  value: string | undefined,
+  expiresAtMs?: number,
+  database = 0
+): SavedKey => ({
+  bucket,
+  database,
+  key: Buffer.from(key),
+  value: value === undefined ? undefined : Buffer.from(value),
+  expiresAtMs
+})
 
 /** A key of database 0 that belongs in this bucket. */
-function keyIn (bucket: number): string {
+function keyIn(bucket: number): string {
   for (let index = 0; ; index++) if (bucketOf(Buffer.from(`${index}`)) === bucket) return `${index}`
 }
 
@@ -32,10 +43,14 @@ interface Part {
   readonly close?: Partial<SectionClose>
 }
 
-const LOW: Part = { first: 0, last: 511, blocks: [[saved(1, keyIn(1), '1'), saved(1, 'a', '', 2 ** 41, 512)], [saved(9, keyIn(9), '2')]] }
+const LOW: Part = {
+  first: 0,
+  last: 511,
+  blocks: [[saved(1, keyIn(1), '1'), saved(1, 'a', '', 2 ** 41, 512)], [saved(9, keyIn(9), '2')]]
+}
 const HIGH: Part = { first: 512, last: 1023, blocks: [[saved(700, keyIn(700), '3')]] }
 
-async function written (parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promise<Buffer> {
+async function written(parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promise<Buffer> {
   const path = join(temporaryDirectory(), 'backup')
   const file = await open(path, 'w')
   const writer = new BackupWriter(file)
@@ -54,24 +69,40 @@ async function written (parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promi
   return await readFile(path)
 }
 
-async function all (keys: Keys): Promise<SavedKey[]> {
+async function all(keys: Keys): Promise<SavedKey[]> {
   const found: SavedKey[] = []
   for await (const batch of keys) found.push(...batch)
   return found
 }
 
-function keysIn (bytes: Buffer): Promise<SavedKey[]> {
-  const read = async (into: Buffer, at: number, size: number, position: number): Promise<object> => ({ bytesRead: bytes.subarray(position, position + size).copy(into, at) })
+function keysIn(bytes: Buffer): Promise<SavedKey[]> {
+  const read = async (into: Buffer, at: number, size: number, position: number): Promise<object> => ({
+    bytesRead: bytes.subarray(position, position + size).copy(into, at)
+  })
   return all(new BackupReader({ name: 'FILE', file: { read } } as Input).keys())
 }
 
-const refusal = (bytes: Buffer): Promise<string> => keysIn(bytes).then(() => 'accepted', (error: unknown) => error instanceof BackupError ? error.message : `crashed: ${String(error)}`)
+const refusal = (bytes: Buffer): Promise<string> =>
+  keysIn(bytes).then(
+    () => 'accepted',
+    (error: unknown) => (error instanceof BackupError ? error.message : `crashed: ${String(error)}`)
+  )
 
 /** The blocks of the usual file, each with the place that a message must name. */
-function blocksOf (bytes: Buffer): Array<{ readonly at: number, readonly bytes: Buffer, readonly place: string }> {
+function blocksOf(bytes: Buffer): Array<{ readonly at: number; readonly bytes: Buffer; readonly place: string }> {
   const [low, high] = ['partition 0 (buckets 0 to 511)', 'partition 1 (buckets 512 to 1023)']
   let next = PREAMBLE.length
-  return ['in the header', 'before the first partition', `in ${low}`, `in ${low}`, `in ${low}`, `after ${low}`, `in ${high}`, `in ${high}`, `after ${high}`].map((place) => {
+  return [
+    'in the header',
+    'before the first partition',
+    `in ${low}`,
+    `in ${low}`,
+    `in ${low}`,
+    `after ${low}`,
+    `in ${high}`,
+    `in ${high}`,
+    `after ${high}`
+  ].map((place) => {
     const at = next
     next += BLOCK_HEAD_BYTES + bytes.readUInt32BE(at + 1) + CHECKSUM_BYTES
     return { at, bytes: bytes.subarray(at, next), place }
@@ -82,8 +113,15 @@ suite('a backup file', ({ test }) => {
   test('gives back its keys, and has the bytes of format 1', async () => {
     const bytes = await written()
     expect.equal(await keysIn(bytes), [...LOW.blocks, ...HIGH.blocks].flat())
-    expect.is(encodeSavedKeys([saved(1, 'a', 'b', 2 ** 41, 512), saved(2, 'c', undefined)]).toString('hex'), '0100010200000100000102000000000061620200020000000100000063')
-    expect.is(bytes.subarray(-CHECKSUM_BYTES).toString('hex'), '062cb036bcbce16f774183448293f0e61ec1634a63dbff05796950fa37cbf46b', 'a change of the format needs a new version')
+    expect.is(
+      encodeSavedKeys([saved(1, 'a', 'b', 2 ** 41, 512), saved(2, 'c', undefined)]).toString('hex'),
+      '0100010200000100000102000000000061620200020000000100000063'
+    )
+    expect.is(
+      bytes.subarray(-CHECKSUM_BYTES).toString('hex'),
+      '062cb036bcbce16f774183448293f0e61ec1634a63dbff05796950fa37cbf46b',
+      'a change of the format needs a new version'
+    )
   })
 
   test('is refused if any one bit is changed, with the bytes and the partition', async () => {
@@ -95,8 +133,15 @@ suite('a backup file', ({ test }) => {
       changed[at] = (bytes[at] as number) ^ (1 << (bit & 7))
       const message = await refusal(changed)
       const block = blocks.findLast((each) => each.at <= at)
-      const end = block === undefined ? 0 : block.at + (at < block.at + BLOCK_HEAD_BYTES ? BLOCK_HEAD_BYTES : block.bytes.length)
-      expect.match(message, block === undefined ? new RegExp(`damaged at byte ${at}\\b`) : `FILE is damaged in bytes ${block.at} to ${end - 1}, ${block.place}: `, `bit ${bit}: ${message}`)
+      const end =
+        block === undefined ? 0 : block.at + (at < block.at + BLOCK_HEAD_BYTES ? BLOCK_HEAD_BYTES : block.bytes.length)
+      expect.match(
+        message,
+        block === undefined
+          ? new RegExp(`damaged at byte ${at}\\b`)
+          : `FILE is damaged in bytes ${block.at} to ${end - 1}, ${block.place}: `,
+        `bit ${bit}: ${message}`
+      )
     }
   })
 
@@ -104,9 +149,15 @@ suite('a backup file', ({ test }) => {
     const bytes = await written()
     const blocks = blocksOf(bytes)
     for (let size = 0; size < bytes.length; size++) {
-      expect.match(await refusal(bytes.subarray(0, size)), `FILE is incomplete: it ends at byte ${size}, ${blocks.findLast(({ at }) => at <= size)?.place ?? 'in the header'};`)
+      expect.match(
+        await refusal(bytes.subarray(0, size)),
+        `FILE is incomplete: it ends at byte ${size}, ${blocks.findLast(({ at }) => at <= size)?.place ?? 'in the header'};`
+      )
     }
-    expect.match(await refusal(Buffer.concat([bytes, Buffer.of(0)])), `damaged at byte ${bytes.length}, after partition 1`)
+    expect.match(
+      await refusal(Buffer.concat([bytes, Buffer.of(0)])),
+      `damaged at byte ${bytes.length}, after partition 1`
+    )
   })
 
   test('is refused if any run of blocks is dropped, repeated, moved, or taken from another backup of the same keys', async () => {
@@ -115,14 +166,29 @@ suite('a backup file', ({ test }) => {
     for (let from = 0; from < blocks.length; from++) {
       for (let to = from + 1; to <= blocks.length; to++) {
         const [before, run, after] = [blocks.slice(0, from), blocks.slice(from, to), blocks.slice(to)]
-        const variants = [[before, after], [before, run, run, after]]
+        const variants = [
+          [before, after],
+          [before, run, run, after]
+        ]
         if (run.length < blocks.length) variants.push([before, others.slice(from, to), after])
-        for (let count = 1; count <= after.length; count++) variants.push([before, after.slice(0, count), run, after.slice(count)])
+        for (let count = 1; count <= after.length; count++)
+          variants.push([before, after.slice(0, count), run, after.slice(count)])
         for (const variant of variants) {
-          const wrongAt = variant.flat().findIndex((block, at) => block !== blocks[at] && (from > 0 || block !== others[at] || at >= to))
-          const place = Buffer.concat([PREAMBLE, ...variant.flat().slice(0, wrongAt === -1 ? undefined : wrongAt)]).length
+          const wrongAt = variant
+            .flat()
+            .findIndex((block, at) => block !== blocks[at] && (from > 0 || block !== others[at] || at >= to))
+          const place = Buffer.concat([
+            PREAMBLE,
+            ...variant.flat().slice(0, wrongAt === -1 ? undefined : wrongAt)
+          ]).length
           const message = await refusal(Buffer.concat([PREAMBLE, ...variant.flat()]))
-          expect.match(message, from === 0 && variant[1]?.[0] === others[0] ? /^FILE is damaged in bytes/ : new RegExp(`^FILE is (damaged|incomplete).* bytes? ${place}\\b`), message)
+          expect.match(
+            message,
+            from === 0 && variant[1]?.[0] === others[0]
+              ? /^FILE is damaged in bytes/
+              : new RegExp(`^FILE is (damaged|incomplete).* bytes? ${place}\\b`),
+            message
+          )
         }
       }
     }
@@ -140,7 +206,10 @@ suite('a backup file', ({ test }) => {
       if (isRoot) process.seteuid?.(0)
       await chmod(directory, 0o700)
     }
-    expect.match(await syncName({ ...target, path: join(directory, 'gone', 'backup') }).catch(String) ?? '', 'is complete')
+    expect.match(
+      (await syncName({ ...target, path: join(directory, 'gone', 'backup') }).catch(String)) ?? '',
+      'is complete'
+    )
   })
 
   test('is refused if its writer was at fault, although all blocks have their checksums', async () => {
@@ -152,7 +221,10 @@ suite('a backup file', ({ test }) => {
       [[{ ...LOW, blocks: HIGH.blocks }, HIGH], 'a key does not belong here'],
       [[LOW, { ...HIGH, blocks: [[saved(700, 'c', undefined)]] }], 'a key does not belong here'],
       [[LOW, { ...HIGH, blocks: [[saved(701, keyIn(700), '3')]] }], 'a key of bucket 700 is saved in bucket 701'],
-      [[LOW, { ...HIGH, blocks: [[saved(700, keyIn(700), '3', undefined, 1)]] }], 'a key of bucket 512 is saved in bucket 700'],
+      [
+        [LOW, { ...HIGH, blocks: [[saved(700, keyIn(700), '3', undefined, 1)]] }],
+        'a key of bucket 512 is saved in bucket 700'
+      ],
       [[LOW, { ...HIGH, blocks: [[saved(700, '', '')]] }], 'beyond the limits'],
       [[LOW, { ...HIGH, close: { records: 2 } }], '1 keys were read, but 2 were written'],
       [[LOW, { ...HIGH, close: { sha256: '00' } }], 'the checksum of the partition']
@@ -165,16 +237,22 @@ suite('a backup file', ({ test }) => {
 
 suite('streams of keys', ({ test }) => {
   const random = new Prng('streams')
-  const someState = (): SavedKey[] => Array.from({ length: 40 }, (_, at) => saved(at >> 3, `k${at & 3}`, String(random.below(2)), [undefined, 5, 6][random.below(3)], (at >> 2) & 1))
-    .filter(() => random.below(4) > 0).slice(0, random.below(8) === 0 ? 0 : undefined)
-  async function * inBatches (keys: readonly SavedKey[]): Keys {
-    for (let at = 0; at < keys.length;) yield keys.slice(at, at += random.below(6))
+  const someState = (): SavedKey[] =>
+    Array.from({ length: 40 }, (_, at) =>
+      saved(at >> 3, `k${at & 3}`, String(random.below(2)), [undefined, 5, 6][random.below(3)], (at >> 2) & 1)
+    )
+      .filter(() => random.below(4) > 0)
+      .slice(0, random.below(8) === 0 ? 0 : undefined)
+  async function* inBatches(keys: readonly SavedKey[]): Keys {
+    for (let at = 0; at < keys.length;) yield keys.slice(at, (at += random.below(6)))
   }
 
   test('the changes between states, applied in their order, give the last state, however the batches fall', async () => {
     for (let round = 0; round < 100; round++) {
       const states = [someState(), someState(), someState(), someState()]
-      const changes = await Promise.all(states.slice(1).map((state, at) => all(changesBetween(inBatches(states[at] ?? []), inBatches(state)))))
+      const changes = await Promise.all(
+        states.slice(1).map((state, at) => all(changesBetween(inBatches(states[at] ?? []), inBatches(state))))
+      )
       expect.equal(await all(withChanges(inBatches(states[0] ?? []), changes.map(inBatches))), states[3])
       expect.equal(await all(changesBetween(inBatches(states[0] ?? []), inBatches(states[0] ?? []))), [])
     }
@@ -184,7 +262,15 @@ suite('streams of keys', ({ test }) => {
     for (let round = 0; round < 50; round++) {
       const state = someState()
       const cursor = await new KeyCursor(inBatches(state)).skipTo(1)
-      for (const [first, last] of [[1, 2], [3, 3], [4, 1023]] as const) expect.equal(await all(cursor.upTo(last)), state.filter(({ bucket }) => bucket >= first && bucket <= last))
+      for (const [first, last] of [
+        [1, 2],
+        [3, 3],
+        [4, 1023]
+      ] as const)
+        expect.equal(
+          await all(cursor.upTo(last)),
+          state.filter(({ bucket }) => bucket >= first && bucket <= last)
+        )
     }
   })
 })

@@ -20,8 +20,13 @@ import type { SavedKey } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
-const saved = (key: string, value = 'v', database = 1): SavedKey =>
-  ({ bucket: bucketOf(Buffer.from(key), database), database, key: Buffer.from(key), value: Buffer.from(value), expiresAtMs: undefined })
+const saved = (key: string, value = 'v', database = 1): SavedKey => ({
+  bucket: bucketOf(Buffer.from(key), database),
+  database,
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  expiresAtMs: undefined
+})
 const KEY = saved('key')
 const SECTION = { partition: 0, first: 0, last: 1023, index: 1, revision: 1, timeMs: 1 }
 const newPath = (): string => join(temporaryDirectory(), 'backup')
@@ -29,30 +34,42 @@ const newPath = (): string => join(temporaryDirectory(), 'backup')
 /** A cluster of one partition, which acknowledges writes and forgets them. */
 interface MadeUp {
   /** Undefined if the snapshot is lost. */
-  readonly page?: () => { readonly keys: readonly SavedKey[], readonly cursor?: string } | undefined
+  readonly page?: () => { readonly keys: readonly SavedKey[]; readonly cursor?: string } | undefined
   readonly clusterId?: () => string
 }
 
 /** @returns the exit code and the output */
-async function run (action: 'backup' | 'restore' | 'verify', files: readonly string[], { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: MadeUp = {}): Promise<string> {
+async function run(
+  action: 'backup' | 'restore' | 'verify',
+  files: readonly string[],
+  { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: MadeUp = {}
+): Promise<string> {
   const server = createServer(({ method, url = '' }, response) => {
-    const refuse = (status: number, code: string): void => { response.writeHead(status).end(JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } })) }
+    const refuse = (status: number, code: string): void => {
+      response.writeHead(status).end(JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } }))
+    }
     if (url.startsWith('/v1/kv')) return refuse(404, 'key_missing')
-    if (method !== 'GET') return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0 }))
+    if (method !== 'GET')
+      return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0 }))
     const next = page()
     if (next === undefined) return refuse(410, 'snapshot_gone')
     const body = encodeSavedKeys(next.keys)
     response.writeHead(200, { 'x-cursor': next.cursor ?? 'end', 'x-checksum': crc32(body) }).end(body)
   })
-  await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve)
+  })
   const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]
   const output = new PassThrough()
-  const code = await runBackupCommand({ kind: 'backup', action, files, bases: [], resume: false, replace: false, urls, timeoutMs: 60_000 }, { stdin: new PassThrough(), stdout: output, stderr: output })
+  const code = await runBackupCommand(
+    { kind: 'backup', action, files, bases: [], resume: false, replace: false, urls, timeoutMs: 60_000 },
+    { stdin: new PassThrough(), stdout: output, stderr: output }
+  )
   server.close()
   return `${code} ${String(output.read())}`
 }
 
-async function backupOfKey (): Promise<string> {
+async function backupOfKey(): Promise<string> {
   const path = newPath()
   expect.match(await run('backup', [path]), /^0 /)
   return path
@@ -68,9 +85,20 @@ suite('the safeguards of backups', ({ test }) => {
   })
 
   test('a restore has only a few writes under way', async () => {
-    for (const [value, countMax] of [['v', 32], ['v'.repeat(600_000), 2]] as const) {
+    for (const [value, countMax] of [
+      ['v', 32],
+      ['v'.repeat(600_000), 2]
+    ] as const) {
       let count = 0
-      const writes = new Writes({ ask: () => new Promise(() => { count++ }) }, { mayExist: false })
+      const writes = new Writes(
+        {
+          ask: () =>
+            new Promise(() => {
+              count++
+            })
+        },
+        { mayExist: false }
+      )
       void writes.add(Array.from({ length: countMax + 2 }, (_, database) => saved('key', value, database)))
       await nextTurn()
       expect.is(count, countMax)
@@ -83,7 +111,12 @@ suite('the safeguards of backups', ({ test }) => {
   })
 
   test('a backup fails if its snapshot is from the middle of a restore that has ended since', async () => {
-    expect.match(await run('backup', [newPath()], { page: () => ({ keys: [saved(RESTORE_MARK.key, '', RESTORE_MARK.database)] }) }), /^1 [^]*a restore is running/)
+    expect.match(
+      await run('backup', [newPath()], {
+        page: () => ({ keys: [saved(RESTORE_MARK.key, '', RESTORE_MARK.database)] })
+      }),
+      /^1 [^]*a restore is running/
+    )
   })
 
   test('a backup fails if its file does not read back as it was written', async () => {
@@ -113,7 +146,10 @@ suite('the safeguards of backups', ({ test }) => {
   test('an incremental backup that lacks a deletion is refused, although all blocks have their checksums', async () => {
     const [basePath, path] = [await backupOfKey(), newPath()]
     const [base, file] = [await open(basePath), await open(path, 'w')]
-    const { checksum } = await checkFile({ name: 'base', file: base, path: undefined }, { progress: () => {}, note: () => {} })
+    const { checksum } = await checkFile(
+      { name: 'base', file: base, path: undefined },
+      { progress: () => {}, note: () => {} }
+    )
     const writer = new BackupWriter(file)
     await writer.header({ id: 'i', clusterId: 'c', timeMs: 1, base: { checksum, file: 'base' } })
     await writer.begin(SECTION)

@@ -12,7 +12,7 @@ suite('a binary heap', ({ test }) => {
         const at = random.chance(1, 10) ? Infinity : random.below(500)
         heap.push({ at })
         inside.push(at)
-        inside.sort((a, b) => a === b ? 0 : a - b)
+        inside.sort((a, b) => (a === b ? 0 : a - b))
       } else expect.is(heap.pop()?.at, inside.shift(), `step ${i}`)
     }
     for (const at of inside) expect.is(heap.pop()?.at, at)

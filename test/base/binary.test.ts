@@ -3,13 +3,37 @@ import { expect, suite } from '../harness.js'
 
 /** The first and last number for each length of a varint, and the limits of 31, 32 and 53 bits. */
 const VARINT_EDGES = [
-  0, 1, 0x7e, 0x7f, 0x80, 0x81, 0x3fff, 0x4000, 0x1fffff, 0x200000, 0xfffffff, 0x10000000, 2 ** 31 - 1, 2 ** 31, 2 ** 31 + 1,
-  2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 35 - 1, 2 ** 35, 2 ** 42 - 1, 2 ** 42, 2 ** 49 - 1, 2 ** 49, 2 ** 52, 2 ** 53 - 2,
+  0,
+  1,
+  0x7e,
+  0x7f,
+  0x80,
+  0x81,
+  0x3fff,
+  0x4000,
+  0x1fffff,
+  0x200000,
+  0xfffffff,
+  0x10000000,
+  2 ** 31 - 1,
+  2 ** 31,
+  2 ** 31 + 1,
+  2 ** 32 - 1,
+  2 ** 32,
+  2 ** 32 + 1,
+  2 ** 35 - 1,
+  2 ** 35,
+  2 ** 42 - 1,
+  2 ** 42,
+  2 ** 49 - 1,
+  2 ** 49,
+  2 ** 52,
+  2 ** 53 - 2,
   Number.MAX_SAFE_INTEGER
 ]
 
 /** A varint as protobuf.dev, "Encoding", defines it, calculated with exact integers. */
-function referenceVarint (value: number): string {
+function referenceVarint(value: number): string {
   const bytes: number[] = []
   let rest = BigInt(value)
   for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)
@@ -102,7 +126,16 @@ suite('the protobuf wire format: bytes and text', ({ test }) => {
   test('the examples of the specification are encoded with its bytes', () => {
     expect.is(hex(new Writer().uint(1, 150).finish()), '089601')
     expect.is(hex(new Writer().string(2, 'testing').finish()), '120774657374696e67')
-    expect.is(hex(new Writer().message(3, (inner) => { inner.uint(1, 150) }).finish()), '1a03089601')
+    expect.is(
+      hex(
+        new Writer()
+          .message(3, (inner) => {
+            inner.uint(1, 150)
+          })
+          .finish()
+      ),
+      '1a03089601'
+    )
   })
 
   test('bytes are a view of the frame, not a copy', () => {
@@ -175,8 +208,18 @@ suite('the protobuf wire format: messages', ({ test }) => {
   test('the length prefix of a sub-message is right around every size limit of a varint, whatever size was estimated', () => {
     for (const size of SIZES) {
       const content = Buffer.alloc(size, 0x61)
-      const expected = Buffer.concat([Buffer.from([0x0a]), Buffer.from(referenceVarint(size), 'hex'), content, Buffer.from('1005', 'hex')])
-      const closure = new Writer(1).message(1, (inner) => { inner.raw(content) }).uint(2, 5).finish()
+      const expected = Buffer.concat([
+        Buffer.from([0x0a]),
+        Buffer.from(referenceVarint(size), 'hex'),
+        content,
+        Buffer.from('1005', 'hex')
+      ])
+      const closure = new Writer(1)
+        .message(1, (inner) => {
+          inner.raw(content)
+        })
+        .uint(2, 5)
+        .finish()
       expect.is(Buffer.compare(closure, expected), 0, `message of ${size}`)
       for (const guess of SIZES) {
         const writer = new Writer(1)
@@ -190,17 +233,24 @@ suite('the protobuf wire format: messages', ({ test }) => {
   test('nested messages of any size are encoded identically with closures and with marks, and can be decoded', () => {
     const prng = new Prng('nested')
     for (let round = 0; round < 300; round++) {
-      const sizes = Array.from({ length: prng.between(1, 6) }, () => [0, 1, 60, 120, 125, 127, 128, 16_370, 16_384][prng.below(9)] as number)
+      const sizes = Array.from(
+        { length: prng.between(1, 6) },
+        () => [0, 1, 60, 120, 125, 127, 128, 16_370, 16_384][prng.below(9)] as number
+      )
       const closures = new Writer(prng.between(0, 40))
       const marks = new Writer(prng.between(0, 40))
       nestWithClosures(closures, sizes)
       nestWithMarks(marks, sizes, prng)
-      expect.is(Buffer.compare(closures.finish(), marks.finish()), 0, `seed nested, round ${round}, sizes ${sizes.join()}`)
+      expect.is(
+        Buffer.compare(closures.finish(), marks.finish()),
+        0,
+        `seed nested, round ${round}, sizes ${sizes.join()}`
+      )
       expect.equal(sizesOf(new Reader(marks.finish())), sizes, `seed nested, round ${round}`)
     }
   })
 
-  function nestWithClosures (writer: Writer, sizes: readonly number[]): void {
+  function nestWithClosures(writer: Writer, sizes: readonly number[]): void {
     const [size, ...rest] = sizes
     if (size === undefined) return
     writer.message(1, (inner) => {
@@ -210,7 +260,7 @@ suite('the protobuf wire format: messages', ({ test }) => {
     })
   }
 
-  function nestWithMarks (writer: Writer, sizes: readonly number[], prng: Prng): void {
+  function nestWithMarks(writer: Writer, sizes: readonly number[], prng: Prng): void {
     const [size, ...rest] = sizes
     if (size === undefined) return
     const begun = writer.begin(1, prng.below(40_000))
@@ -219,7 +269,7 @@ suite('the protobuf wire format: messages', ({ test }) => {
     writer.uint(3, size).end(begun)
   }
 
-  function sizesOf (reader: Reader): number[] {
+  function sizesOf(reader: Reader): number[] {
     const sizes: number[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field === 1) sizes.push(...sizesOf(reader.message()))
@@ -251,7 +301,8 @@ suite('the protobuf wire format: messages', ({ test }) => {
 
   test('unknown fields of all four wire types are skipped, including 64-bit numbers', () => {
     const unknown = [
-      '5001', '50ffffffffffffffffff01', // varints: 1 and 2^64 - 1
+      '5001',
+      '50ffffffffffffffffff01', // varints: 1 and 2^64 - 1
       '510102030405060708', // fixed64
       '52050102030405', // bytes
       '5501020304' // fixed32
@@ -267,7 +318,20 @@ suite('the protobuf wire format: messages', ({ test }) => {
   })
 
   test('truncated unknown fields, groups, reserved wire types and impossible field numbers are refused', () => {
-    for (const bytes of ['50', '5080', '50ffffffffffffffffffff01', '5101020304050607', '52', '5202', '520201', '55010203', '53', '54', '56', '57']) {
+    for (const bytes of [
+      '50',
+      '5080',
+      '50ffffffffffffffffffff01',
+      '5101020304050607',
+      '52',
+      '5202',
+      '520201',
+      '55010203',
+      '53',
+      '54',
+      '56',
+      '57'
+    ]) {
       const reader = readerOf(bytes)
       expect.is(reader.field(), 10, bytes)
       expect.throws(() => reader.skip(), isDecodeError, bytes)

@@ -3,7 +3,7 @@ import { expect, suite } from '../harness.js'
 
 suite('lasting bytes', ({ test }) => {
   test('stay as they were given, whatever comes later', () => {
-    const sizes = Array.from({ length: 300 }, (_, at) => at * 613 % 4096)
+    const sizes = Array.from({ length: 300 }, (_, at) => (at * 613) % 4096)
     const kept = sizes.map((size, at) => {
       const given = Buffer.alloc(size + 1, at).subarray(1)
       const copy = lastingBytes(given)

@@ -22,7 +22,7 @@ const CONNECTIONS = 64
 /** Seconds of warm-up for two clusters together. */
 const WARM_UP_SECONDS = { set: 10, get: 4 } as const
 
-export async function measureAgainst (options: Options, say: (line: string) => void): Promise<void> {
+export async function measureAgainst(options: Options, say: (line: string) => void): Promise<void> {
   const pairCount = options.number('--clusters', 12, { min: 2 })
   const seconds = options.number('--seconds', 10)
   const hasToken = options.flag('--token')
@@ -31,7 +31,9 @@ export async function measureAgainst (options: Options, say: (line: string) => v
   const mains = [MAIN, resolve(checkout, 'dist/src/main.js')]
   if (!hasWrk()) throw new UsageError('this measurement needs wrk')
   const ratios = new Map<string, number[]>()
-  const note = (what: string, ratio: number): void => { ratios.set(what, [...ratios.get(what) ?? [], ratio]) }
+  const note = (what: string, ratio: number): void => {
+    ratios.set(what, [...(ratios.get(what) ?? []), ratio])
+  }
   for (let pair = 0; pair < pairCount; pair++) {
     const isSwapped = pair % 2 === 1
     const clusters: Contender[] = []
@@ -42,14 +44,16 @@ export async function measureAgainst (options: Options, say: (line: string) => v
       const [own, other] = (isSwapped ? results.toReversed() : results) as [Measured, Measured]
       note(`${workload}s a second`, own.perSecond / other.perSecond)
       note(`processor time for a ${workload}`, own.cpuUs / other.cpuUs)
-      say(`pair ${pair + 1}, ${workload}: ${Math.round(own.perSecond)} a second against ${Math.round(other.perSecond)}, ${Math.round(own.cpuUs)} µs each against ${Math.round(other.cpuUs)}`)
+      say(
+        `pair ${pair + 1}, ${workload}: ${Math.round(own.perSecond)} a second against ${Math.round(other.perSecond)}, ${Math.round(own.cpuUs)} µs each against ${Math.round(other.cpuUs)}`
+      )
     }
     for (const cluster of clusters) await cluster.stop()
   }
   for (const [what, found] of ratios) say(`${what}: ${describe(found)}`)
 }
 
-async function start (main: string, hasToken: boolean): Promise<Contender> {
+async function start(main: string, hasToken: boolean): Promise<Contender> {
   const directory = temporaryDirectory()
   const system = await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, main })
   const contender = httpContender(hasToken ? await withToken(system) : system, VALUE_BYTES, directory)
@@ -65,14 +69,24 @@ interface Measured {
 }
 
 /** Runs one load generator for each cluster, and suspends all but one at any time. */
-async function alternate (clusters: readonly Contender[], workload: string, seconds: number): Promise<Measured[]> {
+async function alternate(clusters: readonly Contender[], workload: string, seconds: number): Promise<Measured[]> {
   const loads = clusters.map((cluster) => {
-    const load = { generator: undefined as ChildProcess | undefined, ranMs: 0, isDone: false, pids: cluster.pids, before: usageOf(cluster.pids) }
+    const load = {
+      generator: undefined as ChildProcess | undefined,
+      ranMs: 0,
+      isDone: false,
+      pids: cluster.pids,
+      before: usageOf(cluster.pids)
+    }
     const onStart = (generator: ChildProcess): void => {
       load.generator = generator
       generator.kill('SIGSTOP')
     }
-    return Object.assign(load, { result: cluster.run({ workload, connections: CONNECTIONS, onStart }, seconds).finally(() => { load.isDone = true }) })
+    return Object.assign(load, {
+      result: cluster.run({ workload, connections: CONNECTIONS, onStart }, seconds).finally(() => {
+        load.isDone = true
+      })
+    })
   })
   while (loads.some(({ isDone }) => !isDone)) {
     for (const load of loads) {
@@ -83,15 +97,20 @@ async function alternate (clusters: readonly Contender[], workload: string, seco
       load.ranMs += performance.now() - fromMs
     }
   }
-  return Promise.all(loads.map(async ({ result, ranMs, pids, before }) => {
-    const { requests, failures } = await result
-    if (failures > 0) throw new Error(`${failures} of ${requests} requests failed`)
-    return { perSecond: 1000 * requests / ranMs, cpuUs: 1e6 * (usageOf(pids).cpuSeconds - before.cpuSeconds) / requests }
-  }))
+  return Promise.all(
+    loads.map(async ({ result, ranMs, pids, before }) => {
+      const { requests, failures } = await result
+      if (failures > 0) throw new Error(`${failures} of ${requests} requests failed`)
+      return {
+        perSecond: (1000 * requests) / ranMs,
+        cpuUs: (1e6 * (usageOf(pids).cpuSeconds - before.cpuSeconds)) / requests
+      }
+    })
+  )
 }
 
 /** The geometric mean of the ratios, with two standard errors. */
-function describe (ratios: readonly number[]): string {
+function describe(ratios: readonly number[]): string {
   const logs = ratios.map(Math.log)
   const mean = logs.reduce((sum, each) => sum + each) / logs.length
   const error = Math.sqrt(logs.reduce((sum, each) => sum + (each - mean) ** 2, 0) / (logs.length - 1) / logs.length)

@@ -18,9 +18,9 @@ const PIPELINED_MAX = 32
 /** The requests that are sent over several connections, and a callback for their answers. */
 interface KeyRequests {
   /** The next key; undefined: there are no more. */
-  take (): number | undefined
-  requestOf (key: number): Request
-  answered (key: number, status: number, body: string): void
+  take(): number | undefined
+  requestOf(key: number): Request
+  answered(key: number, status: number, body: string): void
 }
 
 const allKeys = ({ keyCount }: Ledger): number[] => Array.from({ length: keyCount }, (_, key) => key)
@@ -29,7 +29,7 @@ const allKeys = ({ keyCount }: Ledger): number[] => Array.from({ length: keyCoun
  * Writes every key once, through all nodes, while there are no other writes. Requests are pipelined, because a million keys one at a time would take
  * ten minutes.
  */
-export async function writeKeys (urls: readonly string[], ledger: Ledger): Promise<void> {
+export async function writeKeys(urls: readonly string[], ledger: Ledger): Promise<void> {
   const writes = new Map<number, number>()
   const begin = (key: number): string => {
     const write = writes.get(key) ?? ledger.begin(key)
@@ -42,8 +42,14 @@ export async function writeKeys (urls: readonly string[], ledger: Ledger): Promi
     writes.delete(key)
   }
   const unasked = await askForAll(urls, allKeys(ledger), {
-    requestOf: (key) => ({ method: 'POST', path: '/set', body: `key=${encodeURIComponent(nameOf(key))}&value=${encodeURIComponent(begin(key))}` }),
-    answered: (key, status) => { if (status === 200) end(key) }
+    requestOf: (key) => ({
+      method: 'POST',
+      path: '/set',
+      body: `key=${encodeURIComponent(nameOf(key))}&value=${encodeURIComponent(begin(key))}`
+    }),
+    answered: (key, status) => {
+      if (status === 200) end(key)
+    }
   })
   await each([...writes.keys(), ...unasked], WIDTH, async (key) => {
     await answerOf(urls, key, (base) => setKey(base, nameOf(key), begin(key)))
@@ -52,15 +58,21 @@ export async function writeKeys (urls: readonly string[], ledger: Ledger): Promi
 }
 
 /** Sends one request for each key, over several connections to each node. @returns keys that were not requested because all connections had closed */
-async function askForAll (urls: readonly string[], keys: readonly number[], requests: Omit<KeyRequests, 'take'>): Promise<number[]> {
+async function askForAll(
+  urls: readonly string[],
+  keys: readonly number[],
+  requests: Omit<KeyRequests, 'take'>
+): Promise<number[]> {
   let next = 0
   const take = (): number | undefined => keys[next++]
-  await Promise.all(urls.flatMap((base) => Array.from({ length: CONNECTIONS }, () => askThrough(base, { ...requests, take }))))
+  await Promise.all(
+    urls.flatMap((base) => Array.from({ length: CONNECTIONS }, () => askThrough(base, { ...requests, take })))
+  )
   return keys.slice(next)
 }
 
 /** Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get no answer. */
-async function askThrough (base: string, { take, requestOf, answered }: KeyRequests): Promise<void> {
+async function askThrough(base: string, { take, requestOf, answered }: KeyRequests): Promise<void> {
   const { hostname, port } = new URL(base)
   const socket = connect({ host: hostname, port: Number(port), noDelay: true })
   const underWay: number[] = []
@@ -76,11 +88,16 @@ async function askThrough (base: string, { take, requestOf, answered }: KeyReque
     else if (underWay.length === 0) socket.end()
   }
   let body = ''
-  const reader = new ResponseReader((status) => {
-    const key = underWay.shift()
-    if (key !== undefined) answered(key, status, body)
-    body = ''
-  }, (part) => { body += part.toString('latin1') })
+  const reader = new ResponseReader(
+    (status) => {
+      const key = underWay.shift()
+      if (key !== undefined) answered(key, status, body)
+      body = ''
+    },
+    (part) => {
+      body += part.toString('latin1')
+    }
+  )
   await new Promise<void>((resolve) => {
     socket.on('connect', fill)
     socket.on('data', (bytes) => {
@@ -88,7 +105,9 @@ async function askThrough (base: string, { take, requestOf, answered }: KeyReque
       fill()
     })
     socket.on('error', () => {}) // unanswered requests are repeated
-    socket.on('close', () => { resolve() })
+    socket.on('close', () => {
+      resolve()
+    })
   })
 }
 
@@ -96,11 +115,18 @@ async function askThrough (base: string, { take, requestOf, answered }: KeyReque
  * Retries a request, through another node each time, until it is answered. The request is not part of the measured load, so a refusal or a closed
  * connection does not count as a failure.
  */
-async function answerOf (urls: readonly string[], key: number, send: (base: string) => Promise<HttpAnswer>): Promise<HttpAnswer> {
+async function answerOf(
+  urls: readonly string[],
+  key: number,
+  send: (base: string) => Promise<HttpAnswer>
+): Promise<HttpAnswer> {
   for (let tries = 1; ; tries++) {
-    const answer = await send(urls[(key + tries) % urls.length] as string).catch((error: unknown) => error instanceof Error ? error : new Error(String(error)))
+    const answer = await send(urls[(key + tries) % urls.length] as string).catch((error: unknown) =>
+      error instanceof Error ? error : new Error(String(error))
+    )
     if (!(answer instanceof Error) && (answer.status === 200 || answer.status === 404)) return answer
-    if (tries === TRIES_MAX) throw new Error(`${nameOf(key)}: ${answer instanceof Error ? answer.message : `${answer.status} ${answer.body}`}`)
+    if (tries === TRIES_MAX)
+      throw new Error(`${nameOf(key)}: ${answer instanceof Error ? answer.message : `${answer.status} ${answer.body}`}`)
   }
 }
 
@@ -109,19 +135,26 @@ async function answerOf (urls: readonly string[], key: number, send: (base: stri
  * are read with pipelined requests, which takes minutes for a million keys. Those with a wrong value are then read once more, without pipelining.
  * @returns one line for each lost key, with the value that was found
  */
-export async function findLost (urls: readonly string[], ledger: Ledger, keys: readonly number[] = allKeys(ledger)): Promise<string[]> {
+export async function findLost(
+  urls: readonly string[],
+  ledger: Ledger,
+  keys: readonly number[] = allKeys(ledger)
+): Promise<string[]> {
   const doubted = new Set<number>()
   const unasked = await askForAll(urls, keys, {
     requestOf: (key) => {
       doubted.add(key)
       return { method: 'GET', path: `/get?key=${encodeURIComponent(nameOf(key))}`, body: undefined }
     },
-    answered: (key, status, body) => { if (status === 200 && ledger.isPossible(key, body)) doubted.delete(key) }
+    answered: (key, status, body) => {
+      if (status === 200 && ledger.isPossible(key, body)) doubted.delete(key)
+    }
   })
   const lost: string[] = []
   await each([...doubted, ...unasked], WIDTH, async (key) => {
     const { status, body } = await answerOf(urls, key, (base) => getKey(base, nameOf(key)))
-    if (status !== 200 || !ledger.isPossible(key, body)) lost.push(`${nameOf(key)} (written by ${ledger.lastAcknowledged(key)}): ${status} ${body.trimEnd().slice(0, 80)}`)
+    if (status !== 200 || !ledger.isPossible(key, body))
+      lost.push(`${nameOf(key)} (written by ${ledger.lastAcknowledged(key)}): ${status} ${body.trimEnd().slice(0, 80)}`)
   })
   return lost
 }

@@ -51,44 +51,56 @@ class Generator {
   readonly #ended: ReturnType<Contender['run']>
   #cpuSecondsBefore = 0
 
-  constructor (contender: Contender, load: Load, seconds: number) {
+  constructor(contender: Contender, load: Load, seconds: number) {
     let started: ChildProcess | undefined
-    this.#ended = contender.run({ ...load, onStart: (child) => { started = child } }, seconds)
+    this.#ended = contender.run(
+      {
+        ...load,
+        onStart: (child) => {
+          started = child
+        }
+      },
+      seconds
+    )
     if (started === undefined) throw new Error('alternating in slices needs wrk')
     this.#process = started
     endWithTests(started) // a stopped one would stay for ever
     started.kill('SIGSTOP')
   }
 
-  async runFor (ms: number): Promise<void> {
+  async runFor(ms: number): Promise<void> {
     this.#process.kill('SIGCONT')
     await sleep(ms)
     this.#process.kill('SIGSTOP')
   }
 
-  endWarmUp (): void {
+  endWarmUp(): void {
     this.slices.length = 0
     this.#cpuSecondsBefore = this.#cpuSeconds
   }
 
-  get #cpuSeconds (): number {
+  get #cpuSeconds(): number {
     return usageOf([this.#process.pid as number]).cpuSeconds
   }
 
-  get side (): Side {
+  get side(): Side {
     const total = (name: keyof Slice): number => this.slices.reduce((sum, slice) => sum + slice[name], 0)
     const requests = total('requests')
-    return { perSecond: requests / total('seconds'), serversUs: 1e6 * total('serversSeconds') / requests, generatorUs: 1e6 * (this.#cpuSeconds - this.#cpuSecondsBefore) / requests }
+    return {
+      perSecond: requests / total('seconds'),
+      serversUs: (1e6 * total('serversSeconds')) / requests,
+      generatorUs: (1e6 * (this.#cpuSeconds - this.#cpuSecondsBefore)) / requests
+    }
   }
 
   /** Ends it without a result. While wrk starts, SIGINT either kills it or is ignored, so `end` would fail or hang. */
-  async abandon (): Promise<void> {
+  async abandon(): Promise<void> {
     this.#process.kill('SIGKILL')
     await Promise.allSettled([this.#ended])
   }
 
   /** @returns how many of its requests failed */
-  async end (): Promise<number> {
+  async end(): Promise<number> {
     this.#process.kill('SIGCONT')
     this.#process.kill('SIGINT')
     return (await this.#ended).failures
@@ -96,11 +108,23 @@ class Generator {
 }
 
 /** @param countAnswered how many requests of both loads the cluster has answered with success so far */
-export async function alternate (load: Load, contenders: readonly [Contender, Contender], effort: Alternation, countAnswered: () => Promise<number>): Promise<Comparison> {
+export async function alternate(
+  load: Load,
+  contenders: readonly [Contender, Contender],
+  effort: Alternation,
+  countAnswered: () => Promise<number>
+): Promise<Comparison> {
   const { seconds, sliceMs, warmUpSeconds, prepare } = effort
   const lifeSeconds = warmUpSeconds + seconds + SPARE_SECONDS
-  const [first, second] = contenders.map((contender) => new Generator(contender, load, lifeSeconds)) as [Generator, Generator]
-  const read = async (): Promise<Slice> => ({ requests: await countAnswered(), seconds: performance.now() / 1000, serversSeconds: usageOf(contenders[0].pids).cpuSeconds })
+  const [first, second] = contenders.map((contender) => new Generator(contender, load, lifeSeconds)) as [
+    Generator,
+    Generator
+  ]
+  const read = async (): Promise<Slice> => ({
+    requests: await countAnswered(),
+    seconds: performance.now() / 1000,
+    serversSeconds: usageOf(contenders[0].pids).cpuSeconds
+  })
   const runPairs = async (forSeconds: number): Promise<void> => {
     let before = await read()
     const endSeconds = before.seconds + forSeconds
@@ -110,12 +134,17 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
         if (prepare !== undefined) before = await prepare(generator === first).then(read)
         await generator.runFor(sliceMs)
         const after = await read()
-        generator.slices.push({ seconds: after.seconds - before.seconds, requests: after.requests - before.requests, serversSeconds: after.serversSeconds - before.serversSeconds })
+        generator.slices.push({
+          seconds: after.seconds - before.seconds,
+          requests: after.requests - before.requests,
+          serversSeconds: after.serversSeconds - before.serversSeconds
+        })
         before = after
       }
     }
   }
-  const end = async (): Promise<number> => (await Promise.all([first.end(), second.end()])).reduce((sum, count) => sum + count)
+  const end = async (): Promise<number> =>
+    (await Promise.all([first.end(), second.end()])).reduce((sum, count) => sum + count)
   let sides: Comparison['sides']
   try {
     await runPairs(warmUpSeconds)
@@ -128,17 +157,31 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
     throw error
   }
   const ratio = (amount: keyof Slice, per: keyof Slice): Estimate =>
-    ratioOfSums(first.slices.map((slice) => [slice[amount], slice[per]]), second.slices.map((slice) => [slice[amount], slice[per]]))
-  return { sides, rate: ratio('requests', 'seconds'), serversCpu: ratio('serversSeconds', 'requests'), pairCount: first.slices.length, failures: await end() }
+    ratioOfSums(
+      first.slices.map((slice) => [slice[amount], slice[per]]),
+      second.slices.map((slice) => [slice[amount], slice[per]])
+    )
+  return {
+    sides,
+    rate: ratio('requests', 'seconds'),
+    serversCpu: ratio('serversSeconds', 'requests'),
+    pairCount: first.slices.length,
+    failures: await end()
+  }
 }
 
 /** How many requests for a route a node has answered with success so far. */
-export async function answeredAt (base: string, route: string): Promise<number> {
-  const { routes } = await json(base, '/status') as { routes: Record<string, { '2xx': number } | undefined> }
+export async function answeredAt(base: string, route: string): Promise<number> {
+  const { routes } = (await json(base, '/status')) as { routes: Record<string, { '2xx': number } | undefined> }
   return routes[route]?.['2xx'] ?? 0
 }
 
 export const verdictOf = ({ value, error }: Estimate, owed: number): string =>
-  value - error >= owed ? 'reached' : value + error < owed ? 'NOT REACHED' : 'UNDECIDED, the target is within the error; more --seconds make that smaller'
+  value - error >= owed
+    ? 'reached'
+    : value + error < owed
+      ? 'NOT REACHED'
+      : 'UNDECIDED, the target is within the error; more --seconds make that smaller'
 
-export const percent = ({ value, error }: Estimate): string => `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`
+export const percent = ({ value, error }: Estimate): string =>
+  `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`

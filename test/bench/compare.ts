@@ -36,14 +36,25 @@ export interface Measurement extends Load {
  * @param say is called with the reason if a contender is left out
  * @returns one measurement for each contender that can run the load, in the same order
  */
-export async function compare (load: Load, contenders: readonly Contender[], { rounds, seconds, warmUpSeconds }: Effort, say: (line: string) => void): Promise<Measurement[]> {
+export async function compare(
+  load: Load,
+  contenders: readonly Contender[],
+  { rounds, seconds, warmUpSeconds }: Effort,
+  say: (line: string) => void
+): Promise<Measurement[]> {
   const able = contenders.filter((contender) => {
     const refusal = contender.refusal(load)
     if (refusal !== undefined) say(`${load.workload}: ${contender.name} is left out, ${refusal}`)
     return refusal === undefined
   })
   for (const contender of able) await contender.run(load, warmUpSeconds)
-  const results = able.map((contender) => ({ contender, rounds: [] as Result[], used: [] as Usage[], device: [] as number[], memory: [] as number[][] }))
+  const results = able.map((contender) => ({
+    contender,
+    rounds: [] as Result[],
+    used: [] as Usage[],
+    device: [] as number[],
+    memory: [] as number[][]
+  }))
   for (let round = 0; round < rounds; round++) {
     for (const { contender, rounds: done, used, device, memory } of results) {
       const before = usageOf(contender.pids)
@@ -64,7 +75,11 @@ export async function compare (load: Load, contenders: readonly Contender[], { r
       p50Ms: median(done.map(({ p50Ms }) => p50Ms)),
       p99Ms: median(done.map(({ p99Ms }) => p99Ms)),
       failures: done.reduce((total, { failures }) => total + failures, 0),
-      used: { cpuSeconds: cpuSeconds / requests, writtenBytes: writtenBytes / requests, diskBytes: diskBytes / requests },
+      used: {
+        cpuSeconds: cpuSeconds / requests,
+        writtenBytes: writtenBytes / requests,
+        diskBytes: diskBytes / requests
+      },
       deviceBytes: device.reduce((total, bytes) => total + bytes, 0) / requests,
       residentMib: contender.pids.map(residentMib),
       proportionalMib: contender.pids.map((_, at) => median(memory.map((round) => round[at] ?? NaN)))

@@ -1,8 +1,10 @@
 import { expect, suite } from '../harness.js'
 import { copyingSeconds } from './copying-time.js'
 
-const line = (second: number, msg: string, partition: number): string => JSON.stringify({ time: new Date(second * 1000), msg, partition })
-const install = (partition: number, from: number, to: number): string => `${line(from, 'installing a snapshot', partition)}\n${line(to, 'installed a snapshot', partition)}\n`
+const line = (second: number, msg: string, partition: number): string =>
+  JSON.stringify({ time: new Date(second * 1000), msg, partition })
+const install = (partition: number, from: number, to: number): string =>
+  `${line(from, 'installing a snapshot', partition)}\n${line(to, 'installed a snapshot', partition)}\n`
 
 suite('the time of copying', ({ test }) => {
   test('counts overlapping snapshots once, and leaves out pauses and earlier snapshots', () => {

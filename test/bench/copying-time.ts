@@ -10,7 +10,7 @@ interface Line {
  * @param logs the JSON logs of the nodes, at level `info`
  * @param fromMs a Unix time, in ms
  */
-export function copyingSeconds (logs: readonly string[], fromMs: number): number {
+export function copyingSeconds(logs: readonly string[], fromMs: number): number {
   let totalMs = 0
   let countedToMs = fromMs
   for (const [begunMs, endMs] of logs.flatMap(installsIn).sort(([a], [b]) => a - b)) {
@@ -21,7 +21,7 @@ export function copyingSeconds (logs: readonly string[], fromMs: number): number
 }
 
 /** When each snapshot in one node's log began and ended. */
-function installsIn (log: string): Array<[begunMs: number, endMs: number]> {
+function installsIn(log: string): Array<[begunMs: number, endMs: number]> {
   const begunMs = new Map<number, number>()
   const installs: Array<[number, number]> = []
   for (const text of log.match(/^\{.*"install(?:ing|ed) a snapshot".*\}$/gm) ?? []) {

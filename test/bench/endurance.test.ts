@@ -2,17 +2,41 @@ import { expect, suite } from '../harness.js'
 import { problemsOf } from './endurance.js'
 import type { Interval } from './endurance.js'
 
-const flat: Interval = { perSecond: 9000, p50Ms: 5, p99Ms: 20, slowestMs: 60, flushMs: 10, twoFlushesMs: 12, failures: 0, diskMib: 300, memoryMib: 100, stolenMs: 0 }
-const judged = (change: (at: number) => Partial<Interval>): string => problemsOf(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
+const flat: Interval = {
+  perSecond: 9000,
+  p50Ms: 5,
+  p99Ms: 20,
+  slowestMs: 60,
+  flushMs: 10,
+  twoFlushesMs: 12,
+  failures: 0,
+  diskMib: 300,
+  memoryMib: 100,
+  stolenMs: 0
+}
+const judged = (change: (at: number) => Partial<Interval>): string =>
+  problemsOf(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
 
 suite('the verdict on a long run of sets', ({ test }) => {
   test('allows growth only at the start', () => {
-    expect.is(judged((at) => at < 2 ? { diskMib: 10 } : {}), '')
-    expect.match(judged((at) => ({ diskMib: 300 + 20 * at })), /disk MiB rose from 350.0 to 430.0/)
+    expect.is(
+      judged((at) => (at < 2 ? { diskMib: 10 } : {})),
+      ''
+    )
+    expect.match(
+      judged((at) => ({ diskMib: 300 + 20 * at })),
+      /disk MiB rose from 350.0 to 430.0/
+    )
   })
 
   test('allows a stall only if the disk had one too', () => {
-    expect.is(judged(() => ({ slowestMs: 400, flushMs: 200, twoFlushesMs: 350 })), '')
-    expect.match(judged((at) => at === 3 ? { slowestMs: 400 } : {}), /interval 4: a request took 400 ms/)
+    expect.is(
+      judged(() => ({ slowestMs: 400, flushMs: 200, twoFlushesMs: 350 })),
+      ''
+    )
+    expect.match(
+      judged((at) => (at === 3 ? { slowestMs: 400 } : {})),
+      /interval 4: a request took 400 ms/
+    )
   })
 })

@@ -12,13 +12,26 @@ import { directoryMib, proportionalMib, stolenSeconds } from './usage.js'
 
 /** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
 const HEADINGS = {
-  perSecond: 'per s', p50Ms: 'p50 ms', p99Ms: 'p99 ms', slowestMs: 'slowest ms', flushMs: 'flush ms', twoFlushesMs: 'two ms',
-  failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB', stolenMs: 'stolen ms'
+  perSecond: 'per s',
+  p50Ms: 'p50 ms',
+  p99Ms: 'p99 ms',
+  slowestMs: 'slowest ms',
+  flushMs: 'flush ms',
+  twoFlushesMs: 'two ms',
+  failures: 'failed',
+  diskMib: 'disk MiB',
+  memoryMib: 'PSS MiB',
+  stolenMs: 'stolen ms'
 } as const
 export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
 
 /** By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches are still filling. */
-const RISES_MAX = [['diskMib', 0.15], ['memoryMib', 0.1], ['p50Ms', 0.25], ['p99Ms', 0.5]] as const
+const RISES_MAX = [
+  ['diskMib', 0.15],
+  ['memoryMib', 0.1],
+  ['p50Ms', 0.25],
+  ['p99Ms', 0.5]
+] as const
 /** By how much the slowest request of an interval may exceed the slowest two flushes in a row. A set waits for the batch before it, and its own. */
 const STALL_MS_MAX = 100
 const FLUSH_EVERY_MS = 20
@@ -26,7 +39,7 @@ const FLUSH_EVERY_MS = 20
 const WARM_UP_SECONDS = 25
 
 /** `npm run bench -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
-export async function measureEndurance (options: Options, say: Say): Promise<boolean> {
+export async function measureEndurance(options: Options, say: Say): Promise<boolean> {
   const minutes = options.number('--minutes', 60, { min: 0.1, fractions: true })
   const seconds = options.number('--interval', 30)
   const valueBytes = options.number('--value-bytes', VALUE_BYTES)
@@ -35,47 +48,73 @@ export async function measureEndurance (options: Options, say: Say): Promise<boo
   options.end()
   const directory = temporaryDirectory()
   const nodes = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via }), valueBytes, directory)
-  const sayRow = (cells: readonly string[]): void => { say(cells.map((cell) => cell.padStart(11)).join('')) }
-  say(`sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`)
-  say('"two" is its slowest two in a row, with the time by which they began late: a virtual machine also stands still as a whole')
+  const sayRow = (cells: readonly string[]): void => {
+    say(cells.map((cell) => cell.padStart(11)).join(''))
+  }
+  say(
+    `sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`
+  )
+  say(
+    '"two" is its slowest two in a row, with the time by which they began late: a virtual machine also stands still as a whole'
+  )
   say('"stolen" is the processor time that the hypervisor withheld; it excuses no stall')
   sayRow(['interval', ...Object.values(HEADINGS)])
   await nodes.run(load, WARM_UP_SECONDS)
   const intervals: Interval[] = []
   while (intervals.length * seconds < minutes * 60) {
     const stolenBefore = stolenSeconds()
-    const [result, flushes] = await Promise.all([nodes.run(load, seconds), slowestFlushes(join(directory, 'flushed'), seconds)])
+    const [result, flushes] = await Promise.all([
+      nodes.run(load, seconds),
+      slowestFlushes(join(directory, 'flushed'), seconds)
+    ])
     const diskMib = Math.max(...nodes.pids.map((_, at) => directoryMib(join(directory, 'data', `node${at + 1}`))))
-    const interval = { slowestMs: Infinity, ...result, ...flushes, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)), stolenMs: 1000 * (stolenSeconds() - stolenBefore) }
+    const interval = {
+      slowestMs: Infinity,
+      ...result,
+      ...flushes,
+      diskMib,
+      memoryMib: Math.max(...nodes.pids.map(proportionalMib)),
+      stolenMs: 1000 * (stolenSeconds() - stolenBefore)
+    }
     intervals.push(interval)
-    sayRow([String(intervals.length), ...(Object.keys(HEADINGS) as Array<keyof Interval>).map((name) => interval[name].toFixed(name.endsWith('Ms') ? 1 : 0))])
+    sayRow([
+      String(intervals.length),
+      ...(Object.keys(HEADINGS) as Array<keyof Interval>).map((name) =>
+        interval[name].toFixed(name.endsWith('Ms') ? 1 : 0)
+      )
+    ])
   }
   await nodes.stop()
   const problems = problemsOf(intervals)
   for (const problem of problems) say(`not as it should be: ${problem}`)
-  if (problems.length === 0) say(`disk, memory and latency are flat, and no stall over ${STALL_MS_MAX} ms was not the disk's`)
+  if (problems.length === 0)
+    say(`disk, memory and latency are flat, and no stall over ${STALL_MS_MAX} ms was not the disk's`)
   return problems.length === 0
 }
 
 /** Describes what grew, stalled or failed during a run. */
-export function problemsOf (intervals: readonly Interval[]): string[] {
+export function problemsOf(intervals: readonly Interval[]): string[] {
   const problems: string[] = []
   for (const [at, { perSecond, failures, slowestMs, twoFlushesMs }] of intervals.entries()) {
     if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no answer`)
-    if (slowestMs - twoFlushesMs > STALL_MS_MAX) problems.push(`interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest two flushes ${twoFlushesMs.toFixed(0)} ms`)
+    if (slowestMs - twoFlushesMs > STALL_MS_MAX)
+      problems.push(
+        `interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest two flushes ${twoFlushesMs.toFixed(0)} ms`
+      )
   }
   const quarter = Math.floor(intervals.length / 4)
   if (quarter === 0) return [...problems, 'fewer than four intervals show no trend']
   for (const [name, share] of RISES_MAX) {
     const values = intervals.map((interval) => interval[name])
     const [before, after] = [median(values.slice(quarter, 2 * quarter)), median(values.slice(-quarter))]
-    if (after > before * (1 + share)) problems.push(`${HEADINGS[name]} rose from ${before.toFixed(1)} to ${after.toFixed(1)}`)
+    if (after > before * (1 + share))
+      problems.push(`${HEADINGS[name]} rose from ${before.toFixed(1)} to ${after.toFixed(1)}`)
   }
   return problems
 }
 
 /** Writes and flushes one byte again and again, to see the stalls of the disk itself. */
-async function slowestFlushes (path: string, seconds: number): Promise<Pick<Interval, 'flushMs' | 'twoFlushesMs'>> {
+async function slowestFlushes(path: string, seconds: number): Promise<Pick<Interval, 'flushMs' | 'twoFlushesMs'>> {
   const endMs = performance.now() + seconds * 1000
   const file = await open(path, 'w')
   const slowest = { flushMs: 0, twoFlushesMs: 0 }

@@ -10,11 +10,14 @@ const NAMES = ['node1', 'node2', 'node3']
 export type Fault = 'kill -9' | 'SIGSTOP'
 
 /** Measures the time from the master's fault to the next successful write through a slave. Returns one time per round, in ms, sorted. */
-export async function measureFailover (fault: Fault, rounds: number): Promise<number[]> {
+export async function measureFailover(fault: Fault, rounds: number): Promise<number[]> {
   const directory = temporaryDirectory()
   const port = await freePorts(8)
   const config = join(directory, 'config.yaml')
-  writeFileSync(config, `cluster:\n  nodes: 2\n  master_slaves:\n    - master: node1\n      slaves: [node2, node3]\nstorage:\n  path: ${join(directory, 'data')}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + 4}\n  bind_ip: 127.0.0.1\n`)
+  writeFileSync(
+    config,
+    `cluster:\n  nodes: 2\n  master_slaves:\n    - master: node1\n      slaves: [node2, node3]\nstorage:\n  path: ${join(directory, 'data')}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + 4}\n  bind_ip: 127.0.0.1\n`
+  )
   const nodes = new Map<string, NodeProcess>()
   const start = async (name: string): Promise<NodeProcess> => {
     const node = new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=error'])
@@ -28,7 +31,9 @@ export async function measureFailover (fault: Fault, rounds: number): Promise<nu
     master ??= node
   }
   const mastersHome = async (): Promise<boolean> => {
-    const { partitions } = JSON.parse((await ask(`http://127.0.0.1:${port}`, 'GET', '/v1/partitions')).body) as { partitions: Array<{ role: string }> }
+    const { partitions } = JSON.parse((await ask(`http://127.0.0.1:${port}`, 'GET', '/v1/partitions')).body) as {
+      partitions: Array<{ role: string }>
+    }
     return partitions.length > 0 && partitions.every(({ role }) => role === 'master')
   }
   const slave = `http://127.0.0.1:${port + 1}`
@@ -50,10 +55,12 @@ export async function measureFailover (fault: Fault, rounds: number): Promise<nu
 }
 
 /** `npm run bench -- failover [--rounds N]`: how long it takes to replace a master that was killed or suspended. */
-export async function reportFailover (options: Options, say: (line: string) => void): Promise<void> {
+export async function reportFailover(options: Options, say: (line: string) => void): Promise<void> {
   const rounds = options.number('--rounds', 30)
   options.end()
-  say('three nodes, two partitions; from the fault of the node that masters both to the next acknowledged write through a slave, ms')
+  say(
+    'three nodes, two partitions; from the fault of the node that masters both to the next acknowledged write through a slave, ms'
+  )
   say('fault      times   median     90 %     99 %  longest')
   for (const fault of ['kill -9', 'SIGSTOP'] as const) {
     const times = await measureFailover(fault, rounds)

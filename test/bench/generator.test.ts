@@ -21,7 +21,14 @@ suite('the reader of HTTP answers', ({ test }) => {
     for (let size = 1; size <= bytes.length; size++) {
       const found: number[] = []
       let text = ''
-      const reader = new ResponseReader((status) => { found.push(status) }, (part) => { text += `${found.length} ${part.toString()};` })
+      const reader = new ResponseReader(
+        (status) => {
+          found.push(status)
+        },
+        (part) => {
+          text += `${found.length} ${part.toString()};`
+        }
+      )
       for (let at = 0; at < bytes.length; at += size) reader.push(bytes.subarray(at, at + size))
       expect.equal(found, [200, 404, 201, 204, 503], `in pieces of ${size} bytes`)
       expect.is(text.replace(/;\d /g, '').replaceAll(';', ''), '0 body\r\n\r\nxno', `in pieces of ${size} bytes`)
@@ -31,7 +38,9 @@ suite('the reader of HTTP answers', ({ test }) => {
   test('reports an answer only when its last byte has arrived', () => {
     for (const answer of ANSWERS) {
       let count = 0
-      const reader = new ResponseReader(() => { count++ })
+      const reader = new ResponseReader(() => {
+        count++
+      })
       reader.push(Buffer.from(answer.slice(0, -1)))
       expect.is(count, 0, answer)
       reader.push(Buffer.from(answer.slice(-1)))
@@ -40,19 +49,31 @@ suite('the reader of HTTP answers', ({ test }) => {
   })
 
   test('refuses an answer without a length', () => {
-    expect.throws(() => { new ResponseReader(() => {}).push(Buffer.from('HTTP/1.1 200 OK\r\n\r\n')) }, /without a length/)
+    expect.throws(() => {
+      new ResponseReader(() => {}).push(Buffer.from('HTTP/1.1 200 OK\r\n\r\n'))
+    }, /without a length/)
   })
 })
 
 suite('an open loop', ({ test }) => {
   /** Sends 100 gets in half a second. The server answers request `number`, counted from 0, after `delayMs(number)`; undefined: never. */
-  async function run (connections: number, delayMs: (number: number) => number | undefined, status = 200, patienceSeconds = 5): Promise<Awaited<ReturnType<typeof openLoop>>> {
+  async function run(
+    connections: number,
+    delayMs: (number: number) => number | undefined,
+    status = 200,
+    patienceSeconds = 5
+  ): Promise<Awaited<ReturnType<typeof openLoop>>> {
     let number = 0
     const server = createServer((_request, response) => {
       const delay = delayMs(number++)
-      if (delay !== undefined) setTimeout(() => { response.writeHead(status, { 'content-length': 2 }).end('ok') }, delay)
+      if (delay !== undefined)
+        setTimeout(() => {
+          response.writeHead(status, { 'content-length': 2 }).end('ok')
+        }, delay)
     })
-    await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+    await new Promise<void>((resolve) => {
+      server.listen(0, '127.0.0.1', resolve)
+    })
     const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     const work = { base, method: 'GET', path: '/{key}', body: undefined } as const
     try {
@@ -64,7 +85,7 @@ suite('an open loop', ({ test }) => {
   }
 
   test('measures the time that requests wait for a slow one', async () => {
-    const { requests, p50Ms, p99Ms, failures } = await run(1, (number) => number === 0 ? 400 : 0)
+    const { requests, p50Ms, p99Ms, failures } = await run(1, (number) => (number === 0 ? 400 : 0))
     expect.equal([requests, failures], [100, 0])
     expect.ok(p50Ms > 100, `half of them waited at least 150 ms, not ${p50Ms}`)
     expect.ok(p99Ms > 350, `the first ones waited for nearly 400 ms, not ${p99Ms}`)
@@ -78,7 +99,7 @@ suite('an open loop', ({ test }) => {
 
   test('counts errors and unanswered requests as failures', async () => {
     expect.is((await run(8, () => 0, 503)).failures, 100)
-    const { failures, p50Ms } = await run(1, (number) => number < 10 ? 0 : undefined, 200, 0.5)
+    const { failures, p50Ms } = await run(1, (number) => (number < 10 ? 0 : undefined), 200, 0.5)
     expect.is(failures, 90)
     expect.ok(p50Ms > 500, `they have waited until the end, not ${p50Ms} ms`)
   })

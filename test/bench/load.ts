@@ -34,7 +34,7 @@ export const hasWrk = (): boolean => spawnSync('wrk', ['--version']).error === u
 
 /** A load generator in which every connection waits for an answer before it sends the next request. So a slow server gets fewer requests. */
 export interface ClosedLoop {
-  run (options: ClosedLoopOptions): Promise<Result>
+  run(options: ClosedLoopOptions): Promise<Result>
 }
 
 /** The Lua script for wrk. It sends the requests in the file that `writeForWrk` wrote, beginning at a random one. */
@@ -64,7 +64,7 @@ end
 `
 
 /** Uses wrk if it is installed, because it takes the least CPU time from the servers on the same machine; otherwise autocannon. */
-export function closedLoop (requests: Requests, base: string, directory: string, name: string): ClosedLoop {
+export function closedLoop(requests: Requests, base: string, directory: string, name: string): ClosedLoop {
   if (!hasWrk()) return { run: (options) => autocannonRun(requests, options) }
   const script = join(directory, 'load.lua')
   const file = join(directory, `${name}.requests`)
@@ -73,7 +73,7 @@ export function closedLoop (requests: Requests, base: string, directory: string,
   return { run: (options) => wrkRun(script, file, options) }
 }
 
-function writeForWrk (file: string, { distinct, order }: Requests, base: string): void {
+function writeForWrk(file: string, { distinct, order }: Requests, base: string): void {
   const parts: Buffer[] = [Buffer.from(`${distinct.length} ${order.length}\n`)]
   for (const request of distinct) {
     const bytes = bytesOf(request, base)
@@ -82,38 +82,71 @@ function writeForWrk (file: string, { distinct, order }: Requests, base: string)
   writeFileSync(file, Buffer.concat([...parts, Buffer.from(`\n${order.join('\n')}\n`)]))
 }
 
-function wrkRun (script: string, file: string, { base, connections, seconds, onStart }: ClosedLoopOptions): Promise<Result> {
+function wrkRun(
+  script: string,
+  file: string,
+  { base, connections, seconds, onStart }: ClosedLoopOptions
+): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const child = spawn('wrk', ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, base, '--', file], { stdio: ['ignore', 'pipe', 'inherit'] })
+    const child = spawn(
+      'wrk',
+      ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, base, '--', file],
+      { stdio: ['ignore', 'pipe', 'inherit'] }
+    )
     onStart?.(child)
     let out = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      out += text
+    })
     child.on('error', reject)
     child.on('close', (code, signal) => {
       const found = /RESULT (\d+) (\S+) (\S+) (\S+) (\S+) (\d+)/.exec(out)?.slice(1).map(Number)
-      if (found === undefined) return reject(new Error(`wrk ended with ${signal ?? `exit code ${code}`} and without a result: ${out}`))
-      const [requests, perSecond, p50Ms, p99Ms, slowestMs, failures] = found as [number, number, number, number, number, number]
+      if (found === undefined)
+        return reject(new Error(`wrk ended with ${signal ?? `exit code ${code}`} and without a result: ${out}`))
+      const [requests, perSecond, p50Ms, p99Ms, slowestMs, failures] = found as [
+        number,
+        number,
+        number,
+        number,
+        number,
+        number
+      ]
       resolve({ requests, perSecond, p50Ms, p99Ms, slowestMs, failures })
     })
   })
 }
 
-async function autocannonRun ({ distinct, order }: Requests, { base, connections, seconds }: ClosedLoopOptions): Promise<Result> {
+async function autocannonRun(
+  { distinct, order }: Requests,
+  { base, connections, seconds }: ClosedLoopOptions
+): Promise<Result> {
   let at = Math.floor(Math.random() * order.length)
   const result = await autocannon({
     url: base,
     connections,
     duration: seconds,
     timeout: 10,
-    requests: [{
-      setupRequest: (request) => {
-        at = (at + 1) % order.length
-        const { method, path, body, token } = distinct[order[at] as number] as Requests['distinct'][number]
-        const headers = { 'content-type': 'application/x-www-form-urlencoded', ...token === undefined ? {} : { authorization: `Bearer ${token}` } } // autocannon adds the length of the body
-        return { ...request, method, path, headers, ...(body === undefined ? {} : { body }) }
+    requests: [
+      {
+        setupRequest: (request) => {
+          at = (at + 1) % order.length
+          const { method, path, body, token } = distinct[order[at] as number] as Requests['distinct'][number]
+          const headers = {
+            'content-type': 'application/x-www-form-urlencoded',
+            ...(token === undefined ? {} : { authorization: `Bearer ${token}` })
+          } // autocannon adds the length of the body
+          return { ...request, method, path, headers, ...(body === undefined ? {} : { body }) }
+        }
       }
-    }]
+    ]
   })
   const { requests, latency, non2xx, errors, timeouts } = result
-  return { requests: requests.total, perSecond: requests.average, p50Ms: latency.p50, p99Ms: latency.p99, slowestMs: latency.max, failures: non2xx + errors + timeouts }
+  return {
+    requests: requests.total,
+    perSecond: requests.average,
+    p50Ms: latency.p50,
+    p99Ms: latency.p99,
+    slowestMs: latency.max,
+    failures: non2xx + errors + timeouts
+  }
 }

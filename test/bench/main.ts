@@ -53,7 +53,9 @@ npm run bench -- growth [partitions] [nodes] [members] [keys] [values] [--max N]
 npm run bench -- scale [--nodes N] [--keys N] [--rate N] [--seconds N] [--ratio N] [--patience SECONDS]
 npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]    one node is lost, one joins, the partitions double and halve, one leaves`
 
-const say = (line: string): void => { console.log(line) }
+const say = (line: string): void => {
+  console.log(line)
+}
 const [command = '', ...args] = process.argv.slice(2)
 const options = new Options(args)
 
@@ -75,12 +77,14 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   growth: () => measureGrowth(options, say),
   moves: () => reportMoves(options, say),
   scale: () => reportScaling(options, say),
-  '--help': async () => { say(USAGE) }
+  '--help': async () => {
+    say(USAGE)
+  }
 }
 
 try {
   const run = commands[command] ?? (() => measureThroughput(new Options(process.argv.slice(2)), say))
-  process.exit(await run() === false ? 1 : 0)
+  process.exit((await run()) === false ? 1 : 0)
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   console.error(`${error.message}\n\n${USAGE}`)

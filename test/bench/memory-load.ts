@@ -51,18 +51,23 @@ class WatchedNodes {
   readonly #directory = temporaryDirectory()
   readonly #config = join(this.#directory, 'config.yaml')
   readonly #groups: MemoryGroup[] = []
-  readonly #sampling = setInterval(() => { this.peakMib = Math.max(this.peakMib, ...this.processes.map(({ child }) => anonymousMib(child.pid))) }, SAMPLE_EVERY_MS)
+  readonly #sampling = setInterval(() => {
+    this.peakMib = Math.max(this.peakMib, ...this.processes.map(({ child }) => anonymousMib(child.pid)))
+  }, SAMPLE_EVERY_MS)
 
-  constructor (measured: MemoryCase) {
+  constructor(measured: MemoryCase) {
     this.#case = measured
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const { nodeCount, partitions, limitMib, inGroups } = this.#case
     const port = await freePorts(2 * nodeCount)
     const hosts = Array.from({ length: nodeCount }, (_, i) => `node${i + 1}: 127.0.0.1`).join(', ')
     const network = `network: {port: ${port}, p2p_port: ${port + nodeCount}, bind_ip: 127.0.0.1, hosts: {${hosts}}}`
-    writeFileSync(this.#config, `cluster: {nodes: ${partitions}, replicas: ${nodeCount}}\nstorage: {path: ${join(this.#directory, 'data')}}\n${network}\n`)
+    writeFileSync(
+      this.#config,
+      `cluster: {nodes: ${partitions}, replicas: ${nodeCount}}\nstorage: {path: ${join(this.#directory, 'data')}}\n${network}\n`
+    )
     for (let index = 0; index < nodeCount; index++) {
       if (inGroups && limitMib !== undefined) this.#groups.push(new MemoryGroup(limitMib))
       this.run(index)
@@ -71,32 +76,49 @@ class WatchedNodes {
   }
 
   /** Starts the process of one node, for the first time or again. */
-  run (index: number): NodeProcess {
+  run(index: number): NodeProcess {
     const { limitMib } = this.#case
     const group = this.#groups[index]
     const limit = group === undefined ? [`--memory=${limitMib === undefined ? 'unlimited' : `${limitMib}MiB`}`] : []
-    const node = new NodeProcess([`-config=${this.#config}`, `-node=node${index + 1}`, ...limit], {}, undefined, group?.prefix)
+    const node = new NodeProcess(
+      [`-config=${this.#config}`, `-node=node${index + 1}`, ...limit],
+      {},
+      undefined,
+      group?.prefix
+    )
     this.processes[index] = node
     return node
   }
 
   /** @throws {Stop} if a node has ended */
-  assertRunning (): void {
+  assertRunning(): void {
     const index = this.processes.findIndex(({ exit }) => exit !== undefined)
     const node = this.processes[index]
-    if (node !== undefined) throw new Stop(`node${index + 1} ended with ${JSON.stringify(node.exit)}${node.exit?.signal === 'SIGKILL' ? '' : `: ${node.err.slice(-500)}`}`)
+    if (node !== undefined)
+      throw new Stop(
+        `node${index + 1} ended with ${JSON.stringify(node.exit)}${node.exit?.signal === 'SIGKILL' ? '' : `: ${node.err.slice(-500)}`}`
+      )
   }
 
   /** Waits until all nodes have applied the same entries. */
-  async awaitCaughtUp (): Promise<void> {
-    await eventually('all nodes have caught up', async () => {
-      this.assertRunning()
-      const reports = await Promise.all(this.urls.map((url) => json(url, '/v1/partitions'))) as Array<{ partitions: Array<{ appliedIndex: number }> }>
-      return new Set(reports.map(({ partitions }) => partitions.map(({ appliedIndex }) => appliedIndex).join())).size === 1
-    }, 60_000, 250)
+  async awaitCaughtUp(): Promise<void> {
+    await eventually(
+      'all nodes have caught up',
+      async () => {
+        this.assertRunning()
+        const reports = (await Promise.all(this.urls.map((url) => json(url, '/v1/partitions')))) as Array<{
+          partitions: Array<{ appliedIndex: number }>
+        }>
+        return (
+          new Set(reports.map(({ partitions }) => partitions.map(({ appliedIndex }) => appliedIndex).join())).size === 1
+        )
+      },
+      60_000,
+      250
+    )
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#sampling)
     await Promise.all(this.processes.map((node) => node.kill()))
     rmSync(this.#directory, { recursive: true })
@@ -114,12 +136,12 @@ class Clients {
   readonly #written = new Set<string>()
   #sentCount = 0
 
-  constructor (measured: MemoryCase) {
+  constructor(measured: MemoryCase) {
     this.#case = measured
     this.#value = Buffer.from(randomBytes(measured.valueBytes).toString('base64url').slice(0, measured.valueBytes))
   }
 
-  sets (urls: readonly string[]): Promise<Rate> {
+  sets(urls: readonly string[]): Promise<Rate> {
     return this.#load(urls, async (url) => {
       const key = `key-${this.#sentCount++ % Math.floor(DATA_BYTES_MAX / this.#value.length)}`
       const { status } = await this.#ask(`${url}/set`, `key=${key}&value=`)
@@ -129,43 +151,67 @@ class Clients {
   }
 
   /** @throws if an acknowledged key is missing, or its value has another size */
-  gets (urls: readonly string[]): Promise<Rate> {
+  gets(urls: readonly string[]): Promise<Rate> {
     const keys = [...this.#written]
     return this.#load(urls, async (url) => {
       const key = keys[this.#sentCount++ % keys.length]
       const { status, sizeBytes } = await this.#ask(`${url}/get?key=${key}`)
-      if (status === 404 || (status === 200 && sizeBytes !== this.#value.length)) throw new Error(`${key} came back with ${status} and ${sizeBytes} bytes`)
+      if (status === 404 || (status === 200 && sizeBytes !== this.#value.length))
+        throw new Error(`${key} came back with ${status} and ${sizeBytes} bytes`)
       return status === 200
     })
   }
 
-  async #load (urls: readonly string[], attempt: (url: string) => Promise<boolean>): Promise<Rate> {
+  async #load(urls: readonly string[], attempt: (url: string) => Promise<boolean>): Promise<Rate> {
     const begunMs = performance.now()
     let answered = 0
     let refused = 0
-    await Promise.all(Array.from({ length: this.#case.connections }, async (_, client) => {
-      while (performance.now() < begunMs + 1000 * this.#case.seconds) {
-        if (await attempt(urls[client % urls.length] as string)) answered++
-        else {
-          refused++
-          await pause(RETRY_AFTER_MS)
+    await Promise.all(
+      Array.from({ length: this.#case.connections }, async (_, client) => {
+        while (performance.now() < begunMs + 1000 * this.#case.seconds) {
+          if (await attempt(urls[client % urls.length] as string)) answered++
+          else {
+            refused++
+            await pause(RETRY_AFTER_MS)
+          }
         }
-      }
-    }))
+      })
+    )
     this.#agent.destroy()
-    return { perSecond: 1000 * answered / (performance.now() - begunMs), refusedShare: refused / (answered + refused) }
+    return {
+      perSecond: (1000 * answered) / (performance.now() - begunMs),
+      refusedShare: refused / (answered + refused)
+    }
   }
 
   /** Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0 if no answer came. */
-  #ask (url: string, formStart?: string): Promise<{ readonly status: number, readonly sizeBytes: number }> {
-    const headers = formStart === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded', 'content-length': formStart.length + this.#value.length }
+  #ask(url: string, formStart?: string): Promise<{ readonly status: number; readonly sizeBytes: number }> {
+    const headers =
+      formStart === undefined
+        ? {}
+        : {
+            'content-type': 'application/x-www-form-urlencoded',
+            'content-length': formStart.length + this.#value.length
+          }
     return new Promise((resolve) => {
-      const failed = (): void => { resolve({ status: 0, sizeBytes: 0 }) }
-      const sent = request(url, { method: formStart === undefined ? 'GET' : 'POST', agent: this.#agent, headers }, (response) => {
-        let sizeBytes = 0
-        response.on('data', (chunk: Buffer) => { sizeBytes += chunk.length }).on('error', failed)
-        response.on('end', () => { resolve({ status: response.statusCode ?? 0, sizeBytes }) })
-      }).on('error', failed)
+      const failed = (): void => {
+        resolve({ status: 0, sizeBytes: 0 })
+      }
+      const sent = request(
+        url,
+        { method: formStart === undefined ? 'GET' : 'POST', agent: this.#agent, headers },
+        (response) => {
+          let sizeBytes = 0
+          response
+            .on('data', (chunk: Buffer) => {
+              sizeBytes += chunk.length
+            })
+            .on('error', failed)
+          response.on('end', () => {
+            resolve({ status: response.statusCode ?? 0, sizeBytes })
+          })
+        }
+      ).on('error', failed)
       if (formStart !== undefined) sent.write(formStart)
       sent.end(formStart === undefined ? undefined : this.#value)
     })
@@ -176,7 +222,7 @@ class Clients {
  * Sends sets, and then gets, through all nodes. With three or more nodes, the last node is killed after the sets and misses a second round of sets.
  * It is then restarted, and catches up during a third round.
  */
-export async function measureLimited (measured: MemoryCase): Promise<MemoryResult> {
+export async function measureLimited(measured: MemoryCase): Promise<MemoryResult> {
   const nodes = new WatchedNodes(measured)
   const clients = new Clients(measured)
   const rates = { sets: NO_RATE, gets: NO_RATE }
@@ -193,7 +239,11 @@ export async function measureLimited (measured: MemoryCase): Promise<MemoryResul
     }
     rates.gets = await clients.gets(nodes.urls)
     nodes.assertRunning()
-    return { ...rates, peakMib: nodes.peakMib, problem: nodes.peakMib > (measured.limitMib ?? Infinity) ? 'a node took more than its limit' : undefined }
+    return {
+      ...rates,
+      peakMib: nodes.peakMib,
+      problem: nodes.peakMib > (measured.limitMib ?? Infinity) ? 'a node took more than its limit' : undefined
+    }
   } catch (error) {
     return { ...rates, peakMib: nodes.peakMib, problem: error instanceof Error ? error.message : String(error) }
   } finally {

@@ -7,28 +7,44 @@ import type { Options } from './options.js'
 import { startGoKeyDb } from './systems.js'
 
 /** `npm run bench -- memory`: prints the table in README's section "Memory". @returns whether every node kept to its limit */
-export async function measureMemory (options: Options, say: (line: string) => void): Promise<boolean> {
+export async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {
   const keyCount = options.number('--keys', 0)
   const limits = options.numbers('--limits', [256, 512, 0], { min: 0 })
   const nodeCounts = options.numbers('--nodes', [1, 3], { max: 5 })
   const sizes = options.numbers('--value-bytes', [1000, 100_000, VALUE_BYTES_MAX], { max: VALUE_BYTES_MAX })
   const inGroups = !options.flag('--flag') && canLimitMemory()
-  const load = { connections: options.number('--connections', 64), partitions: options.number('--partitions', 16), seconds: options.number('--seconds', 5), inGroups }
+  const load = {
+    connections: options.number('--connections', 64),
+    partitions: options.number('--partitions', 16),
+    seconds: options.number('--seconds', 5),
+    inGroups
+  }
   options.end()
   if (keyCount > 0) {
     await measureKeys(keyCount, say)
     return true
   }
-  say(`${load.connections} connections, ${load.partitions} partitions; limits are set by ${load.inGroups ? 'a cgroup for each node' : '--memory, and nothing enforces them'}\n`)
-  say('| limit | nodes | value | peak | sets per second | gets per second | sets, gets refused |\n| --- | --- | --- | --- | --- | --- | --- |')
+  say(
+    `${load.connections} connections, ${load.partitions} partitions; limits are set by ${load.inGroups ? 'a cgroup for each node' : '--memory, and nothing enforces them'}\n`
+  )
+  say(
+    '| limit | nodes | value | peak | sets per second | gets per second | sets, gets refused |\n| --- | --- | --- | --- | --- | --- | --- |'
+  )
   let isKept = true
   for (const limitMib of limits) {
     for (const nodeCount of nodeCounts) {
       for (const valueBytes of sizes) {
-        const { peakMib, sets, gets, problem } = await measureLimited({ ...load, limitMib: limitMib === 0 ? undefined : limitMib, nodeCount, valueBytes })
+        const { peakMib, sets, gets, problem } = await measureLimited({
+          ...load,
+          limitMib: limitMib === 0 ? undefined : limitMib,
+          nodeCount,
+          valueBytes
+        })
         const rates = [sets, gets].map(({ perSecond }) => Math.round(perSecond).toLocaleString('en-US'))
         const refused = [sets, gets].map(({ refusedShare }) => `${Math.round(100 * refusedShare)} %`).join(', ')
-        say(`| ${[limitMib === 0 ? 'none' : `${limitMib} MiB`, nodeCount, valueText(valueBytes), `${Math.ceil(peakMib)} MiB`, ...rates, refused].join(' | ')} |${problem === undefined ? '' : ` FAILED: ${problem}`}`)
+        say(
+          `| ${[limitMib === 0 ? 'none' : `${limitMib} MiB`, nodeCount, valueText(valueBytes), `${Math.ceil(peakMib)} MiB`, ...rates, refused].join(' | ')} |${problem === undefined ? '' : ` FAILED: ${problem}`}`
+        )
         isKept &&= problem === undefined
       }
     }
@@ -36,10 +52,10 @@ export async function measureMemory (options: Options, say: (line: string) => vo
   return isKept
 }
 
-const valueText = (bytes: number): string => bytes === VALUE_BYTES_MAX ? '1 MiB' : `${bytes / 1000} kB`
+const valueText = (bytes: number): string => (bytes === VALUE_BYTES_MAX ? '1 MiB' : `${bytes / 1000} kB`)
 
 /** Writes keys with values of 100 bytes, and measures the memory of the nodes afterwards. */
-async function measureKeys (count: number, say: (line: string) => void): Promise<void> {
+async function measureKeys(count: number, say: (line: string) => void): Promise<void> {
   const system = await startGoKeyDb(temporaryDirectory())
   try {
     const value = 'v'.repeat(VALUE_BYTES)
@@ -50,7 +66,9 @@ async function measureKeys (count: number, say: (line: string) => void): Promise
       if (answer.status !== 200) throw new Error(answer.body)
     })
     const seconds = (performance.now() - begunMs) / 1000
-    say(`${count} keys of ${VALUE_BYTES} bytes in ${seconds.toFixed(1)} s; largest node: ${system.memoryMib().toFixed(0)} MiB resident`)
+    say(
+      `${count} keys of ${VALUE_BYTES} bytes in ${seconds.toFixed(1)} s; largest node: ${system.memoryMib().toFixed(0)} MiB resident`
+    )
   } finally {
     await system.stop()
   }

@@ -36,7 +36,7 @@ interface Timed {
  * the time for copying, and then with half of the cluster's maximum load.
  * @returns whether all targets were reached
  */
-export async function reportMoves (options: Options, say: (line: string) => void): Promise<boolean> {
+export async function reportMoves(options: Options, say: (line: string) => void): Promise<boolean> {
   const partitions = options.number('--partitions', 8)
   const keyCount = options.number('--keys', 1_000_000)
   const valueBytes = options.number('--value-bytes', 1024)
@@ -48,18 +48,24 @@ export async function reportMoves (options: Options, say: (line: string) => void
     for (const name of NODES) await nodes.start(name)
     await nodes.settle(partitions, LIMIT_MS)
     await writeKeys(nodes.urls, ledger)
-    say(`four nodes, ${partitions} partitions, ${keyCount} keys of ${valueBytes} bytes: ${(keyCount * valueBytes / 1024 ** 2).toFixed(0)} MiB in each copy`)
+    say(
+      `four nodes, ${partitions} partitions, ${keyCount} keys of ${valueBytes} bytes: ${((keyCount * valueBytes) / 1024 ** 2).toFixed(0)} MiB in each copy`
+    )
     const quiet = await moveAll(nodes, partitions, 'n4', 'n5', () => {})
     say(`without requests: ${quiet.map(({ change, seconds }) => `${change} ${seconds.toFixed(1)} s`).join(', ')}`)
     await nodes.start('n4b')
     await nodes.settle(partitions, LIMIT_MS)
     await peak(nodes, ledger)
-    const perSecond = rate === 0 ? await peak(nodes, ledger) / 2 : rate
+    const perSecond = rate === 0 ? (await peak(nodes, ledger)) / 2 : rate
     say(`then under ${perSecond.toFixed(0)} sets and gets a second, timed from when they were due`)
     const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, refuges: () => nodes.urls })
     load.begin('before')
-    await new Promise((resolve) => { setTimeout(resolve, BEFORE_SECONDS * 1000) })
-    const loaded = await moveAll(nodes, partitions, 'n4b', 'n6', (change) => { load.begin(change) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, BEFORE_SECONDS * 1000)
+    })
+    const loaded = await moveAll(nodes, partitions, 'n4b', 'n6', (change) => {
+      load.begin(change)
+    })
     await load.stop()
     const problems = compare(quiet, loaded, load.phases, say)
     const lost = await findLost(nodes.urls, ledger)
@@ -72,14 +78,27 @@ export async function reportMoves (options: Options, say: (line: string) => void
 }
 
 /** @param begin is called with the name of each change before it starts */
-async function moveAll (nodes: JoinedNodes, partitions: number, lost: string, newcomer: string, begin: (change: string) => void): Promise<Timed[]> {
+async function moveAll(
+  nodes: JoinedNodes,
+  partitions: number,
+  lost: string,
+  newcomer: string,
+  begin: (change: string) => void
+): Promise<Timed[]> {
   const timed: Timed[] = []
   const during = async (change: string, work: () => Promise<void>): Promise<void> => {
     begin(change)
     const begunMs = Date.now() // the clock of the nodes' logs
     const logs = nodes.processes.map(followLog)
     await work()
-    timed.push({ change, seconds: (Date.now() - begunMs) / 1000, copyingSeconds: copyingSeconds(logs.map((end) => end()), begunMs) })
+    timed.push({
+      change,
+      seconds: (Date.now() - begunMs) / 1000,
+      copyingSeconds: copyingSeconds(
+        logs.map((end) => end()),
+        begunMs
+      )
+    })
   }
   await during('one is lost', async () => {
     await nodes.lose(lost)
@@ -103,9 +122,11 @@ async function moveAll (nodes: JoinedNodes, partitions: number, lost: string, ne
 }
 
 /** Collects a node's log, because `NodeProcess.err` keeps only the tail. Returns a function that stops collecting and returns the text. */
-function followLog ({ child, err }: NodeProcess): () => string {
+function followLog({ child, err }: NodeProcess): () => string {
   let log = err
-  const add = (text: string): void => { log += text }
+  const add = (text: string): void => {
+    log += text
+  }
   child.stderr?.on('data', add)
   return () => {
     child.stderr?.off('data', add)
@@ -113,56 +134,83 @@ function followLog ({ child, err }: NodeProcess): () => string {
   }
 }
 
-async function leave (nodes: JoinedNodes, name: string): Promise<void> {
-  await eventually(`the removal of ${name} is accepted`, async () => {
-    const { status, body } = await ask(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
-    if (status !== 200) throw new Error(`${status} ${body}`)
-    return true
-  }, LIMIT_MS, CHECK_EVERY_MS)
+async function leave(nodes: JoinedNodes, name: string): Promise<void> {
+  await eventually(
+    `the removal of ${name} is accepted`,
+    async () => {
+      const { status, body } = await ask(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
+      if (status !== 200) throw new Error(`${status} ${body}`)
+      return true
+    },
+    LIMIT_MS,
+    CHECK_EVERY_MS
+  )
 }
 
 /** Changes the number of partitions as an operator does, and waits until that is complete. @returns the number of copied bytes */
-export async function scaleTo (nodes: JoinedNodes, partitions: number, limitMs = LIMIT_MS): Promise<number> {
+export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = LIMIT_MS): Promise<number> {
   const begun = await ask(nodes.at('n1'), 'POST', '/v1/cluster/scale', `partitions=${partitions}`)
   if (begun.status !== 200) throw new Error(`it did not begin: ${begun.status} ${begun.body}`)
   let bytes = 0
-  await eventually(`the plan to ${partitions} partitions is done`, async () => {
-    const plan = await json(nodes.at('n1'), '/v1/cluster/plan') as { state: string, reason: string, waitingFor: string, partitions: { to: number }, bytes: { done: number } }
-    if (plan.partitions.to !== partitions) return false // this node may not know the new plan yet
-    if (plan.state === 'cancelled') throw new Stop(`the plan was cancelled: ${plan.reason}`)
-    if (plan.state !== 'done') throw new Error(`it is ${plan.state}, and waits for "${plan.waitingFor}"`)
-    bytes = plan.bytes.done
-    return true
-  }, limitMs, CHECK_EVERY_MS)
+  await eventually(
+    `the plan to ${partitions} partitions is done`,
+    async () => {
+      const plan = (await json(nodes.at('n1'), '/v1/cluster/plan')) as {
+        state: string
+        reason: string
+        waitingFor: string
+        partitions: { to: number }
+        bytes: { done: number }
+      }
+      if (plan.partitions.to !== partitions) return false // this node may not know the new plan yet
+      if (plan.state === 'cancelled') throw new Stop(`the plan was cancelled: ${plan.reason}`)
+      if (plan.state !== 'done') throw new Error(`it is ${plan.state}, and waits for "${plan.waitingFor}"`)
+      bytes = plan.bytes.done
+      return true
+    },
+    limitMs,
+    CHECK_EVERY_MS
+  )
   return bytes
 }
 
 /** Measures the maximum rate: sets and gets answered per second in a closed loop, where each answer triggers the next request. */
-async function peak (nodes: JoinedNodes, ledger: Ledger): Promise<number> {
+async function peak(nodes: JoinedNodes, ledger: Ledger): Promise<number> {
   const { urls } = nodes
   const endMs = performance.now() + PEAK_SECONDS * 1000
   let answered = 0
-  await each(Array.from({ length: WIDTH }, (_, at) => at), WIDTH, async (at) => {
-    for (let turn = at; performance.now() < endMs; turn += WIDTH) {
-      const key = turn * 7919 % ledger.keyCount
-      const base = urls[turn % urls.length] as string
-      const write = turn % 2 === 0 ? ledger.begin(key) : undefined
-      if (write === undefined) await getKey(base, nameOf(key))
-      else {
-        const { status } = await setKey(base, nameOf(key), ledger.valueOf(key, write))
-        if (status !== 200) ledger.doubt(key, write)
-        ledger.end(key, write, status === 200)
+  await each(
+    Array.from({ length: WIDTH }, (_, at) => at),
+    WIDTH,
+    async (at) => {
+      for (let turn = at; performance.now() < endMs; turn += WIDTH) {
+        const key = (turn * 7919) % ledger.keyCount
+        const base = urls[turn % urls.length] as string
+        const write = turn % 2 === 0 ? ledger.begin(key) : undefined
+        if (write === undefined) await getKey(base, nameOf(key))
+        else {
+          const { status } = await setKey(base, nameOf(key), ledger.valueOf(key, write))
+          if (status !== 200) ledger.doubt(key, write)
+          ledger.end(key, write, status === 200)
+        }
+        answered++
       }
-      answered++
     }
-  })
+  )
   return answered / PEAK_SECONDS
 }
 
 /** Prints the measurements, and returns the targets that were not reached. */
-function compare (quiet: readonly Timed[], loaded: readonly Timed[], phases: readonly Phase[], say: (line: string) => void): string[] {
+function compare(
+  quiet: readonly Timed[],
+  loaded: readonly Timed[],
+  phases: readonly Phase[],
+  say: (line: string) => void
+): string[] {
   const problems: string[] = []
-  const row = (name: string, ...cells: readonly string[]): void => { say(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join('')}`) }
+  const row = (name: string, ...cells: readonly string[]): void => {
+    say(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join('')}`)
+  }
   row('change', 'quiet, s', 'copying', 'loaded, s', 'copying', '× quiet', 'p50 ms', 'p99 ms', 'p99 ×', 'failed')
   const before = phases[0]?.quantile(0.99, 'sets') ?? NaN
   for (const phase of phases) {
@@ -170,12 +218,29 @@ function compare (quiet: readonly Timed[], loaded: readonly Timed[], phases: rea
     const quietSeconds = alone?.seconds ?? NaN
     const seconds = busy?.seconds ?? NaN
     const ratio = phase.quantile(0.99, 'sets') / before
-    const figures = [quietSeconds, alone?.copyingSeconds, phase.seconds, busy?.copyingSeconds, seconds / quietSeconds, phase.quantile(0.5, 'sets'), phase.quantile(0.99, 'sets'), ratio]
-    row(phase.name, ...figures.map((figure = NaN) => Number.isNaN(figure) ? '' : figure.toFixed(1)), String(phase.failedTwice))
+    const figures = [
+      quietSeconds,
+      alone?.copyingSeconds,
+      phase.seconds,
+      busy?.copyingSeconds,
+      seconds / quietSeconds,
+      phase.quantile(0.5, 'sets'),
+      phase.quantile(0.99, 'sets'),
+      ratio
+    ]
+    row(
+      phase.name,
+      ...figures.map((figure = NaN) => (Number.isNaN(figure) ? '' : figure.toFixed(1))),
+      String(phase.failedTwice)
+    )
     for (const [reason, count] of phase.reasons) say(`  ${count} × ${reason}`)
-    if (phase.failedTwice + phase.wrong > 0) problems.push(`${phase.name}: ${phase.failedTwice} requests failed after one retry, ${phase.wrong} reads were wrong`)
+    if (phase.failedTwice + phase.wrong > 0)
+      problems.push(
+        `${phase.name}: ${phase.failedTwice} requests failed after one retry, ${phase.wrong} reads were wrong`
+      )
     if (Number.isNaN(seconds)) continue // no latency or time target applies while a node starts, because it takes a CPU core from the other nodes
-    if (seconds > RATIO_MAX * quietSeconds + CHECK_EVERY_MS / 1000) problems.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
+    if (seconds > RATIO_MAX * quietSeconds + CHECK_EVERY_MS / 1000)
+      problems.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
     if (ratio > RATIO_MAX) problems.push(`${phase.name}: p99 is ${ratio.toFixed(1)} × what it was before`)
   }
   return problems

@@ -26,7 +26,7 @@ const RECONNECT_AFTER_MS = 100
  * Sends requests at a fixed rate, however slow the answers are, and measures each latency from the time when the request was due. This is the latency
  * that independent users would experience (Tene, "How NOT to measure latency": no coordinated omission). Requests are not pipelined.
  */
-export async function openLoop (options: OpenLoopOptions): Promise<Result> {
+export async function openLoop(options: OpenLoopOptions): Promise<Result> {
   const loop = new OpenLoop(options)
   try {
     return await loop.run()
@@ -51,7 +51,7 @@ class OpenLoop {
   #isClosed = false
   #finish: () => void = () => {}
 
-  constructor (options: OpenLoopOptions) {
+  constructor(options: OpenLoopOptions) {
     const { requests, base, perSecond, seconds } = options
     this.#options = options
     this.#messages = requests.distinct.map((request) => bytesOf(request, base))
@@ -59,13 +59,30 @@ class OpenLoop {
     this.#firstStep = Math.floor(Math.random() * requests.order.length)
   }
 
-  async run (): Promise<Result> {
+  async run(): Promise<Result> {
     const { connections, seconds, patienceSeconds = 10 } = this.#options
-    await Promise.all(Array.from({ length: connections }, () => new Promise<void>((resolve, reject) => { this.#connect(resolve, reject) })))
-    const finished = new Promise<void>((resolve) => { this.#finish = resolve })
+    await Promise.all(
+      Array.from(
+        { length: connections },
+        () =>
+          new Promise<void>((resolve, reject) => {
+            this.#connect(resolve, reject)
+          })
+      )
+    )
+    const finished = new Promise<void>((resolve) => {
+      this.#finish = resolve
+    })
     this.#begunMs = performance.now()
-    const ticks = setInterval(() => { this.#sendDue() }, TICK_MS)
-    const patience = setTimeout(() => { this.#finish() }, (seconds + patienceSeconds) * 1000)
+    const ticks = setInterval(() => {
+      this.#sendDue()
+    }, TICK_MS)
+    const patience = setTimeout(
+      () => {
+        this.#finish()
+      },
+      (seconds + patienceSeconds) * 1000
+    )
     this.#sendDue()
     await finished
     clearInterval(ticks)
@@ -73,16 +90,16 @@ class OpenLoop {
     return this.#result()
   }
 
-  close (): void {
+  close(): void {
     this.#isClosed = true
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #dueMs (number: number): number {
-    return this.#begunMs + number / this.#options.perSecond * 1000
+  #dueMs(number: number): number {
+    return this.#begunMs + (number / this.#options.perSecond) * 1000
   }
 
-  #sendDue (): void {
+  #sendDue(): void {
     const now = performance.now()
     while (this.#sent < this.#latenciesMs.length && this.#dueMs(this.#sent) <= now) {
       const send = this.#free.shift()
@@ -91,20 +108,25 @@ class OpenLoop {
     }
   }
 
-  #end (number: number, isGood: boolean): void {
+  #end(number: number, isGood: boolean): void {
     this.#latenciesMs[number] = performance.now() - this.#dueMs(number)
     if (!isGood) this.#failures++
     if (++this.#ended === this.#latenciesMs.length) this.#finish()
   }
 
   /** Opens a connection, and replaces it if it breaks. */
-  #connect (onOpen: () => void, onFailure: (error: Error) => void): void {
-    const { base, requests: { order } } = this.#options
+  #connect(onOpen: () => void, onFailure: (error: Error) => void): void {
+    const {
+      base,
+      requests: { order }
+    } = this.#options
     const { hostname, port } = new URL(base)
     let current: number | undefined
     const socket = connect({ host: hostname, port: Number(port), noDelay: true })
     this.#sockets.add(socket)
-    const rest = (): void => { this.#free.push(send) }
+    const rest = (): void => {
+      this.#free.push(send)
+    }
     const send = (number: number): void => {
       current = number
       socket.write(this.#messages[order[(this.#firstStep + number) % order.length] as number] as Buffer)
@@ -116,7 +138,9 @@ class OpenLoop {
       rest()
       this.#sendDue()
     })
-    socket.on('data', (bytes) => { reader.push(bytes) })
+    socket.on('data', (bytes) => {
+      reader.push(bytes)
+    })
     socket.on('error', onFailure)
     socket.on('connect', () => {
       rest()
@@ -128,18 +152,26 @@ class OpenLoop {
       const at = this.#free.indexOf(send)
       if (at !== -1) this.#free.splice(at, 1)
       if (current !== undefined) this.#end(current, false)
-      setTimeout(() => { if (!this.#isClosed) this.#connect(() => {}, () => {}) }, RECONNECT_AFTER_MS)
+      setTimeout(() => {
+        if (!this.#isClosed)
+          this.#connect(
+            () => {},
+            () => {}
+          )
+      }, RECONNECT_AFTER_MS)
     })
   }
 
   /** The result of the run. A request without an answer counts as a failure, and its latency runs from when it was due until now. */
-  #result (): Result {
+  #result(): Result {
     const now = performance.now()
     const count = this.#latenciesMs.length
-    const sorted = this.#latenciesMs.map((latencyMs, number) => Number.isNaN(latencyMs) ? now - this.#dueMs(number) : latencyMs).sort()
+    const sorted = this.#latenciesMs
+      .map((latencyMs, number) => (Number.isNaN(latencyMs) ? now - this.#dueMs(number) : latencyMs))
+      .sort()
     return {
       requests: this.#ended,
-      perSecond: this.#ended / (now - this.#begunMs) * 1000,
+      perSecond: (this.#ended / (now - this.#begunMs)) * 1000,
       p50Ms: quantile(sorted, 0.5),
       p99Ms: quantile(sorted, 0.99),
       failures: this.#failures + count - this.#ended

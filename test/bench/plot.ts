@@ -8,7 +8,7 @@ export interface Axis {
 /** One line of a plot, which connects the points in their order. */
 export interface Series {
   readonly name: string
-  readonly points: ReadonlyArray<{ readonly x: number, readonly y: number }>
+  readonly points: ReadonlyArray<{ readonly x: number; readonly y: number }>
 }
 
 const WIDTH = 720
@@ -30,21 +30,44 @@ const STYLE = `
 `
 
 /** A self-contained SVG with lines and two axes. An axis without `log` begins at 0, so that heights can be compared. */
-export function plot (options: { readonly title: string, readonly x: Axis, readonly y: Axis, readonly series: readonly Series[] }): string {
+export function plot(options: {
+  readonly title: string
+  readonly x: Axis
+  readonly y: Axis
+  readonly series: readonly Series[]
+}): string {
   const { title, series } = options
-  const isShown = ({ x, y }: { x: number, y: number }): boolean => canShow(options.x, x) && canShow(options.y, y)
+  const isShown = ({ x, y }: { x: number; y: number }): boolean => canShow(options.x, x) && canShow(options.y, y)
   const lines = series.map(({ name, points }) => ({ name, points: points.filter(isShown) }))
   const all = lines.flatMap(({ points }) => points)
-  const xs = scaleOf(options.x, all.map(({ x }) => x), FRAME.left, FRAME.right)
-  const ys = scaleOf(options.y, all.map(({ y }) => y), FRAME.bottom, FRAME.top)
+  const xs = scaleOf(
+    options.x,
+    all.map(({ x }) => x),
+    FRAME.left,
+    FRAME.right
+  )
+  const ys = scaleOf(
+    options.y,
+    all.map(({ y }) => y),
+    FRAME.bottom,
+    FRAME.top
+  )
   const middle = { x: (FRAME.left + FRAME.right) / 2, y: (FRAME.top + FRAME.bottom) / 2 }
   let legendX = FRAME.left
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" role="img" aria-label="${escape(title)}">`,
     `<style>${STYLE}</style><rect class="back" width="${WIDTH}" height="${HEIGHT}"/>`,
     text(FRAME.left, 26, title, 'class="title"'),
-    ...xs.ticks.map((tick) => gridLine(xs.at(tick), FRAME.top, xs.at(tick), FRAME.bottom) + text(xs.at(tick), FRAME.bottom + 18, number(tick), 'text-anchor="middle"')),
-    ...ys.ticks.map((tick) => gridLine(FRAME.left, ys.at(tick), FRAME.right, ys.at(tick)) + text(FRAME.left - 8, ys.at(tick) + 4, number(tick), 'text-anchor="end"')),
+    ...xs.ticks.map(
+      (tick) =>
+        gridLine(xs.at(tick), FRAME.top, xs.at(tick), FRAME.bottom) +
+        text(xs.at(tick), FRAME.bottom + 18, number(tick), 'text-anchor="middle"')
+    ),
+    ...ys.ticks.map(
+      (tick) =>
+        gridLine(FRAME.left, ys.at(tick), FRAME.right, ys.at(tick)) +
+        text(FRAME.left - 8, ys.at(tick) + 4, number(tick), 'text-anchor="end"')
+    ),
     text(middle.x, HEIGHT - 14, options.x.label, 'text-anchor="middle"'),
     text(18, middle.y, options.y.label, `text-anchor="middle" transform="rotate(-90 18 ${middle.y})"`),
     ...lines.flatMap(({ name, points }, index) => {
@@ -53,7 +76,10 @@ export function plot (options: { readonly title: string, readonly x: Axis, reado
       const legend = `<path ${stroke} d="M${legendX} ${LEGEND_Y - 4}h20"/>${text(legendX + 26, LEGEND_Y, name)}`
       legendX += 44 + Math.ceil(name.length * CHARACTER_WIDTH)
       const path = points.map(({ x, y }) => `${round(xs.at(x))} ${round(ys.at(y))}`).join('L')
-      const dots = points.map(({ x, y }) => `<circle cx="${round(xs.at(x))}" cy="${round(ys.at(y))}" r="3" fill="${colour}"><title>${escape(`${name}: ${number(x)}, ${number(y)}`)}</title></circle>`)
+      const dots = points.map(
+        ({ x, y }) =>
+          `<circle cx="${round(xs.at(x))}" cy="${round(ys.at(y))}" r="3" fill="${colour}"><title>${escape(`${name}: ${number(x)}, ${number(y)}`)}</title></circle>`
+      )
       return points.length === 0 ? [legend] : [legend, `<path ${stroke} d="M${path}"/>`, ...dots]
     }),
     '</svg>\n'
@@ -63,35 +89,44 @@ export function plot (options: { readonly title: string, readonly x: Axis, reado
 interface Scale {
   readonly ticks: readonly number[]
   /** The position of a value in pixels. */
-  at (value: number): number
+  at(value: number): number
 }
 
-function scaleOf ({ log = false }: Axis, values: readonly number[], from: number, to: number): Scale {
-  const ticks = log ? logTicks(Math.min(...values), Math.max(...values)) : linearTicks(Math.min(0, ...values), Math.max(0, ...values))
+function scaleOf({ log = false }: Axis, values: readonly number[], from: number, to: number): Scale {
+  const ticks = log
+    ? logTicks(Math.min(...values), Math.max(...values))
+    : linearTicks(Math.min(0, ...values), Math.max(0, ...values))
   const place = log ? Math.log10 : (value: number) => value
   const first = place(ticks[0] as number)
   const last = place(ticks.at(-1) as number)
-  return { ticks, at: (value) => from + (place(value) - first) / (last - first) * (to - from) }
+  return { ticks, at: (value) => from + ((place(value) - first) / (last - first)) * (to - from) }
 }
 
 /** Ticks that cover the range from `min` to `max`. Their spacing is 1, 2 or 5 times a power of ten. */
-export function linearTicks (min: number, max: number): number[] {
+export function linearTicks(min: number, max: number): number[] {
   if (min === max) return linearTicks(min, min + 1)
   const span = max - min
   const power = 10 ** Math.floor(Math.log10(span / TICKS_MAX))
   const step = power * ([1, 2, 5].find((factor) => span / (power * factor) <= TICKS_MAX - 1) ?? 10)
   const first = Math.floor(min / step)
-  return Array.from({ length: Math.ceil(max / step) - first + 1 }, (_, i) => Number(((first + i) * step).toPrecision(12)))
+  return Array.from({ length: Math.ceil(max / step) - first + 1 }, (_, i) =>
+    Number(((first + i) * step).toPrecision(12))
+  )
 }
 
 /** Ticks at powers of ten that cover `min` to `max`. A narrow range also gets ticks at 2 and 5 times each power; a wide one skips some powers. */
-export function logTicks (min: number, max: number): number[] {
+export function logTicks(min: number, max: number): number[] {
   if (!(min <= max && min > 0 && Number.isFinite(max))) return [1, 10] // no value can be shown
   const first = Math.floor(Math.log10(min))
   const last = Math.max(first + 1, Math.ceil(Math.log10(max)))
-  const fine = Array.from({ length: last - first + 1 }, (_, i) => [1, 2, 5].map((factor) => Number(`${factor}e${first + i}`))).flat()
+  const fine = Array.from({ length: last - first + 1 }, (_, i) =>
+    [1, 2, 5].map((factor) => Number(`${factor}e${first + i}`))
+  ).flat()
   const begin = fine.findLastIndex((tick) => tick <= min)
-  const end = Math.max(fine.findIndex((tick) => tick >= max), begin + 1)
+  const end = Math.max(
+    fine.findIndex((tick) => tick >= max),
+    begin + 1
+  )
   if (end - begin < TICKS_MAX) return fine.slice(begin, end + 1)
   const every = Math.ceil((last - first) / (TICKS_MAX - 1))
   return Array.from({ length: Math.ceil((last - first) / every) + 1 }, (_, i) => Number(`1e${first + i * every}`))
@@ -99,7 +134,10 @@ export function logTicks (min: number, max: number): number[] {
 
 const canShow = ({ log = false }: Axis, value: number): boolean => Number.isFinite(value) && (!log || value > 0)
 const round = (pixels: number): string => pixels.toFixed(1)
-const number = (value: number): string => new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' }).format(value)
+const number = (value: number): string =>
+  new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' }).format(value)
 const escape = (words: string): string => words.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`)
-const text = (x: number, y: number, words: string, attributes = ''): string => `<text x="${round(x)}" y="${round(y)}" ${attributes}>${escape(words)}</text>`
-const gridLine = (x1: number, y1: number, x2: number, y2: number): string => `<path class="grid" d="M${round(x1)} ${round(y1)}L${round(x2)} ${round(y2)}"/>`
+const text = (x: number, y: number, words: string, attributes = ''): string =>
+  `<text x="${round(x)}" y="${round(y)}" ${attributes}>${escape(words)}</text>`
+const gridLine = (x1: number, y1: number, x2: number, y2: number): string =>
+  `<path class="grid" d="M${round(x1)} ${round(y1)}L${round(x2)} ${round(y2)}"/>`

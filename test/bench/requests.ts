@@ -30,16 +30,25 @@ const DATA_BYTES_MAX = 32 * 1024 ** 2
 const KEY_COUNT_MAX = 10_000
 
 /** The number of keys for values of this size. */
-export const keyCountOf = (valueBytes: number): number => Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
+export const keyCountOf = (valueBytes: number): number =>
+  Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
 
 /** Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no escaping in a form. */
-export function requestOf ({ method, path, body, token }: Work, key: number, valueBytes: number): Request {
-  const fill = (text: string): string => text.replace('{key}', `key-${key}`).replace('{value}', () => randomBytes(valueBytes).toString('base64url').slice(0, valueBytes))
-  return { method, path: fill(path), body: body === undefined ? undefined : fill(body), ...token === undefined ? {} : { token } }
+export function requestOf({ method, path, body, token }: Work, key: number, valueBytes: number): Request {
+  const fill = (text: string): string =>
+    text
+      .replace('{key}', `key-${key}`)
+      .replace('{value}', () => randomBytes(valueBytes).toString('base64url').slice(0, valueBytes))
+  return {
+    method,
+    path: fill(path),
+    body: body === undefined ? undefined : fill(body),
+    ...(token === undefined ? {} : { token })
+  }
 }
 
 /** The requests of a workload's steps for one system. */
-export function requestsOf (steps: readonly Step[], works: Readonly<Record<Kind, Work>>, valueBytes: number): Requests {
+export function requestsOf(steps: readonly Step[], works: Readonly<Record<Kind, Work>>, valueBytes: number): Requests {
   const distinct: Request[] = []
   const indexes = new Map<string, number>()
   const order = Uint32Array.from(steps, ({ kind, key }) => {
@@ -52,7 +61,12 @@ export function requestsOf (steps: readonly Step[], works: Readonly<Record<Kind,
 }
 
 /** The bytes of a request. */
-export function bytesOf ({ method, path, body, token }: Request, base: string): Buffer {
-  const form = body === undefined ? '' : `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}${form}\r\n${body ?? ''}`)
+export function bytesOf({ method, path, body, token }: Request, base: string): Buffer {
+  const form =
+    body === undefined
+      ? ''
+      : `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`
+  return Buffer.from(
+    `${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}${form}\r\n${body ?? ''}`
+  )
 }

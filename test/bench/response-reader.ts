@@ -17,13 +17,13 @@ export class ResponseReader {
    * @param onAnswer called with the status when the last byte of an answer has arrived
    * @param onBody called with each piece of the body, before `onAnswer`; only for answers with a Content-Length header
    */
-  constructor (onAnswer: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
+  constructor(onAnswer: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
     this.#onAnswer = onAnswer
     this.#onBody = onBody
   }
 
   /** Reads the next received bytes. Throws an error if an answer's body has no Content-Length and is not chunked. */
-  push (received: Buffer): void {
+  push(received: Buffer): void {
     const bytes = this.#rest.length === 0 ? received : Buffer.concat([this.#rest, received])
     this.#rest = NOTHING
     let at = 0
@@ -50,7 +50,7 @@ export class ResponseReader {
   }
 
   /** Handles a complete head or line, given without its terminator. */
-  #read (text: string): void {
+  #read(text: string): void {
     if (this.#next === 'head') this.#readHead(text)
     else if (this.#next === 'trailer') {
       if (text === '') this.#finish()
@@ -61,7 +61,7 @@ export class ResponseReader {
     }
   }
 
-  #readHead (head: string): void {
+  #readHead(head: string): void {
     this.#status = Number(head.slice('HTTP/1.1 '.length, 'HTTP/1.1 200'.length))
     if (this.#status < 200) return // an interim answer: the final one follows
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1]
@@ -74,7 +74,7 @@ export class ResponseReader {
     }
   }
 
-  #finish (): void {
+  #finish(): void {
     this.#next = 'head'
     this.#onAnswer(this.#status)
   }

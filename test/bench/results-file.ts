@@ -16,7 +16,13 @@ export interface Provenance {
   readonly commit: string | undefined
   /** Whether the measured code may differ from that commit, because files known to git were changed. */
   readonly isDirty: boolean | undefined
-  readonly machine: { readonly cpu: string, readonly cores: number, readonly memoryMib: number, readonly kernel: string, readonly node: string }
+  readonly machine: {
+    readonly cpu: string
+    readonly cores: number
+    readonly memoryMib: number
+    readonly kernel: string
+    readonly node: string
+  }
 }
 
 /**
@@ -25,7 +31,12 @@ export interface Provenance {
  * @param directory by default the project's `test/bench/results`, whatever the working directory is
  * @returns path of the JSON file
  */
-export function writeResults (name: string, results: unknown, plots: Readonly<Record<string, string>> = {}, directory = join(ROOT, RESULTS)): string {
+export function writeResults(
+  name: string,
+  results: unknown,
+  plots: Readonly<Record<string, string>> = {},
+  directory = join(ROOT, RESULTS)
+): string {
   mkdirSync(directory, { recursive: true })
   for (const [plot, svg] of Object.entries(plots)) writeFileSync(join(directory, `${name}-${plot}.svg`), svg)
   const path = join(directory, `${name}.json`)
@@ -33,18 +44,24 @@ export function writeResults (name: string, results: unknown, plots: Readonly<Re
   return path
 }
 
-function provenanceOf (name: string): Provenance {
+function provenanceOf(name: string): Provenance {
   const changed = git('status', '--porcelain', '--untracked-files=no', '--', '.', `:!${RESULTS}`)
   return {
     name,
     date: new Date().toISOString(),
     commit: git('rev-parse', 'HEAD'),
     isDirty: changed === undefined ? undefined : changed !== '',
-    machine: { cpu: cpus()[0]?.model.trim() ?? 'unknown', cores: cpus().length, memoryMib: Math.round(totalmem() / 1024 ** 2), kernel: release(), node: process.version }
+    machine: {
+      cpu: cpus()[0]?.model.trim() ?? 'unknown',
+      cores: cpus().length,
+      memoryMib: Math.round(totalmem() / 1024 ** 2),
+      kernel: release(),
+      node: process.version
+    }
   }
 }
 
-function git (...words: readonly string[]): string | undefined {
+function git(...words: readonly string[]): string | undefined {
   const { status, stdout } = spawnSync('git', words, { cwd: ROOT, encoding: 'utf8' })
   return status === 0 ? stdout.trim() : undefined
 }

@@ -23,7 +23,14 @@ export interface ScalingOptions {
   readonly patienceSeconds: number
 }
 
-export const scalingOptionsDefault: ScalingOptions = { nodes: 4, keys: 200_000, perSecond: 100, secondsBefore: 20, ratioMax: 5, patienceSeconds: 600 }
+export const scalingOptionsDefault: ScalingOptions = {
+  nodes: 4,
+  keys: 200_000,
+  perSecond: 100,
+  secondsBefore: 20,
+  ratioMax: 5,
+  patienceSeconds: 600
+}
 
 /** The name of the phase whose latencies are not judged, because each process takes a CPU core away from the running nodes while it starts. */
 const STARTING = 'new nodes start'
@@ -40,7 +47,7 @@ const LOST_SHOWN_MAX = 5
  * @param say gets the output for the user, line by line
  * @returns the targets that were not reached
  */
-export async function measureScaling (options: ScalingOptions, say: (line: string) => void): Promise<string[]> {
+export async function measureScaling(options: ScalingOptions, say: (line: string) => void): Promise<string[]> {
   const { nodes: few, keys, perSecond, secondsBefore, patienceSeconds } = options
   const many = 2 * few
   const limitMs = patienceSeconds * 1000
@@ -53,7 +60,9 @@ export async function measureScaling (options: ScalingOptions, say: (line: strin
     await nodes.settle(few, limitMs)
     const ledger = new Ledger(keys)
     await writeKeys(nodes.urls, ledger)
-    say(`${few} nodes, ${few} partitions, ${keys} keys of ${VALUE_BYTES} bytes; ${perSecond} sets and gets per second through all nodes, timed from when they were due`)
+    say(
+      `${few} nodes, ${few} partitions, ${keys} keys of ${VALUE_BYTES} bytes; ${perSecond} sets and gets per second through all nodes, timed from when they were due`
+    )
 
     const refuges = nodes.urls
     const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, refuges: () => refuges })
@@ -65,11 +74,16 @@ export async function measureScaling (options: ScalingOptions, say: (line: strin
         problems.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
       }
     }
-    const rest = (): Promise<void> => new Promise((resolve) => { setTimeout(resolve, secondsBefore * 1000) })
+    const rest = (): Promise<void> =>
+      new Promise((resolve) => {
+        setTimeout(resolve, secondsBefore * 1000)
+      })
     await during('before', rest)
     await during(STARTING, async () => {
       for (const name of newer) await nodes.start(name)
-      await new Promise((resolve) => { setTimeout(resolve, WARM_UP_MS) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, WARM_UP_MS)
+      })
     })
     await during(`${few} more nodes take their share`, () => nodes.settle(few, limitMs))
     await during(`${many} nodes at rest`, rest) // shows what the additional processes on the same machine cost by themselves
@@ -92,7 +106,8 @@ export async function measureScaling (options: ScalingOptions, say: (line: strin
     problems.push(...judge(load.phases, options))
     const lost = await findLost(nodes.urls, ledger)
     say(`${keys} keys read one by one: ${lost.length} lost`)
-    if (lost.length > 0) problems.push(`lost keys: ${lost.length}, for example ${lost.slice(0, LOST_SHOWN_MAX).join('; ')}`)
+    if (lost.length > 0)
+      problems.push(`lost keys: ${lost.length}, for example ${lost.slice(0, LOST_SHOWN_MAX).join('; ')}`)
   } finally {
     await nodes.stop()
   }
@@ -100,11 +115,14 @@ export async function measureScaling (options: ScalingOptions, say: (line: strin
 }
 
 /** `npm run bench -- scale […]`: returns whether all targets were reached. */
-export async function reportScaling (options: Options, say: (line: string) => void): Promise<boolean> {
+export async function reportScaling(options: Options, say: (line: string) => void): Promise<boolean> {
   const { nodes, keys, perSecond, secondsBefore, ratioMax, patienceSeconds } = scalingOptionsDefault
   const chosen = {
-    nodes: options.number('--nodes', nodes), keys: options.number('--keys', keys), perSecond: options.number('--rate', perSecond),
-    secondsBefore: options.number('--seconds', secondsBefore), ratioMax: options.number('--ratio', ratioMax, { fractions: true }),
+    nodes: options.number('--nodes', nodes),
+    keys: options.number('--keys', keys),
+    perSecond: options.number('--rate', perSecond),
+    secondsBefore: options.number('--seconds', secondsBefore),
+    ratioMax: options.number('--ratio', ratioMax, { fractions: true }),
     patienceSeconds: options.number('--patience', patienceSeconds)
   }
   options.end()
@@ -115,31 +133,44 @@ export async function reportScaling (options: Options, say: (line: string) => vo
 
 const QUANTILES = [0.5, 0.99] as const
 
-function report (phases: readonly Phase[], say: (line: string) => void): void {
-  const row = (name: string, ...cells: readonly string[]): void => { say(`${name.padEnd(22)}${cells.map((cell) => cell.padStart(10)).join('')}`) }
+function report(phases: readonly Phase[], say: (line: string) => void): void {
+  const row = (name: string, ...cells: readonly string[]): void => {
+    say(`${name.padEnd(22)}${cells.map((cell) => cell.padStart(10)).join('')}`)
+  }
   row('phase', 'seconds', 'requests', 'failed', 'twice', 'wrong', 'p50 ms', 'p99 ms', 'p50 ×', 'p99 ×')
   for (const phase of phases) {
     const counts = [phase.latenciesMs.length, phase.failedFirst, phase.failedTwice, phase.wrong].map(String)
-    row(phase.name, phase.seconds.toFixed(1), ...counts, ...QUANTILES.map((share) => phase.quantile(share).toFixed(1)), ...QUANTILES.map((share) => ratioOf(phase, phases, share).toFixed(1)))
+    row(
+      phase.name,
+      phase.seconds.toFixed(1),
+      ...counts,
+      ...QUANTILES.map((share) => phase.quantile(share).toFixed(1)),
+      ...QUANTILES.map((share) => ratioOf(phase, phases, share).toFixed(1))
+    )
   }
   for (const { name, reasons } of phases) for (const [reason, count] of reasons) say(`${name}, ${count} ×, ${reason}`)
 }
 
 /** The phase's latency as a multiple of the latency before any change. */
-const ratioOf = (phase: Phase, phases: readonly Phase[], share: number): number => phase.quantile(share) / (phases[0]?.quantile(share) ?? NaN)
+const ratioOf = (phase: Phase, phases: readonly Phase[], share: number): number =>
+  phase.quantile(share) / (phases[0]?.quantile(share) ?? NaN)
 
-function judge (phases: readonly Phase[], { ratioMax }: ScalingOptions): string[] {
+function judge(phases: readonly Phase[], { ratioMax }: ScalingOptions): string[] {
   return phases.flatMap((phase) => {
     const problems: string[] = []
-    const say = (problem: string): void => { problems.push(`${phase.name}: ${problem}`) }
+    const say = (problem: string): void => {
+      problems.push(`${phase.name}: ${problem}`)
+    }
     if (phase.failedTwice > 0) say(`${phase.failedTwice} requests failed after one retry`)
     if (phase.wrong > 0) say(`${phase.wrong} reads found something older than what was acknowledged`)
     if (phase.name === STARTING) return problems
     if (phase.latenciesMs.length === 0) say('nothing was measured')
-    else for (const share of QUANTILES) {
-      const ratio = ratioOf(phase, phases, share)
-      if (!(ratio <= ratioMax)) say(`p${share * 100} is ${ratio.toFixed(1)} × what it was before, more than ${ratioMax} ×`)
-    }
+    else
+      for (const share of QUANTILES) {
+        const ratio = ratioOf(phase, phases, share)
+        if (!(ratio <= ratioMax))
+          say(`p${share * 100} is ${ratio.toFixed(1)} × what it was before, more than ${ratioMax} ×`)
+      }
     return problems
   })
 }

@@ -5,20 +5,20 @@ export interface Summary {
   readonly spread: number
 }
 
-export function summarise (numbers: readonly number[]): Summary {
+export function summarise(numbers: readonly number[]): Summary {
   const middle = median(numbers)
   return { median: middle, spread: Math.max(0, ...numbers.map((number) => Math.abs(number - middle))) / middle }
 }
 
 /** NaN if there are no numbers. */
-export function median (numbers: readonly number[]): number {
+export function median(numbers: readonly number[]): number {
   const sorted = [...numbers].sort((a, b) => a - b)
   const middle = sorted.length / 2
   return ((sorted[Math.ceil(middle) - 1] ?? NaN) + (sorted[Math.floor(middle)] ?? NaN)) / 2
 }
 
 /** The nearest-rank quantile: a `share` of 0.99 gives the 99th percentile. `sorted` is in ascending order. */
-export function quantile (sorted: ArrayLike<number>, share: number): number {
+export function quantile(sorted: ArrayLike<number>, share: number): number {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
 }
 
@@ -34,8 +34,8 @@ type Sample = readonly [amount: number, per: number]
  * Compares two rates, each the sum of its amounts divided by the sum of its `per`. Samples with the same index were taken together, so noise that
  * they share cancels. The error is that of the delta method, which needs some dozens of pairs.
  */
-export function ratioOfSums (first: readonly Sample[], second: readonly Sample[]): Estimate {
-  const rateOf = (samples: readonly Sample[]): { readonly rate: number, readonly influences: readonly number[] } => {
+export function ratioOfSums(first: readonly Sample[], second: readonly Sample[]): Estimate {
+  const rateOf = (samples: readonly Sample[]): { readonly rate: number; readonly influences: readonly number[] } => {
     const amounts = samples.reduce((sum, [amount]) => sum + amount, 0)
     const pers = samples.reduce((sum, [, per]) => sum + per, 0)
     return { rate: amounts / pers, influences: samples.map(([amount, per]) => amount / amounts - per / pers) }
@@ -43,5 +43,5 @@ export function ratioOfSums (first: readonly Sample[], second: readonly Sample[]
   const [a, b] = [rateOf(first), rateOf(second)]
   const squares = a.influences.reduce((sum, influence, at) => sum + (influence - (b.influences[at] ?? NaN)) ** 2, 0)
   const value = a.rate / b.rate
-  return { value, error: 1.96 * value * Math.sqrt(squares * first.length / (first.length - 1)) }
+  return { value, error: 1.96 * value * Math.sqrt((squares * first.length) / (first.length - 1)) }
 }

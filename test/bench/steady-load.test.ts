@@ -15,14 +15,23 @@ suite('the ledger of a load', ({ test }) => {
       ledger.end(1, write, isAcknowledged)
       return write
     })
-    expect.equal(writes.map((write) => ledger.isPossible(1, ledger.valueOf(1, write))), [false, true, true, false])
-    expect.equal(['', 'x', ledger.valueOf(0, 2), ledger.valueOf(1, 2).slice(1)].map((value) => ledger.isPossible(1, value)), [false, false, false, false])
+    expect.equal(
+      writes.map((write) => ledger.isPossible(1, ledger.valueOf(1, write))),
+      [false, true, true, false]
+    )
+    expect.equal(
+      ['', 'x', ledger.valueOf(0, 2), ledger.valueOf(1, 2).slice(1)].map((value) => ledger.isPossible(1, value)),
+      [false, false, false, false]
+    )
   })
 
   test('detects a read of an older value than the last write that was acknowledged before the read began', () => {
     const ledger = new Ledger(1)
     for (let i = 0; i < 3; i++) ledger.end(0, ledger.begin(0) as number, true)
-    expect.equal([1, 2, 3].map((write) => ledger.isFresh(0, ledger.valueOf(0, write), 2)), [false, true, true])
+    expect.equal(
+      [1, 2, 3].map((write) => ledger.isFresh(0, ledger.valueOf(0, write), 2)),
+      [false, true, true]
+    )
   })
 
   test('allows only one write of a key at a time', () => {
@@ -39,17 +48,25 @@ suite('a steady load', ({ test }) => {
    * Sends 50 requests to a fake node, and repeats failed ones at a second fake node. Both answer a get with the value of write `read(n)`, where n is
    * the number of the last acknowledged write. If `first` is given, the first node returns that answer to every request instead.
    */
-  async function phaseOf (read: (write: number) => number, first?: Answer): Promise<Phase> {
+  async function phaseOf(read: (write: number) => number, first?: Answer): Promise<Phase> {
     const ledger = new Ledger(1)
     for (let i = 0; i < 5; i++) ledger.end(0, ledger.begin(0) as number, true)
-    const store = (request: string): Answer => [200, request.startsWith('GET') ? ledger.valueOf(0, read(ledger.lastAcknowledged(0))) : {}]
+    const store = (request: string): Answer => [
+      200,
+      request.startsWith('GET') ? ledger.valueOf(0, read(ledger.lastAcknowledged(0))) : {}
+    ]
     let phase: Phase | undefined
-    await answering(store, (good) => answering((request) => first ?? store(request), async (other) => {
-      const load = new SteadyLoad({ ledger, perSecond: 500, targets: () => [other], refuges: () => [good, other] })
-      const begun = phase = load.begin('all')
-      await eventually('50 requests were answered', () => begun.latenciesMs.length >= 50)
-      await load.stop()
-    }))
+    await answering(store, (good) =>
+      answering(
+        (request) => first ?? store(request),
+        async (other) => {
+          const load = new SteadyLoad({ ledger, perSecond: 500, targets: () => [other], refuges: () => [good, other] })
+          const begun = (phase = load.begin('all'))
+          await eventually('50 requests were answered', () => begun.latenciesMs.length >= 50)
+          await load.stop()
+        }
+      )
+    )
     return phase as Phase
   }
 
@@ -63,23 +80,34 @@ suite('a steady load', ({ test }) => {
   })
 
   test('repeats a failed request at another node, and counts it', async () => {
-    const { latenciesMs, failedFirst, failedTwice } = await phaseOf((write) => write, [503, { error: { outcome: 'unchanged' } }])
+    const { latenciesMs, failedFirst, failedTwice } = await phaseOf(
+      (write) => write,
+      [503, { error: { outcome: 'unchanged' } }]
+    )
     expect.equal([failedFirst, failedTwice], [latenciesMs.length, 0])
   })
 
   test('measures latencies from the time when requests were due, even if the client itself was busy', async () => {
     const ledger = new Ledger(1)
     ledger.end(0, ledger.begin(0) as number, true)
-    await answering((request) => [200, request.startsWith('GET') ? ledger.valueOf(0, ledger.lastAcknowledged(0)) : {}], async (url) => {
-      const load = new SteadyLoad({ ledger, perSecond: 100, targets: () => [url], refuges: () => [url] })
-      const phase = load.begin('all')
-      const endMs = performance.now() + 300
-      while (performance.now() < endMs) { /* nothing can be sent meanwhile */ }
-      await eventually('30 requests were answered', () => phase.latenciesMs.length >= 30)
-      await load.stop()
-      expect.ok(Math.max(...phase.latenciesMs) > 250, 'the first one waited longest')
-      expect.ok(phase.latenciesMs.filter((ms) => ms > 100).length >= 15, 'twenty requests were due in the first 200 ms')
-      expect.is(phase.quantile(1), Math.max(...phase.latenciesMs))
-    })
+    await answering(
+      (request) => [200, request.startsWith('GET') ? ledger.valueOf(0, ledger.lastAcknowledged(0)) : {}],
+      async (url) => {
+        const load = new SteadyLoad({ ledger, perSecond: 100, targets: () => [url], refuges: () => [url] })
+        const phase = load.begin('all')
+        const endMs = performance.now() + 300
+        while (performance.now() < endMs) {
+          /* nothing can be sent meanwhile */
+        }
+        await eventually('30 requests were answered', () => phase.latenciesMs.length >= 30)
+        await load.stop()
+        expect.ok(Math.max(...phase.latenciesMs) > 250, 'the first one waited longest')
+        expect.ok(
+          phase.latenciesMs.filter((ms) => ms > 100).length >= 15,
+          'twenty requests were due in the first 200 ms'
+        )
+        expect.is(phase.quantile(1), Math.max(...phase.latenciesMs))
+      }
+    )
   })
 })

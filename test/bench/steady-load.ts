@@ -21,22 +21,23 @@ export class Phase {
   /** The reasons of failures, and how often each occurred. */
   readonly reasons = new Map<string, number>()
 
-  constructor (name: string) {
+  constructor(name: string) {
     this.name = name
   }
 
-  get seconds (): number {
+  get seconds(): number {
     return (this.endMs - this.begunMs) / 1000
   }
 
   /** A latency quantile of all requests, or of the sets only. A `share` of 0.99 gives p99. */
-  quantile (share: number, of: 'requests' | 'sets' = 'requests'): number {
+  quantile(share: number, of: 'requests' | 'sets' = 'requests'): number {
     const sorted = Float64Array.from(of === 'sets' ? this.setLatenciesMs : this.latenciesMs).sort()
     return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
   }
 
-  note (reason: string): void {
-    if (this.reasons.size < REASONS_MAX || this.reasons.has(reason)) this.reasons.set(reason, (this.reasons.get(reason) ?? 0) + 1)
+  note(reason: string): void {
+    if (this.reasons.size < REASONS_MAX || this.reasons.has(reason))
+      this.reasons.set(reason, (this.reasons.get(reason) ?? 0) + 1)
   }
 }
 
@@ -45,9 +46,9 @@ export interface SteadyLoadOptions {
   readonly ledger: Ledger
   readonly perSecond: number
   /** HTTP addresses, used round-robin. Like a load balancer, the load drops an address from the rotation once it refuses a connection. */
-  targets (): readonly string[]
+  targets(): readonly string[]
   /** HTTP addresses to which failed requests are sent again: those of the running nodes, at least two. */
-  refuges (): readonly string[]
+  refuges(): readonly string[]
 }
 
 /**
@@ -64,13 +65,13 @@ export class SteadyLoad {
   #count = 0
   #timer: NodeJS.Timeout | undefined
 
-  constructor (options: SteadyLoadOptions) {
+  constructor(options: SteadyLoadOptions) {
     this.#options = options
     this.#next()
   }
 
   /** Requests that are due from now on belong to a new phase. */
-  begin (name: string): Phase {
+  begin(name: string): Phase {
     this.#endPhase()
     const phase = new Phase(name)
     this.phases.push(phase)
@@ -78,61 +79,94 @@ export class SteadyLoad {
   }
 
   /** Waits for the last answers. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearTimeout(this.#timer)
     this.#endPhase()
     await Promise.all(this.#underWay)
   }
 
-  #endPhase (): void {
+  #endPhase(): void {
     const last = this.phases.at(-1)
     if (last !== undefined) last.endMs = performance.now()
   }
 
-  #next (): void {
+  #next(): void {
     const intervalMs = 1000 / this.#options.perSecond
     for (;;) {
       const dueMs = this.#begunMs + this.#count * intervalMs
       const waitMs = dueMs - performance.now()
       if (waitMs > 0) {
-        this.#timer = setTimeout(() => { this.#next() }, waitMs)
+        this.#timer = setTimeout(() => {
+          this.#next()
+        }, waitMs)
         return
       }
       const phase = this.phases.at(-1)
       const request = phase === undefined ? Promise.resolve() : this.#request(this.#count, dueMs, phase)
       this.#count++
       this.#underWay.add(request)
-      void request.finally(() => { this.#underWay.delete(request) })
+      void request.finally(() => {
+        this.#underWay.delete(request)
+      })
     }
   }
 
-  async #request (number: number, dueMs: number, phase: Phase): Promise<void> {
+  async #request(number: number, dueMs: number, phase: Phase): Promise<void> {
     const { ledger } = this.#options
     const key = Math.floor(Math.random() * ledger.keyCount)
     const write = number % 2 === 0 ? ledger.begin(key) : undefined
     if (write === undefined) await this.#get(number, key, phase)
-    else ledger.end(key, write, await this.#twice(number, phase, (base) => setKey(base, nameOf(key), ledger.valueOf(key, write)), () => { ledger.doubt(key, write) }) !== undefined)
+    else
+      ledger.end(
+        key,
+        write,
+        (await this.#twice(
+          number,
+          phase,
+          (base) => setKey(base, nameOf(key), ledger.valueOf(key, write)),
+          () => {
+            ledger.doubt(key, write)
+          }
+        )) !== undefined
+      )
     const latencyMs = performance.now() - dueMs
     phase.latenciesMs.push(latencyMs)
     if (write !== undefined) phase.setLatenciesMs.push(latencyMs)
   }
 
-  async #get (number: number, key: number, phase: Phase): Promise<void> {
+  async #get(number: number, key: number, phase: Phase): Promise<void> {
     const since = this.#options.ledger.lastAcknowledged(key)
-    const answer = await this.#twice(number, phase, (base) => getKey(base, nameOf(key)), () => {})
+    const answer = await this.#twice(
+      number,
+      phase,
+      (base) => getKey(base, nameOf(key)),
+      () => {}
+    )
     if (answer === undefined || (answer.status === 200 && this.#options.ledger.isFresh(key, answer.body, since))) return
     phase.wrong++
-    phase.note(`${nameOf(key)} was written by ${since}, and read as ${answer.status} ${answer.body.trimEnd().slice(0, 80)}`)
+    phase.note(
+      `${nameOf(key)} was written by ${since}, and read as ${answer.status} ${answer.body.trimEnd().slice(0, 80)}`
+    )
   }
 
   /** Sends a request, and retries once on another node if it fails. Returns undefined if both attempts fail. A 404 (no such key) is not a failure. */
-  async #twice (number: number, phase: Phase, send: (base: string) => Promise<HttpAnswer>, doubt: () => void): Promise<HttpAnswer | undefined> {
+  async #twice(
+    number: number,
+    phase: Phase,
+    send: (base: string) => Promise<HttpAnswer>,
+    doubt: () => void
+  ): Promise<HttpAnswer | undefined> {
     const { refuges, targets } = this.#options
     const open = targets().filter((base) => !this.#refused.has(base))
     const first = open[number % open.length] as string
     const others = refuges().filter((base) => base !== first)
-    for (const [attempt, base] of [['at first', first], ['again', others[number % others.length] as string]] as const) {
-      const answer = await send(base).catch((error: unknown) => error instanceof Error ? error : new Error(String(error)))
+    for (const [attempt, base] of [
+      ['at first', first],
+      ['again', others[number % others.length] as string]
+    ] as const) {
+      const answer = await send(base).catch((error: unknown) =>
+        error instanceof Error ? error : new Error(String(error))
+      )
       if (!(answer instanceof Error) && (answer.status === 200 || answer.status === 404)) return answer
       if (answer instanceof Error || !answer.body.includes('"outcome":"unchanged"')) doubt()
       if (answer instanceof Error && 'code' in answer && answer.code === 'ECONNREFUSED') this.#refused.add(base)

@@ -21,8 +21,8 @@ const STEP_COUNT = 65_536
  * cloud serving systems with YCSB", 2010), with linearizable reads. YCSB's workload E needs scans, which do not exist yet.
  */
 export const workloads: Readonly<Record<string, Draw>> = {
-  'set': uniform('set'),
-  'get': uniform('get'),
+  set: uniform('set'),
+  get: uniform('get'),
   'get-local': uniform('getLocal'),
   'mixed-a': updating(0.5),
   'mixed-b': updating(0.05),
@@ -32,7 +32,7 @@ export const workloads: Readonly<Record<string, Draw>> = {
 }
 
 /** The steps of a workload. */
-export function stepsOf (workload: string, keyCount: number, random: Random = Math.random): readonly Step[] {
+export function stepsOf(workload: string, keyCount: number, random: Random = Math.random): readonly Step[] {
   const draw = workloads[workload]?.(keyCount, random)
   if (draw === undefined) throw new Error(`there is no workload ${workload}`)
   const steps: Step[] = []
@@ -40,12 +40,12 @@ export function stepsOf (workload: string, keyCount: number, random: Random = Ma
   return steps
 }
 
-function uniform (kind: Kind): Draw {
+function uniform(kind: Kind): Draw {
   return (keyCount, random) => () => [{ kind, key: Math.floor(random() * keyCount) }]
 }
 
 /** Workloads A, B and C: reads and updates of the same hot keys. */
-function updating (share: number): Draw {
+function updating(share: number): Draw {
   return (keyCount, random) => {
     const key = hotKeys(keyCount, random)
     return () => [{ kind: random() < share ? 'set' : 'get', key: key() }]
@@ -53,7 +53,7 @@ function updating (share: number): Draw {
 }
 
 /** Workload D: the newest keys are read most. Here each new value replaces the oldest key, so that the amount of data stays the same. */
-function readingLatest (keyCount: number, random: Random): () => readonly Step[] {
+function readingLatest(keyCount: number, random: Random): () => readonly Step[] {
   const age = zipfian(keyCount, YCSB_THETA, random)
   let newest = 0
   return () => {
@@ -64,15 +64,20 @@ function readingLatest (keyCount: number, random: Random): () => readonly Step[]
 }
 
 /** Workload F: half of the reads are followed by a write of the same key, on the next free connection. */
-function readingThenWriting (keyCount: number, random: Random): () => readonly Step[] {
+function readingThenWriting(keyCount: number, random: Random): () => readonly Step[] {
   const hot = hotKeys(keyCount, random)
   return () => {
     const key = hot()
-    return random() < 0.5 ? [{ kind: 'get', key }] : [{ kind: 'get', key }, { kind: 'set', key }]
+    return random() < 0.5
+      ? [{ kind: 'get', key }]
+      : [
+          { kind: 'get', key },
+          { kind: 'set', key }
+        ]
   }
 }
 
-function hotKeys (keyCount: number, random: Random): () => number {
+function hotKeys(keyCount: number, random: Random): () => number {
   const rank = zipfian(keyCount, YCSB_THETA, random)
   const keys = shuffled(keyCount, random)
   return () => keys[rank()] as number

@@ -9,7 +9,7 @@ export const YCSB_THETA = 0.99
  * comes from a table. YCSB uses an approximation (Gray et al., "Quickly generating billion-record synthetic databases", 1994) because it has many
  * more keys.
  */
-export function zipfian (count: number, theta: number, random: Random): () => number {
+export function zipfian(count: number, theta: number, random: Random): () => number {
   const cumulative = new Float64Array(count)
   let total = 0
   for (let rank = 0; rank < count; rank++) cumulative[rank] = total += 1 / (rank + 1) ** theta
@@ -27,7 +27,7 @@ export function zipfian (count: number, theta: number, random: Random): () => nu
 }
 
 /** All numbers from 0 to less than `count` in random order, which spreads hot ranks over the key space. */
-export function shuffled (count: number, random: Random): number[] {
+export function shuffled(count: number, random: Random): number[] {
   const numbers = Array.from({ length: count }, (_, i) => i)
   for (let last = count - 1; last > 0; last--) {
     const other = Math.floor(random() * (last + 1))

@@ -3,19 +3,36 @@ import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('what the command line presents to a node', ({ test }) => {
-  test('is --data, else GOKEYDB_TOKEN, else GOKEYDB_DATA, and never a node\'s own variable', () => {
-    const accessOf = (line: string, env: Record<string, string>): unknown => Reflect.get(parseCommandLine(line.split(' '), env), 'access')
+  test("is --data, else GOKEYDB_TOKEN, else GOKEYDB_DATA, and never a node's own variable", () => {
+    const accessOf = (line: string, env: Record<string, string>): unknown =>
+      Reflect.get(parseCommandLine(line.split(' '), env), 'access')
     const both = { GOKEYDB_TOKEN: 'gkdb_a', GOKEYDB_DATA: 'variable' }
     for (const line of ['get a', 'token list']) {
       expect.equal(
-        [accessOf(`${line} --data flag`, both), accessOf(line, both), accessOf(line, { ...both, GOKEYDB_TOKEN: '' }), accessOf(line, { GOKEYDB_DATA: '', GOKEYDB_STORAGE_PATH: 'own' })],
-        [{ directory: 'flag' }, { token: 'gkdb_a' }, { directory: 'variable' }, undefined])
+        [
+          accessOf(`${line} --data flag`, both),
+          accessOf(line, both),
+          accessOf(line, { ...both, GOKEYDB_TOKEN: '' }),
+          accessOf(line, { GOKEYDB_DATA: '', GOKEYDB_STORAGE_PATH: 'own' })
+        ],
+        [{ directory: 'flag' }, { token: 'gkdb_a' }, { directory: 'variable' }, undefined]
+      )
     }
   })
 
   test('goes without TLS only to a loopback address', () => {
     const local = ['https://127.0.0.1:1', 'https://127.9.9.9:1', 'https://[::1]:1', 'https://localhost:1']
-    const others = ['https://10.0.0.1:1', 'https://127.example.com:1', 'https://localhost.example.com:1', 'https://localhost:1@example.com:1', 'https://[::12]:1', 'https://']
-    expect.equal([...local, ...others].filter((url) => plainIfLocal(url) !== url), local)
+    const others = [
+      'https://10.0.0.1:1',
+      'https://127.example.com:1',
+      'https://localhost.example.com:1',
+      'https://localhost:1@example.com:1',
+      'https://[::12]:1',
+      'https://'
+    ]
+    expect.equal(
+      [...local, ...others].filter((url) => plainIfLocal(url) !== url),
+      local
+    )
   })
 })

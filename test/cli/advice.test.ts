@@ -4,28 +4,56 @@ import { newcomerText } from '../../src/node/status/readiness.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
-const members = (...healths: string[]): AdvisedMember[] => healths.map((health, at) => ({ name: 'abcde'[at] as string, health: health === 'awaited' ? 'unknown' : health, peer: health === 'awaited' ? '' : `P${at}`, memberId: at + 1, leaving: false }))
-const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly string[] => adviceOf(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
-const NOT_YET = 'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
+const members = (...healths: string[]): AdvisedMember[] =>
+  healths.map((health, at) => ({
+    name: 'abcde'[at] as string,
+    health: health === 'awaited' ? 'unknown' : health,
+    peer: health === 'awaited' ? '' : `P${at}`,
+    memberId: at + 1,
+    leaving: false
+  }))
+const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly string[] =>
+  adviceOf(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
+const NOT_YET =
+  'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
 
 suite('advice below the table of members', ({ test }) => {
   test('names who holds the level back, and a clock that is far off', () => {
-    const status = { name: 'a', level: { cluster: 1, advice: 'c runs an older version' }, time: { warning: 'the clock of this node is 9.0 s behind' } }
-    expect.equal(advice(members('alive', 'alive', 'alive'), status), ['the cluster is at level 1, and refuses the operations of newer versions: c runs an older version', 'the clock of a is 9.0 s behind'])
-    expect.equal(advice(members('alive', 'alive', 'alive'), { level: { cluster: 2, advice: null }, time: { warning: null } }), [])
+    const status = {
+      name: 'a',
+      level: { cluster: 1, advice: 'c runs an older version' },
+      time: { warning: 'the clock of this node is 9.0 s behind' }
+    }
+    expect.equal(advice(members('alive', 'alive', 'alive'), status), [
+      'the cluster is at level 1, and refuses the operations of newer versions: c runs an older version',
+      'the clock of a is 9.0 s behind'
+    ])
+    expect.equal(
+      advice(members('alive', 'alive', 'alive'), { level: { cluster: 2, advice: null }, time: { warning: null } }),
+      []
+    )
   })
 
   test('says how many nodes may be lost', () => {
-    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), ['any one node may be lost now, and everything can still be read and written'])
-    expect.match(advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(), /^any 2 nodes may/)
-    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), [
+      'any one node may be lost now, and everything can still be read and written'
+    ])
+    expect.match(
+      advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(),
+      /^any 2 nodes may/
+    )
+    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), [
+      'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+    ])
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), [NOT_YET])
   })
 
-  test('does not say that a node may be lost below a new node\'s warning that copies are missing', () => {
+  test("does not say that a node may be lost below a new node's warning that copies are missing", () => {
     for (const missingCopies of [undefined, 2]) {
       const reasons = [`copies: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
-      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), ['wait until a is ready before you stop or replace another node'])
+      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), [
+        'wait until a is ready before you stop or replace another node'
+      ])
       expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), [NOT_YET])
     }
   })
@@ -41,31 +69,57 @@ suite('advice below the table of members', ({ test }) => {
 
   test('does not ask to start a member whose successor is waiting, and says how to remove a name that is not used', () => {
     const [a, b, c] = members('alive', 'dead', 'awaited') as [AdvisedMember, AdvisedMember, AdvisedMember]
-    expect.equal(advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}), [
-      'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
-      'c has not joined, and no copies are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
-    ])
+    expect.equal(
+      advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}),
+      [
+        'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
+        'c has not joined, and no copies are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
+      ]
+    )
   })
 
-  test('suggests neither starting members nor a recovery if they refuse this node\'s secret', () => {
+  test("suggests neither starting members nor a recovery if they refuse this node's secret", () => {
     const reasons = [`masters: b, c cannot be reached: ${WRONG_SECRET}`]
-    expect.not.match(advice(members('alive', 'unknown', 'unknown'), { reasons, partitions: { count: 4, masterless: 4 } }).join(), /recover|start one/)
+    expect.not.match(
+      advice(members('alive', 'unknown', 'unknown'), { reasons, partitions: { count: 4, masterless: 4 } }).join(),
+      /recover|start one/
+    )
   })
 
   test('does not suggest declaring a node lost if that node is needed for a quorum', () => {
-    expect.equal(advice(members('alive', 'dead', 'dead'), { failureTolerance: 0, partitions: { count: 4, masterless: 3 } }), [
-      '3 of 4 partitions have no master: they accept no writes, and can only be read with consistency=local',
-      'b, c cannot be reached: start one of them again, with the disk it had',
-      'only if none of their disks can be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
-    ])
-    expect.match(advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }, ...members('dead', 'dead')], { partitions: { count: 4, masterless: 4 } }).at(-1) ?? '', /^if no disk can be read any more, the data is lost/, 'a node that was never admitted has no copies')
+    expect.equal(
+      advice(members('alive', 'dead', 'dead'), { failureTolerance: 0, partitions: { count: 4, masterless: 3 } }),
+      [
+        '3 of 4 partitions have no master: they accept no writes, and can only be read with consistency=local',
+        'b, c cannot be reached: start one of them again, with the disk it had',
+        'only if none of their disks can be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
+      ]
+    )
+    expect.match(
+      advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }, ...members('dead', 'dead')], {
+        partitions: { count: 4, masterless: 4 }
+      }).at(-1) ?? '',
+      /^if no disk can be read any more, the data is lost/,
+      'a node that was never admitted has no copies'
+    )
     const leaver = { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }
-    expect.match(advice([...members('alive', 'dead', 'awaited'), leaver], { partitions: { count: 4, masterless: 3 } }).at(-1) ?? '', /--lost b,e$/, 'a leaving member may have the only copy, and one that never joined has none')
+    expect.match(
+      advice([...members('alive', 'dead', 'awaited'), leaver], { partitions: { count: 4, masterless: 3 } }).at(-1) ??
+        '',
+      /--lost b,e$/,
+      'a leaving member may have the only copy, and one that never joined has none'
+    )
   })
 
   test('says which members cannot reach a running member, and at which address', () => {
     const [a, b, c] = members('alive', 'alive', 'alive') as [AdvisedMember, AdvisedMember, AdvisedMember]
-    const unconnected = { ...c, reached: false, sinceMs: 20_000, multiaddrs: ['/ip4/10.0.0.3/tcp/9080'], cannotReach: null }
+    const unconnected = {
+      ...c,
+      reached: false,
+      sinceMs: 20_000,
+      multiaddrs: ['/ip4/10.0.0.3/tcp/9080'],
+      cannotReach: null
+    }
     expect.equal(advice([{ ...a, cannotReach: ['c'] }, { ...b, cannotReach: ['c'] }, unconnected], {}), [
       'a, b cannot reach c, although c runs: check the firewalls between them, at /ip4/10.0.0.3/tcp/9080'
     ])
@@ -73,16 +127,29 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test('ignores nodes that are not members, and members that are leaving', () => {
-    const all = [...members('alive', 'alive', 'alive'), { name: 'c', health: 'dead', peer: 'P', memberId: null }, { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }]
+    const all = [
+      ...members('alive', 'alive', 'alive'),
+      { name: 'c', health: 'dead', peer: 'P', memberId: null },
+      { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }
+    ]
     expect.is(advice(all, { failureTolerance: 1 }).length, 1)
   })
 
   test('does not say how many nodes may be lost before there is a cluster', () => {
-    expect.equal(advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }], { failureTolerance: 0, partitions: { count: 0, masterless: 0 } }), [])
+    expect.equal(
+      advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }], {
+        failureTolerance: 0,
+        partitions: { count: 0, masterless: 0 }
+      }),
+      []
+    )
   })
 
   test('says why the asked node is not ready, and that its disk is nearly full', () => {
-    expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { room: 'short' } }), ['a is not ready: admitted: why', 'the disk of a is nearly full: free some space, or delete keys'])
+    expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { room: 'short' } }), [
+      'a is not ready: admitted: why',
+      'the disk of a is nearly full: free some space, or delete keys'
+    ])
     expect.equal(advice(members('alive'), {}), [], 'an older node')
   })
 
@@ -90,9 +157,12 @@ suite('advice below the table of members', ({ test }) => {
     const [a, b, c] = members('alive', 'dead', 'dead') as [AdvisedMember, AdvisedMember, AdvisedMember]
     const [revoked, stuck] = [{ ...b, revoked: true }, { partitions: { count: 4, masterless: 4 } }]
     expect.equal(advice([a, revoked], {}), [])
-    expect.equal(advice([a, revoked], stuck).slice(1), ['b is revoked, and cannot come back: gokeydb recover 10.0.0.1:8080 --lost b'])
+    expect.equal(advice([a, revoked], stuck).slice(1), [
+      'b is revoked, and cannot come back: gokeydb recover 10.0.0.1:8080 --lost b'
+    ])
     expect.equal(advice([a, revoked, c], stuck).slice(1), [
-      'c cannot be reached: start it again, with the disk it had', 'only if its disk cannot be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
+      'c cannot be reached: start it again, with the disk it had',
+      'only if its disk cannot be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
     ])
     expect.is(advice(members('alive', 'awaited'), { needsInvites: true }).at(-1), INVITE_ADVICE)
     expect.equal(advice(members('alive', 'alive'), { needsInvites: true }), [])

@@ -5,14 +5,19 @@ import type { AddressInfo } from 'node:net'
 export type Answer = readonly [status: number, body: unknown] | undefined
 
 /** Starts an HTTP server on a free port of the loopback address, runs `use` with its address, and stops the server. */
-export async function answering (answer: (request: string, url: string) => Answer, use: (url: string) => Promise<void>): Promise<void> {
+export async function answering(
+  answer: (request: string, url: string) => Answer,
+  use: (url: string) => Promise<void>
+): Promise<void> {
   let url = ''
   const server = createServer((request, response) => {
     const given = answer(`${request.method} ${request.url}`, url)
     if (given === undefined) request.socket.destroy()
     else response.writeHead(given[0]).end(typeof given[1] === 'string' ? given[1] : JSON.stringify(given[1]))
   })
-  await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve)
+  })
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   try {
     await use(url)

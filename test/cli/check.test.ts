@@ -4,14 +4,20 @@ import { checkCluster, parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 import { type Answer, answering } from './answering.js'
 
-const check = (url: string, json = false, timeoutMs = 30_000): ReturnType<typeof checkCluster> => checkCluster({ kind: 'check', url, json, timeoutMs }, () => Promise.resolve({}))
+const check = (url: string, json = false, timeoutMs = 30_000): ReturnType<typeof checkCluster> =>
+  checkCluster({ kind: 'check', url, json, timeoutMs }, () => Promise.resolve({}))
 const health = (status: string, summary = 'Words.'): Answer => [200, { status, summary, findings: [] }]
 const refusal = (status: number): Answer => [status, { error: { message: 'no' } }]
 
 const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
   ['ok', health('ok'), 0, /^OK: Words\.\n$/],
   ['a warning', health('warning'), 1, /^WARNING: Words\.\n$/],
-  ['a critical state, with characters that would confuse', health('critical', 'a|b\n\u001b[2J'), 2, /^CRITICAL: a\/b \\x1b\[2J\n$/],
+  [
+    'a critical state, with characters that would confuse',
+    health('critical', 'a|b\n\u001b[2J'),
+    2,
+    /^CRITICAL: a\/b \\x1b\[2J\n$/
+  ],
   ['a node that is starting', refusal(503), 2, /^CRITICAL: /],
   ['a refused token', refusal(401), 3, /^UNKNOWN: /],
   ['another kind of server', [200, '<html>'], 3, /^UNKNOWN: .*not answer like a GoKeyDB node/],
@@ -20,32 +26,57 @@ const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
 
 suite('gokeydb check', ({ test }) => {
   for (const [what, answer, code, text] of CASES) {
-    test(`exits with ${code} for ${what}`, () => answering(() => answer, async (url) => {
-      const [plain, json] = [await check(url), await check(url, true)]
-      expect.equal([plain.code, json.code], [code, code])
-      expect.match(plain.text, text)
-      expect.is((JSON.parse(json.text) as { status: string }).status, ['ok', 'warning', 'critical', 'unknown'][code])
-    }))
+    test(`exits with ${code} for ${what}`, () =>
+      answering(
+        () => answer,
+        async (url) => {
+          const [plain, json] = [await check(url), await check(url, true)]
+          expect.equal([plain.code, json.code], [code, code])
+          expect.match(plain.text, text)
+          expect.is(
+            (JSON.parse(json.text) as { status: string }).status,
+            ['ok', 'warning', 'critical', 'unknown'][code]
+          )
+        }
+      ))
   }
 
   test('finds its node in the environment, as do the other commands that change nothing', () => {
-    const urlOf = (line: string, urls: string): unknown => (parseCommandLine(line.split(' '), { GOKEYDB_URL: urls, GOKEYDB_NETWORK_PORT: '9000' }) as { url?: string }).url
+    const urlOf = (line: string, urls: string): unknown =>
+      (parseCommandLine(line.split(' '), { GOKEYDB_URL: urls, GOKEYDB_NETWORK_PORT: '9000' }) as { url?: string }).url
     for (const name of ['check', 'top', 'members']) {
-      expect.equal([urlOf(`${name} c:3`, 'a:1'), urlOf(name, 'a:1,b:2'), urlOf(name, '')], ['http://c:3', 'http://a:1', 'http://127.0.0.1:9000'])
+      expect.equal(
+        [urlOf(`${name} c:3`, 'a:1'), urlOf(name, 'a:1,b:2'), urlOf(name, '')],
+        ['http://c:3', 'http://a:1', 'http://127.0.0.1:9000']
+      )
     }
     expect.is(urlOf('leave', 'a:1'), 'http://127.0.0.1:8080')
   })
 
   test('gives up on an answer that never ends', async () => {
-    const server = createServer((socket) => { socket.on('error', () => {}).resume().write('HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{') })
+    const server = createServer((socket) => {
+      socket
+        .on('error', () => {})
+        .resume()
+        .write('HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{')
+    })
     server.unref()
-    await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+    await new Promise<void>((resolve) => {
+      server.listen(0, '127.0.0.1', resolve)
+    })
     expect.is((await check(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, false, 200)).code, 3)
     server.close()
   })
 
   test('is unknown, not critical, if its key cannot be read or its command line is wrong', async () => {
-    expect.is((await checkCluster({ kind: 'check', url: 'http://127.0.0.1:1', json: false, timeoutMs: 100 }, () => Promise.reject(new Error('no key')))).code, 3)
+    expect.is(
+      (
+        await checkCluster({ kind: 'check', url: 'http://127.0.0.1:1', json: false, timeoutMs: 100 }, () =>
+          Promise.reject(new Error('no key'))
+        )
+      ).code,
+      3
+    )
     for (const line of ['check --bogus', 'check a b', 'check --timeout soon', 'doctor 8080 --port 1']) {
       const command = parseCommandLine(line.split(' '), {})
       expect.is(command.kind === 'usage-error' && command.exitCode, 3, line)

@@ -5,29 +5,48 @@ import type { Environment, Options } from '../../src/cli/index.js'
 import { formatProblem, OVERRIDABLE_KEYS } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 
-function optionsOf (argv: readonly string[], env: Environment = {}): Options {
+function optionsOf(argv: readonly string[], env: Environment = {}): Options {
   const command = parseCommandLine(argv, env)
   if (command.kind === 'start' || command.kind === 'local') return command.options
   throw new Error(JSON.stringify(command))
 }
 
-function problemsOf (argv: readonly string[]): string[] {
+function problemsOf(argv: readonly string[]): string[] {
   const command = parseCommandLine(argv, {})
   return command.kind === 'usage-error' ? command.problems.map(formatProblem) : [command.kind]
 }
 
 /** Different notations for the same command. */
-const SAME: ReadonlyArray<{ name: string, lines: string[] }> = [
-  { name: 'a file and a node', lines: ['-config=c.yaml -node=n1', '--config=c.yaml --node=n1', '-config c.yaml -node n1', '--config c.yaml --node n1', 'start -node n1 -config=c.yaml', '-config c.yaml start --node=n1'] },
-  { name: 'a node without a file', lines: ['start --data D --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080', '-data=D -port=8081 -listen=/ip4/127.0.0.1/tcp/9081 -join=/ip4/127.0.0.1/tcp/9080'] }
+const SAME: ReadonlyArray<{ name: string; lines: string[] }> = [
+  {
+    name: 'a file and a node',
+    lines: [
+      '-config=c.yaml -node=n1',
+      '--config=c.yaml --node=n1',
+      '-config c.yaml -node n1',
+      '--config c.yaml --node n1',
+      'start -node n1 -config=c.yaml',
+      '-config c.yaml start --node=n1'
+    ]
+  },
+  {
+    name: 'a node without a file',
+    lines: [
+      'start --data D --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080',
+      '-data=D -port=8081 -listen=/ip4/127.0.0.1/tcp/9081 -join=/ip4/127.0.0.1/tcp/9080'
+    ]
+  }
 ]
 
 const UNKNOWN = `unknown command; the commands are start (the default), ${COMMAND_NAMES.slice(1, -1).join(', ')} and completion`
 
-const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
+const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: '-confg=c.yaml', problems: ['-confg: unknown option; did you mean "--config"?'] },
   { line: '--confg c.yaml', problems: ['--confg: unknown option; did you mean "--config"?'] },
-  { line: '-nod=n1 --prot 8080', problems: ['--prot: unknown option; did you mean "--port"?', '-nod: unknown option; did you mean "--node"?'] },
+  {
+    line: '-nod=n1 --prot 8080',
+    problems: ['--prot: unknown option; did you mean "--port"?', '-nod: unknown option; did you mean "--node"?']
+  },
   { line: '--secret_file=x', problems: ['--secret_file: unknown option; did you mean "--secret-file"?'] },
   { line: '-x', problems: ['-x: unknown option'] },
   { line: '-p8080', problems: ['-p8080: unknown option'] },
@@ -42,26 +61,62 @@ const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: 'start node1', problems: ['node1: "start" takes options only'] },
   { line: '-- --port 1', problems: [`--port: ${UNKNOWN}`] },
   { line: 'local', problems: ['local: needs the configuration file of the cluster to run: --config FILE'] },
-  { line: 'local --config c.yaml --port 1', problems: ['--port: belongs to "start" and "join", not to "local"; usage: gokeydb local --config FILE'] },
+  {
+    line: 'local --config c.yaml --port 1',
+    problems: ['--port: belongs to "start" and "join", not to "local"; usage: gokeydb local --config FILE']
+  },
   { line: 'members ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'partitions 8081 8082', problems: ['8082: "partitions" takes one address'] },
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
-  { line: 'members --port 8081', problems: ['--port: belongs to "start" and "join", not to "members"; usage: gokeydb members [HOST:PORT]'] },
-  { line: 'recover a:1', problems: ['--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'] },
-  { line: 'recover a:1 b c --lost=d', problems: ['b: "recover" takes one address; names go after --lost, separated by commas', 'c: "recover" takes one address; names go after --lost, separated by commas'] },
+  {
+    line: 'members --port 8081',
+    problems: ['--port: belongs to "start" and "join", not to "members"; usage: gokeydb members [HOST:PORT]']
+  },
+  {
+    line: 'recover a:1',
+    problems: [
+      '--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
+    ]
+  },
+  {
+    line: 'recover a:1 b c --lost=d',
+    problems: [
+      'b: "recover" takes one address; names go after --lost, separated by commas',
+      'c: "recover" takes one address; names go after --lost, separated by commas'
+    ]
+  },
   { line: '--lost b', problems: ['--lost: belongs to "recover", not to "start"; usage: gokeydb [start] [flags]'] },
-  { line: 'scale 6', problems: ['6: the number of partitions must be a power of two from 1 to 1024 (the nearest are 4 and 8); a port alone is written 127.0.0.1:PORT here'] },
-  { line: 'scale 8081', problems: ['8081: the number of partitions must be a power of two from 1 to 1024; a port alone is written 127.0.0.1:PORT here'] },
+  {
+    line: 'scale 6',
+    problems: [
+      '6: the number of partitions must be a power of two from 1 to 1024 (the nearest are 4 and 8); a port alone is written 127.0.0.1:PORT here'
+    ]
+  },
+  {
+    line: 'scale 8081',
+    problems: [
+      '8081: the number of partitions must be a power of two from 1 to 1024; a port alone is written 127.0.0.1:PORT here'
+    ]
+  },
   { line: 'scale cancle', problems: ['cancle: neither a number of partitions nor an address; did you mean "cancel"?'] },
   { line: 'scale 8 a:1 b:2', problems: ['b:2: "scale" takes one address'] },
   { line: 'scale 8 ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
-  { line: 'scale 8 --port 8081', problems: ['--port: belongs to "start" and "join", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]'] },
+  {
+    line: 'scale 8 --port 8081',
+    problems: ['--port: belongs to "start" and "join", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]']
+  },
   { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
-  { line: 'start --dry-run', problems: ['--dry-run: belongs to "scale", not to "start"; usage: gokeydb [start] [flags]'] },
+  {
+    line: 'start --dry-run',
+    problems: ['--dry-run: belongs to "scale", not to "start"; usage: gokeydb [start] [flags]']
+  },
   { line: 'leave ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
-  { line: 'leave --port 8081', problems: ['--port: belongs to "start" and "join", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]'] },
+  {
+    line: 'leave --port 8081',
+    problems: ['--port: belongs to "start" and "join", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]']
+  },
   { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'toString', problems: [`argument 1: ${UNKNOWN}`] },
@@ -75,7 +130,7 @@ suite('the command line', ({ test }) => {
     test(`accepts ${name} in ${lines.length} notations`, () => {
       const [first, ...others] = lines.map((line) => {
         const { flags, ...options } = optionsOf(words(line))
-        return { ...options, node: options.node?.value, flags: flags.toSorted((a, b) => a.key < b.key ? -1 : 1) }
+        return { ...options, node: options.node?.value, flags: flags.toSorted((a, b) => (a.key < b.key ? -1 : 1)) }
       })
       for (const other of others) expect.equal(other, first)
       expect.ok(first?.config === 'c.yaml' || first?.flags.length === 4)
@@ -93,15 +148,28 @@ suite('the command line', ({ test }) => {
     for (const command of COMMAND_NAMES.filter((name) => name !== 'sim')) {
       for (const [name, { commands, value }] of flagTable) {
         const problems = problemsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
-        expect.is(problems.some((problem) => problem.startsWith(`--${name}: belongs to`)), !commands.includes(command), `${command} --${name}`)
+        expect.is(
+          problems.some((problem) => problem.startsWith(`--${name}: belongs to`)),
+          !commands.includes(command),
+          `${command} --${name}`
+        )
       }
     }
   })
 
   test('asks for the help of the command that is named, or for a completion', () => {
-    expect.equal(['--help', 'scale 8 -h', '-help leave', 'scael -h', 'completion zsh'].map((line) => parseCommandLine(words(line), {})), [
-      { kind: 'help', command: undefined }, { kind: 'help', command: 'scale' }, { kind: 'help', command: 'leave' }, { kind: 'help', command: undefined }, { kind: 'completion', shell: 'zsh' }
-    ])
+    expect.equal(
+      ['--help', 'scale 8 -h', '-help leave', 'scael -h', 'completion zsh'].map((line) =>
+        parseCommandLine(words(line), {})
+      ),
+      [
+        { kind: 'help', command: undefined },
+        { kind: 'help', command: 'scale' },
+        { kind: 'help', command: 'leave' },
+        { kind: 'help', command: undefined },
+        { kind: 'completion', shell: 'zsh' }
+      ]
+    )
   })
 
   test('means "start" if it has no command', () => {
@@ -113,26 +181,57 @@ suite('the command line', ({ test }) => {
   test('scales, shows the steps of a proposed plan, cancels, or shows the last plan', () => {
     const here = 'http://127.0.0.1:8080'
     for (const [line, url, action] of [
-      ['scale 8', here, { kind: 'begin', partitions: 8 }], ['scale 8 8081', 'http://127.0.0.1:8081', { kind: 'begin', partitions: 8 }],
-      ['scale 8 -dry-run', here, { kind: 'propose', partitions: 8 }], ['--dry-run scale 1 h:1', 'http://h:1', { kind: 'propose', partitions: 1 }],
-      ['scale cancel h:1', 'http://h:1', { kind: 'cancel' }], ['scale', here, { kind: 'show' }], ['scale 10.0.0.4:8080', 'http://10.0.0.4:8080', { kind: 'show' }]
-    ] as const) expect.equal(parseCommandLine(words(line), {}), { kind: 'scale', url, action }, line)
+      ['scale 8', here, { kind: 'begin', partitions: 8 }],
+      ['scale 8 8081', 'http://127.0.0.1:8081', { kind: 'begin', partitions: 8 }],
+      ['scale 8 -dry-run', here, { kind: 'propose', partitions: 8 }],
+      ['--dry-run scale 1 h:1', 'http://h:1', { kind: 'propose', partitions: 1 }],
+      ['scale cancel h:1', 'http://h:1', { kind: 'cancel' }],
+      ['scale', here, { kind: 'show' }],
+      ['scale 10.0.0.4:8080', 'http://10.0.0.4:8080', { kind: 'show' }]
+    ] as const)
+      expect.equal(parseCommandLine(words(line), {}), { kind: 'scale', url, action }, line)
   })
 
   test('repeats --join, --listen and --announce', () => {
     const { flags } = optionsOf(words('-join a -join=b --listen c --listen d -announce e -announce f'))
-    expect.equal(flags.map(({ key, texts }) => [key, texts]), [['network.join', ['a', 'b']], ['network.listen', ['c', 'd']], ['network.announce', ['e', 'f']]])
+    expect.equal(
+      flags.map(({ key, texts }) => [key, texts]),
+      [
+        ['network.join', ['a', 'b']],
+        ['network.listen', ['c', 'd']],
+        ['network.announce', ['e', 'f']]
+      ]
+    )
   })
 
   test('asks for help and version with one dash or two, or a letter', () => {
-    expect.equal(['-help', '--help', '-h', 'start -h', 'scale0 --help'].map((line) => parseCommandLine(words(line), {}).kind), ['help', 'help', 'help', 'help', 'help'])
-    expect.equal(['-version', '--version', '-v'].map((line) => parseCommandLine(words(line), {}).kind), ['version', 'version', 'version'])
+    expect.equal(
+      ['-help', '--help', '-h', 'start -h', 'scale0 --help'].map((line) => parseCommandLine(words(line), {}).kind),
+      ['help', 'help', 'help', 'help', 'help']
+    )
+    expect.equal(
+      ['-version', '--version', '-v'].map((line) => parseCommandLine(words(line), {}).kind),
+      ['version', 'version', 'version']
+    )
   })
 
   test('takes values from the environment, unless a flag gives them', () => {
-    const env = { GOKEYDB_NODE: 'n2', GOKEYDB_LOG_LEVEL: 'debug', GOKEYDB_STORAGE_PATH: 'E', GOKEYDB_NETWORK_JOIN: ' a, b,', GOKEYDB_NETWORK_PORT: '', HOME: '/' }
+    const env = {
+      GOKEYDB_NODE: 'n2',
+      GOKEYDB_LOG_LEVEL: 'debug',
+      GOKEYDB_STORAGE_PATH: 'E',
+      GOKEYDB_NETWORK_JOIN: ' a, b,',
+      GOKEYDB_NETWORK_PORT: '',
+      HOME: '/'
+    }
     const options = optionsOf(['-config=c'], env)
-    expect.equal([options.node, options.logLevel], [{ value: 'n2', source: 'GOKEYDB_NODE' }, { value: 'debug', source: 'GOKEYDB_LOG_LEVEL' }])
+    expect.equal(
+      [options.node, options.logLevel],
+      [
+        { value: 'n2', source: 'GOKEYDB_NODE' },
+        { value: 'debug', source: 'GOKEYDB_LOG_LEVEL' }
+      ]
+    )
     expect.equal(options.environment, [
       { key: 'storage.path', source: 'GOKEYDB_STORAGE_PATH', rank: 1, texts: ['E'] },
       { key: 'network.join', source: 'GOKEYDB_NETWORK_JOIN', rank: 1, texts: ['a', 'b'] }
@@ -149,24 +248,52 @@ suite('the help', ({ test }) => {
   test('names every command, every flag that starts a node, and every variable', () => {
     const text = helpText()
     for (const command of COMMAND_NAMES) expect.match(text, new RegExp(`^  gokeydb \\[?${command}\\b`, 'm'))
-    for (const name of ['config', 'node', 'name', 'data', 'port', 'bind', 'listen', 'join', 'announce', 'partitions', 'secret-file', 'log-level', 'origin', 'drain', 'leave', 'help', 'version']) {
+    for (const name of [
+      'config',
+      'node',
+      'name',
+      'data',
+      'port',
+      'bind',
+      'listen',
+      'join',
+      'announce',
+      'partitions',
+      'secret-file',
+      'log-level',
+      'origin',
+      'drain',
+      'leave',
+      'help',
+      'version'
+    ]) {
       expect.ok(new RegExp(`^  --${name}\\b`, 'm').test(text), name)
     }
     for (const key of Object.keys(OVERRIDABLE_KEYS)) {
       expect.ok(text.includes(`GOKEYDB_${key.toUpperCase().replaceAll('.', '_')}`), key)
     }
-    for (const other of ['GOKEYDB_NODE', 'GOKEYDB_NAME', 'GOKEYDB_LOG_LEVEL', 'GOKEYDB_LEAVE']) expect.ok(text.includes(`[${other}]`), other)
+    for (const other of ['GOKEYDB_NODE', 'GOKEYDB_NAME', 'GOKEYDB_LOG_LEVEL', 'GOKEYDB_LEAVE'])
+      expect.ok(text.includes(`[${other}]`), other)
   })
 
   test('of a command shows its own flags only, with the meaning that they have there', () => {
     for (const command of COMMAND_NAMES) {
       const shown = [...helpText(command).matchAll(/^ {2}--(\S+)/gm)].map(([, name]) => name)
-      expect.equal(shown, [...flagTable].filter(([, { commands }]) => commands.includes(command)).map(([name]) => name), command)
+      expect.equal(
+        shown,
+        [...flagTable].filter(([, { commands }]) => commands.includes(command)).map(([name]) => name),
+        command
+      )
     }
     expect.match(helpText('leave'), /--node NAME +the member that should leave[^[]*$/)
   })
 
   test('fits a wide terminal', () => {
-    expect.equal([undefined, ...COMMAND_NAMES].flatMap((command) => helpText(command).split('\n')).filter((line) => line.length > 130), [])
+    expect.equal(
+      [undefined, ...COMMAND_NAMES]
+        .flatMap((command) => helpText(command).split('\n'))
+        .filter((line) => line.length > 130),
+      []
+    )
   })
 })

@@ -38,15 +38,21 @@ const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
 
 /** Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions are stubbed. */
 const ASK: Readonly<Record<Shell, (line: string) => string>> = {
-  bash: (line) => `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
-  zsh: (line) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }
+  bash: (line) =>
+    `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
+  zsh: (
+    line
+  ) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }
     _normal () { if ((CURRENT == 1)); then compadd -- uname; else _files; fi }; _gokeydb`,
   fish: (line) => `complete -C 'gokeydb ${line}' | cut -f 1`
 }
 
-function offers (shell: Shell, line: string): string[] {
+function offers(shell: Shell, line: string): string[] {
   const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell)}${ASK[shell](line)}`
-  const { stdout, stderr } = spawnSync(shell, ['-c', script], { cwd: fileURLToPath(new URL('../../..', import.meta.url)), encoding: 'utf8' })
+  const { stdout, stderr } = spawnSync(shell, ['-c', script], {
+    cwd: fileURLToPath(new URL('../../..', import.meta.url)),
+    encoding: 'utf8'
+  })
   expect.is(stderr, '')
   return [...new Set(stdout.split('\n'))].filter((word) => word !== '')
 }
@@ -58,9 +64,16 @@ suite('the completion', ({ test }) => {
       for (const [line, expected] of CASES) {
         if (shell === 'fish' && NOT_IN_FISH.includes(line)) continue
         // Fish also offers words that merely contain the typed letters.
-        expect.equal(offers(shell, line).filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? '')).sort(), expected.toSorted(), line)
+        expect.equal(
+          offers(shell, line)
+            .filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? ''))
+            .sort(),
+          expected.toSorted(),
+          line
+        )
       }
-      if (shell === 'bash') expect.equal(offers(shell, '-config = config.y'), ['config.yaml'], 'bash splits a word at "="')
+      if (shell === 'bash')
+        expect.equal(offers(shell, '-config = config.y'), ['config.yaml'], 'bash splits a word at "="')
     })
   }
 })

@@ -3,29 +3,47 @@ import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 
 const edit = { setting: 'partitions', value: 'nodes: 4', from: 'the file of b', epoch: 7, state: 'replaced' }
-const command = { setting: 'partitions', value: 'nodes: 8', from: 'the command "gokeydb scale" through a', epoch: 12, state: 'followed' }
+const command = {
+  setting: 'partitions',
+  value: 'nodes: 8',
+  from: 'the command "gokeydb scale" through a',
+  epoch: 12,
+  state: 'followed'
+}
 
 suite('gokeydb config', ({ test }) => {
   test('takes an address and --json', () => {
-    expect.equal(parseCommandLine(['config', '10.0.0.1:8080', '--json'], {}), { kind: 'config', url: 'http://10.0.0.1:8080', json: true })
+    expect.equal(parseCommandLine(['config', '10.0.0.1:8080', '--json'], {}), {
+      kind: 'config',
+      url: 'http://10.0.0.1:8080',
+      json: true
+    })
   })
 
   test('shows the origin of each setting, the other requests, and where the file differs', () => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: command, file: 'nodes: 4' }]
-    expect.equal(renderConfig({ node: 'b', confirmed: true, changing: false, settings, requests: [edit, command] }, 'b:1').split('\n'), [
-      'THE CLUSTER FOLLOWS  FROM                                   EPOCH',
-      'nodes: 8             the command "gokeydb scale" through a  12',
-      '',
-      'OTHER REQUESTS  FROM           EPOCH  OUTCOME',
-      'nodes: 4        the file of b  7      replaced',
-      '',
-      'the file of b said "nodes: 4" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start',
-      ''
-    ])
+    expect.equal(
+      renderConfig({ node: 'b', confirmed: true, changing: false, settings, requests: [edit, command] }, 'b:1').split(
+        '\n'
+      ),
+      [
+        'THE CLUSTER FOLLOWS  FROM                                   EPOCH',
+        'nodes: 8             the command "gokeydb scale" through a  12',
+        '',
+        'OTHER REQUESTS  FROM           EPOCH  OUTCOME',
+        'nodes: 4        the file of b  7      replaced',
+        '',
+        'the file of b said "nodes: 4" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start',
+        ''
+      ]
+    )
   })
 
   test('says that the origins are unknown if the coordinator has not answered', () => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }]
-    expect.match(renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'), /nodes: 8 +unknown +unknown\n\nthe coordinator did not answer.*"gokeydb members b:1"/)
+    expect.match(
+      renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'),
+      /nodes: 8 +unknown +unknown\n\nthe coordinator did not answer.*"gokeydb members b:1"/
+    )
   })
 })

@@ -16,16 +16,24 @@ export interface Surroundings {
 }
 
 /** Runs a data command other than `lock` without the cost of a process. */
-export async function runInProcess (argv: readonly string[], { stdin = '', env = {}, isTerminal = false }: Surroundings = {}): Promise<Ran> {
+export async function runInProcess(
+  argv: readonly string[],
+  { stdin = '', env = {}, isTerminal = false }: Surroundings = {}
+): Promise<Ran> {
   const command = parseCommandLine(argv, env)
   if (command.kind !== 'data') throw new Error(JSON.stringify(command))
   const written = { out: '', err: '' }
-  const sink = (name: keyof typeof written): Writable => new Writable({
-    write (chunk: Buffer, _encoding, done) {
-      written[name] += chunk.toString('latin1')
-      done()
-    }
+  const sink = (name: keyof typeof written): Writable =>
+    new Writable({
+      write(chunk: Buffer, _encoding, done) {
+        written[name] += chunk.toString('latin1')
+        done()
+      }
+    })
+  const code = await runDataCommand(command, {
+    stdin: Readable.from([Buffer.from(stdin)]),
+    stdout: Object.assign(sink('out'), { isTTY: isTerminal }),
+    stderr: sink('err')
   })
-  const code = await runDataCommand(command, { stdin: Readable.from([Buffer.from(stdin)]), stdout: Object.assign(sink('out'), { isTTY: isTerminal }), stderr: sink('err') })
   return { code, ...written }
 }

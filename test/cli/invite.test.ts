@@ -13,10 +13,16 @@ import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
 const issuer = identityOfSeed(Buffer.alloc(32, 1))
-const member = (name: string, hosts: readonly string[], more: Partial<MemberReport> = {}): Partial<MemberReport> =>
-  ({ peer: peerOf(name), memberId: 1, health: 'alive', self: false, multiaddrs: hosts.map((host) => `/ip4/${host}/tcp/9080`), ...more })
+const member = (name: string, hosts: readonly string[], more: Partial<MemberReport> = {}): Partial<MemberReport> => ({
+  peer: peerOf(name),
+  memberId: 1,
+  health: 'alive',
+  self: false,
+  multiaddrs: hosts.map((host) => `/ip4/${host}/tcp/9080`),
+  ...more
+})
 
-function inviteOf (...members: ReadonlyArray<Partial<MemberReport>>): string {
+function inviteOf(...members: ReadonlyArray<Partial<MemberReport>>): string {
   const status = { clusterId: '1'.repeat(32), epoch: 5, peer: issuer.peer as string } as StatusReport
   const api = { status: () => status, members: () => members as MemberReport[] }
   return newInvite({ api, signatures: createSignatures(issuer.privateKey), secret: 'old' }).text(1000) ?? ''
@@ -25,21 +31,37 @@ function inviteOf (...members: ReadonlyArray<Partial<MemberReport>>): string {
 suite('an invite', ({ test }) => {
   test('has every network of the member that made it, and two of each other member that stays', () => {
     const hosts = (last: number): string[] => ['127.0.0.1', ...[1, 2, 3].map((network) => `10.${network}.0.${last}`)]
-    const text = inviteOf(member('dead', hosts(1), { health: 'dead' }), member('going', hosts(2), { leaving: true }), member('other', hosts(3)), member('own', hosts(4), { self: true }))
-    expect.equal((parseInvite(text) as Invite).multiaddrs.map((each) => each.split('/')[2]), ['10.1.0.4', '10.2.0.4', '10.3.0.4', '10.1.0.3', '10.2.0.3'])
+    const text = inviteOf(
+      member('dead', hosts(1), { health: 'dead' }),
+      member('going', hosts(2), { leaving: true }),
+      member('other', hosts(3)),
+      member('own', hosts(4), { self: true })
+    )
+    expect.equal(
+      (parseInvite(text) as Invite).multiaddrs.map((each) => each.split('/')[2]),
+      ['10.1.0.4', '10.2.0.4', '10.3.0.4', '10.1.0.3', '10.2.0.3']
+    )
   })
 
   test('is refused for a directory of another cluster', async () => {
     const invite = parseInvite(inviteOf(member('own', ['10.0.0.1']))) as Invite
-    const taken = takeInvite(invite, { directory: temporaryDirectory(), peer: peerOf('new'), clusterId: toClusterId('2'.repeat(32)) })
-    expect.match(await taken.then(() => 'taken', String), /holds a node of cluster 2+, but the invite is for cluster 1+/)
+    const taken = takeInvite(invite, {
+      directory: temporaryDirectory(),
+      peer: peerOf('new'),
+      clusterId: toClusterId('2'.repeat(32))
+    })
+    expect.match(
+      await taken.then(() => 'taken', String),
+      /holds a node of cluster 2+, but the invite is for cluster 1+/
+    )
   })
 
   test('is not quoted if it stands in the wrong place on the command line', () => {
     const text = inviteOf(member('own', ['10.0.0.1']))
     for (const args of [[text], ['start', text], ['--join', text], ['--secret-file', text]]) {
       const command = parseCommandLine(args, {})
-      const result = command.kind === 'start' ? resolveStart(command.options, (path) => readFileSync(path, 'utf8')) : command
+      const result =
+        command.kind === 'start' ? resolveStart(command.options, (path) => readFileSync(path, 'utf8')) : command
       const printed = 'problems' in result ? result.problems.map(formatProblem).join() : ''
       expect.equal([printed !== '', printed.includes(text.slice(20, 40))], [true, false], printed)
     }
@@ -49,7 +71,10 @@ suite('an invite', ({ test }) => {
     const [directory, text] = [temporaryDirectory(), inviteOf(member('own', ['10.0.0.1']))]
     const start = async (args: readonly string[], environment: Environment = {}): Promise<unknown[]> => {
       const command = parseCommandLine([...args, '--data', directory], environment)
-      const result = command.kind === 'start' ? resolveStart(command.options, (path) => path === 'secret' ? 'old' : readFileSync(path, 'utf8')) : undefined
+      const result =
+        command.kind === 'start'
+          ? resolveStart(command.options, (path) => (path === 'secret' ? 'old' : readFileSync(path, 'utf8')))
+          : undefined
       expect.ok(result?.ok === true, JSON.stringify(result ?? command))
       const { invite, secret, httpHost }: StartSettings = result.settings
       await takeInvite(invite as Invite, { directory, peer: peerOf('new'), clusterId: undefined })

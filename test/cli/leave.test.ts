@@ -4,7 +4,7 @@ import { answering } from './answering.js'
 import type { Answer } from './answering.js'
 
 /** Runs `use` with a fake node that gives the answers one after another, and then repeats the last one. Returns the requests. */
-async function answeringInTurn (answers: readonly Answer[], use: (url: string) => Promise<void>): Promise<string[]> {
+async function answeringInTurn(answers: readonly Answer[], use: (url: string) => Promise<void>): Promise<string[]> {
   const asked: string[] = []
   await answering((request) => {
     asked.push(request)
@@ -14,41 +14,75 @@ async function answeringInTurn (answers: readonly Answer[], use: (url: string) =
 }
 
 /** The output of the command, followed by its error. */
-async function said (url: string, name?: string): Promise<string[]> {
+async function said(url: string, name?: string): Promise<string[]> {
   const lines: string[] = []
   try {
-    await leaveCluster(url, name, { say: (line) => { lines.push(line) }, wait: async () => {} })
+    await leaveCluster(url, name, {
+      say: (line) => {
+        lines.push(line)
+      },
+      wait: async () => {}
+    })
   } catch (error) {
     lines.push(`failed: ${error instanceof Error ? error.message : String(error)}`)
   }
   return lines
 }
 
-const members = (...others: readonly object[]): Answer => [200, { members: [{ name: 'other', peer: 'P1', memberId: 1, self: true, replicas: 4, leaving: false }, ...others] }]
+const members = (...others: readonly object[]): Answer => [
+  200,
+  { members: [{ name: 'other', peer: 'P1', memberId: 1, self: true, replicas: 4, leaving: false }, ...others] }
+]
 const held = (replicas: number): Answer => members({ name: 'b c', peer: 'P2', memberId: 2, replicas, leaving: true })
 const stays = members({ name: 'b c', peer: 'P2', memberId: 2, replicas: 3, leaving: false })
 const leaving: Answer = [200, { member: 'b c', leaving: true }]
 const GOES = 'b c is leaving: its replicas and masterships go to the others'
-const REPLACE = 'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
+const REPLACE =
+  'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
 
 suite('gokeydb leave', ({ test }) => {
   test('requests the leave once, then reports the progress until the member has left', async () => {
     let lines: string[] = []
-    const asked = await answeringInTurn([stays, leaving, stays, held(3), held(0), members({ name: 'b c', peer: 'P2', memberId: null })], async (url) => { lines = await said(url, 'b c') })
-    expect.equal(lines, [GOES, 'b c: 3 partitions still list it as a replica', 'b c: its last replicas are being removed', 'b c has left: it no longer holds any data, and its process stops by itself'])
-    expect.equal(asked, ['GET /v1/members', 'POST /v1/cluster/leave?timeout=20000&member=b%20c', ...Array<string>(4).fill('GET /v1/members')])
+    const asked = await answeringInTurn(
+      [stays, leaving, stays, held(3), held(0), members({ name: 'b c', peer: 'P2', memberId: null })],
+      async (url) => {
+        lines = await said(url, 'b c')
+      }
+    )
+    expect.equal(lines, [
+      GOES,
+      'b c: 3 partitions still list it as a replica',
+      'b c: its last replicas are being removed',
+      'b c has left: it no longer holds any data, and its process stops by itself'
+    ])
+    expect.equal(asked, [
+      'GET /v1/members',
+      'POST /v1/cluster/leave?timeout=20000&member=b%20c',
+      ...Array<string>(4).fill('GET /v1/members')
+    ])
   })
 
   test('without a name in the command, the asked node leaves, and the output shows the name from its answer', async () => {
     let lines: string[] = []
-    const asked = await answeringInTurn([members(), [200, { member: 'other', leaving: true }], [200, { members: [] }]], async (url) => { lines = await said(url) })
+    const asked = await answeringInTurn(
+      [members(), [200, { member: 'other', leaving: true }], [200, { members: [] }]],
+      async (url) => {
+        lines = await said(url)
+      }
+    )
     expect.is(asked[1], 'POST /v1/cluster/leave?timeout=20000')
     expect.match(lines[1] ?? '', /^other is no longer a member/)
   })
 
   test('without a name in the command, a node that is not a member is not asked to leave, and the next command is named', async () => {
-    for (const [health, next] of [['dead', 'leave ADDRESS -node=c'], ['alive', 'members ADDRESS']] as const) {
-      const listed = [{ name: 'c', peer: 'new', memberId: null, self: true, health: 'alive' }, { name: 'c', peer: 'old', memberId: 3, health }]
+    for (const [health, next] of [
+      ['dead', 'leave ADDRESS -node=c'],
+      ['alive', 'members ADDRESS']
+    ] as const) {
+      const listed = [
+        { name: 'c', peer: 'new', memberId: null, self: true, health: 'alive' },
+        { name: 'c', peer: 'old', memberId: 3, health }
+      ]
       const asked = await answeringInTurn([[200, { members: listed }]], async (url) => {
         expect.is((await said(url)).join().replace(url.replace('http://', ''), 'ADDRESS').split(': gokeydb ')[1], next)
       })
@@ -57,43 +91,92 @@ suite('gokeydb leave', ({ test }) => {
   })
 
   test('a dead member is declared lost', async () => {
-    await answeringInTurn([stays, leaving, members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 3, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still list it as a replica', 'b c is no longer a member', REPLACE])
-    })
+    await answeringInTurn(
+      [
+        stays,
+        leaving,
+        members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 3, leaving: true }),
+        members()
+      ],
+      async (url) => {
+        expect.equal(await said(url, 'b c'), [
+          'b c is declared lost: the cluster no longer waits for it',
+          'b c: 3 partitions still list it as a replica',
+          'b c is no longer a member',
+          REPLACE
+        ])
+      }
+    )
   })
 
   test('a member that was dead when the asked node started is declared lost, as is a name that no node has used', async () => {
-    for (const gone of [{ peer: 'P2', health: 'unknown' }, { peer: '', health: 'unknown' }]) {
-      await answeringInTurn([stays, leaving, members({ name: 'b c', memberId: 2, replicas: 3, leaving: true, ...gone }), members()], async (url) => {
-        expect.is((await said(url, 'b c'))[0], 'b c is declared lost: the cluster no longer waits for it')
-      })
+    for (const gone of [
+      { peer: 'P2', health: 'unknown' },
+      { peer: '', health: 'unknown' }
+    ]) {
+      await answeringInTurn(
+        [stays, leaving, members({ name: 'b c', memberId: 2, replicas: 3, leaving: true, ...gone }), members()],
+        async (url) => {
+          expect.is((await said(url, 'b c'))[0], 'b c is declared lost: the cluster no longer waits for it')
+        }
+      )
     }
   })
 
   test('a member that dies while it is leaving is not reported as running', async () => {
-    await answeringInTurn([stays, leaving, held(3), members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), [GOES, 'b c: 3 partitions still list it as a replica', 'b c: its last replicas are being removed', 'b c is no longer a member', REPLACE])
-    })
+    await answeringInTurn(
+      [
+        stays,
+        leaving,
+        held(3),
+        members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }),
+        members()
+      ],
+      async (url) => {
+        expect.equal(await said(url, 'b c'), [
+          GOES,
+          'b c: 3 partitions still list it as a replica',
+          'b c: its last replicas are being removed',
+          'b c is no longer a member',
+          REPLACE
+        ])
+      }
+    )
   })
 
   test('the command does not wait for a successor that already has the name', async () => {
-    await answeringInTurn([stays, leaving, members({ name: 'b c', peer: 'P3', memberId: 5, replicas: 3, leaving: false })], async (url) => {
-      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c is lost, and another node has its name and its place'])
-    })
+    await answeringInTurn(
+      [stays, leaving, members({ name: 'b c', peer: 'P3', memberId: 5, replicas: 3, leaving: false })],
+      async (url) => {
+        expect.equal(await said(url, 'b c'), [
+          'b c is declared lost: the cluster no longer waits for it',
+          'b c is lost, and another node has its name and its place'
+        ])
+      }
+    )
   })
 
   test('a name without a successor is reported as free', async () => {
-    await answeringInTurn([stays, leaving, members({ name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false })], async (url) => {
-      expect.match((await said(url, 'b c'))[1] ?? '', /^b c is lost, and its name is free/)
-    })
+    await answeringInTurn(
+      [stays, leaving, members({ name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false })],
+      async (url) => {
+        expect.match((await said(url, 'b c'))[1] ?? '', /^b c is lost, and its name is free/)
+      }
+    )
   })
 
   test('a name is not reported as free if a new node is waiting for it', async () => {
     const name = { name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false }
-    for (const [health, last] of [['alive', /^b c is lost, and a new node with its name is waiting/], ['dead', /^to give its copies to a node with another name/]] as const) {
-      await answeringInTurn([stays, leaving, members(name, { name: 'b c', peer: 'P3', memberId: null, health })], async (url) => {
-        expect.match((await said(url, 'b c')).pop() ?? '', last)
-      })
+    for (const [health, last] of [
+      ['alive', /^b c is lost, and a new node with its name is waiting/],
+      ['dead', /^to give its copies to a node with another name/]
+    ] as const) {
+      await answeringInTurn(
+        [stays, leaving, members(name, { name: 'b c', peer: 'P3', memberId: null, health })],
+        async (url) => {
+          expect.match((await said(url, 'b c')).pop() ?? '', last)
+        }
+      )
     }
   })
 
@@ -121,11 +204,16 @@ suite('gokeydb leave', ({ test }) => {
   })
 
   test('says once what it may be waiting for, if nothing moves after a member was declared lost', async () => {
-    const idle = Array<Answer>(20).fill(members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }))
+    const idle = Array<Answer>(20).fill(
+      members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true })
+    )
     const plan: Answer = [200, { state: 'none' }]
-    await answeringInTurn([stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()], async (url) => {
-      expect.is((await said(url, 'b c')).filter((line) => /full disk.*gokeydb recover/.test(line)).length, 1)
-    })
+    await answeringInTurn(
+      [stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()],
+      async (url) => {
+        expect.is((await said(url, 'b c')).filter((line) => /full disk.*gokeydb recover/.test(line)).length, 1)
+      }
+    )
   })
 
   test('if the asked node does not answer, the suggested command names the member, so that no other node leaves in its place', async () => {
@@ -139,35 +227,61 @@ suite('gokeydb leave', ({ test }) => {
   })
 
   test('names other members with copies that cannot be reached, if nothing moves, and then suggests no recovery', async () => {
-    const others = [{ name: 'away', peer: 'P3', memberId: 3, health: 'dead', replicas: 2 }, { name: 'replaced', peer: 'P4', memberId: 4, health: 'dead', replicas: 0 }]
+    const others = [
+      { name: 'away', peer: 'P3', memberId: 3, health: 'dead', replicas: 2 },
+      { name: 'replaced', peer: 'P4', memberId: 4, health: 'dead', replicas: 0 }
+    ]
     const plan: Answer = [200, { state: 'none' }]
     for (const health of ['alive', 'dead']) {
-      const idle = Array<Answer>(20).fill(members({ name: 'b c', peer: 'P2', memberId: 2, health, replicas: 3, leaving: true }, ...others))
-      await answeringInTurn([stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()], async (url) => {
-        expect.equal((await said(url, 'b c')).filter((line) => line !== REPLACE).slice(2, -1), ['b c: the moves may be waiting for away, which cannot be reached; "gokeydb members" shows what to do'])
-      })
+      const idle = Array<Answer>(20).fill(
+        members({ name: 'b c', peer: 'P2', memberId: 2, health, replicas: 3, leaving: true }, ...others)
+      )
+      await answeringInTurn(
+        [stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()],
+        async (url) => {
+          expect.equal((await said(url, 'b c')).filter((line) => line !== REPLACE).slice(2, -1), [
+            'b c: the moves may be waiting for away, which cannot be reached; "gokeydb members" shows what to do'
+          ])
+        }
+      )
     }
   })
 
   test('a refusal is shown with the message of the node', async () => {
-    await answeringInTurn([members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]], async (url) => {
-      expect.equal(await said(url), ['failed: the cluster was not changed: why'])
-    })
+    await answeringInTurn(
+      [members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]],
+      async (url) => {
+        expect.equal(await said(url), ['failed: the cluster was not changed: why'])
+      }
+    )
   })
 
   test('an answer in another format does not count as success', async () => {
-    for (const answer of [[503, { error: { code: 'overloaded', message: 'busy' } }], [200, '<html>'], [200, {}]] as const) {
+    for (const answer of [
+      [503, { error: { code: 'overloaded', message: 'busy' } }],
+      [200, '<html>'],
+      [200, {}]
+    ] as const) {
       await answeringInTurn([stays, leaving, held(3), answer], async (url) => {
         expect.match((await said(url)).pop() ?? '', /^failed: .*does not answer like a GoKeyDB node/)
       })
     }
-    await answeringInTurn([[200, '<html>']], async (url) => { expect.match((await said(url))[0] ?? '', /^failed: .*does not answer like a GoKeyDB node \(HTTP 200\)/) })
+    await answeringInTurn([[200, '<html>']], async (url) => {
+      expect.match((await said(url))[0] ?? '', /^failed: .*does not answer like a GoKeyDB node \(HTTP 200\)/)
+    })
     let gone = ''
-    await answeringInTurn([leaving], async (url) => { gone = url })
-    expect.match((await said(gone))[0] ?? '', /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb leave HOST:PORT/)
+    await answeringInTurn([leaving], async (url) => {
+      gone = url
+    })
+    expect.match(
+      (await said(gone))[0] ?? '',
+      /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb leave HOST:PORT/
+    )
   })
 
   test('advises an invite, and not --join, if the cluster needs one', async () => {
-    await answeringInTurn([stays, leaving, members(), [200, { needsInvites: true }]], async (url) => { expect.match((await said(url, 'b c')).at(-1) ?? '', /^a node on an empty disk needs an invite/) })
+    await answeringInTurn([stays, leaving, members(), [200, { needsInvites: true }]], async (url) => {
+      expect.match((await said(url, 'b c')).at(-1) ?? '', /^a node on an empty disk needs an invite/)
+    })
   })
 })

@@ -4,16 +4,31 @@ import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 
 const MEMBER = {
-  name: 'node1', peer: '12D3KooWA', memberId: 1, health: 'alive', sinceMs: 65_000, generation: 3, incarnation: 2,
-  multiaddrs: ['/ip4/127.0.0.1/tcp/9080'], http: 'http://127.0.0.1:8080', self: true, rttMs: null, localHealth: 0,
-  answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: 3 * 2 ** 29
+  name: 'node1',
+  peer: '12D3KooWA',
+  memberId: 1,
+  health: 'alive',
+  sinceMs: 65_000,
+  generation: 3,
+  incarnation: 2,
+  multiaddrs: ['/ip4/127.0.0.1/tcp/9080'],
+  http: 'http://127.0.0.1:8080',
+  self: true,
+  rttMs: null,
+  localHealth: 0,
+  answer: 'given',
+  version: '0.1.0',
+  ready: true,
+  room: 'ample',
+  freeBytes: 3 * 2 ** 29
 }
 
 const UNTOLD = { answer: 'silent', version: null, ready: null, room: null, freeBytes: null, localHealth: null }
 
-const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> => answering(() => [status, body], use)
+const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
+  answering(() => [status, body], use)
 
-async function problemOf (promise: Promise<unknown>): Promise<string> {
+async function problemOf(promise: Promise<unknown>): Promise<string> {
   try {
     await promise
   } catch (error) {
@@ -24,12 +39,32 @@ async function problemOf (promise: Promise<unknown>): Promise<string> {
 
 suite('gokeydb members', ({ test }) => {
   test('takes a port, a host and port, a URL, or nothing', () => {
-    const asked = [[], ['8081'], ['10.0.0.4:8080'], ['http://[::1]:80/']].map((words) => parseCommandLine(['members', ...words], {}))
-    expect.equal(asked, ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({ kind: 'members', url, json: false })))
+    const asked = [[], ['8081'], ['10.0.0.4:8080'], ['http://[::1]:80/']].map((words) =>
+      parseCommandLine(['members', ...words], {})
+    )
+    expect.equal(
+      asked,
+      ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({
+        kind: 'members',
+        url,
+        json: false
+      }))
+    )
   })
 
   test('shows one aligned line per member, and says which values are unknown', () => {
-    const other = { ...MEMBER, name: 'a-longer-name', peer: '', health: 'unknown', sinceMs: 90_000_000, multiaddrs: [], http: '', self: false, rttMs: 0.25, ...UNTOLD }
+    const other = {
+      ...MEMBER,
+      name: 'a-longer-name',
+      peer: '',
+      health: 'unknown',
+      sinceMs: 90_000_000,
+      multiaddrs: [],
+      http: '',
+      self: false,
+      rttMs: 0.25,
+      ...UNTOLD
+    }
     expect.equal(renderMembers([MEMBER, other]).split('\n'), [
       'NAME           STATE    SINCE  VERSION  READY    DISK FREE  GEN.INC  RTT MS  HEALTH  HTTP            ADDRESS                  PEER',
       'node1 *        alive    1m5s   0.1.0    yes      1.5 GiB    3.2      -       0       127.0.0.1:8080  /ip4/127.0.0.1/tcp/9080  12D3KooWA',
@@ -39,8 +74,18 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('a dead peer that is no longer a member is shown as gone', () => {
-    expect.match(renderMembers([MEMBER, { ...MEMBER, name: 'node2', self: false, memberId: null, health: 'dead' }]), /^node2 +gone /m)
-    expect.match(renderMembers([{ ...MEMBER, memberId: null }, { ...MEMBER, name: 'node2', self: false, memberId: null, health: 'dead' }]), /^node2 +dead /m, 'a node without a map does not know which peers are members')
+    expect.match(
+      renderMembers([MEMBER, { ...MEMBER, name: 'node2', self: false, memberId: null, health: 'dead' }]),
+      /^node2 +gone /m
+    )
+    expect.match(
+      renderMembers([
+        { ...MEMBER, memberId: null },
+        { ...MEMBER, name: 'node2', self: false, memberId: null, health: 'dead' }
+      ]),
+      /^node2 +dead /m,
+      'a node without a map does not know which peers are members'
+    )
   })
 
   test('asks a node over HTTP', async () => {
@@ -52,35 +97,54 @@ suite('gokeydb members', ({ test }) => {
   test('says which members were silent or not asked, and whose disk is full, also as JSON', async () => {
     const other = { ...MEMBER, self: false }
     const members = [
-      MEMBER, { ...other, name: 'b', ...UNTOLD }, { ...other, name: 'c', room: 'none', freeBytes: 0, ready: false }, { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
+      MEMBER,
+      { ...other, name: 'b', ...UNTOLD },
+      { ...other, name: 'c', room: 'none', freeBytes: 0, ready: false },
+      { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
     ]
     const advice = [
       'b did not answer in time: it may be busy or lost',
       'the node skipped 1 of the members to save connections and time: run this command again to ask more of them',
       'the disk of c is nearly full: free some space, or delete keys'
     ]
-    await answering((request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}], async (url) => {
-      const text = await membersText(url)
-      expect.match(text, /^c +alive +1m5s +0\.1\.0 +no +0 B \(full\) /m)
-      expect.is(text.split('\n\n')[1], `${advice.join('\n')}\n`)
-      expect.equal(JSON.parse(await membersText(url, { json: true })), { members, advice })
-    })
+    await answering(
+      (request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}],
+      async (url) => {
+        const text = await membersText(url)
+        expect.match(text, /^c +alive +1m5s +0\.1\.0 +no +0 B \(full\) /m)
+        expect.is(text.split('\n\n')[1], `${advice.join('\n')}\n`)
+        expect.equal(JSON.parse(await membersText(url, { json: true })), { members, advice })
+      }
+    )
   })
 
   test('names the member to restart once, if the cluster follows an older file, whether the asked node is ready or not', async () => {
     const detail = 'the cluster follows an older file; restart a' // test/node/succession.test.ts checks that the node uses these first words
     for (const reasons of [[], [`copies: ${detail}`]]) {
-      await answered(200, JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }), async (url) => {
-        expect.equal((await membersText(url)).match(/restart a|running/g), ['restart a'])
-      })
+      await answered(
+        200,
+        JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }),
+        async (url) => {
+          expect.equal((await membersText(url)).match(/restart a|running/g), ['restart a'])
+        }
+      )
     }
   })
 
   test('fails if there is no answer, or if the answer is not from a GoKeyDB node', async () => {
-    await answered(200, '<html>', async (url) => { expect.match(await problemOf(membersText(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/) })
-    await answered(404, '{}', async (url) => { expect.match(await problemOf(membersText(url)), /HTTP 404/) })
+    await answered(200, '<html>', async (url) => {
+      expect.match(await problemOf(membersText(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/)
+    })
+    await answered(404, '{}', async (url) => {
+      expect.match(await problemOf(membersText(url)), /HTTP 404/)
+    })
     let gone = ''
-    await answered(200, '', async (url) => { gone = url })
-    expect.match(await problemOf(membersText(gone)), /no node answers at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/)
+    await answered(200, '', async (url) => {
+      gone = url
+    })
+    expect.match(
+      await problemOf(membersText(gone)),
+      /no node answers at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/
+    )
   })
 })

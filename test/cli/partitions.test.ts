@@ -2,13 +2,24 @@ import { partitionsText, renderPartitions } from '../../src/cli/partitions.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 
-const CONFIRMED = { partition: 0, master: 'a', masterState: 'confirmed', slaves: ['b', 'c'], preferred: 'a', term: 2, revision: 40, keyCount: 0 }
+const CONFIRMED = {
+  partition: 0,
+  master: 'a',
+  masterState: 'confirmed',
+  slaves: ['b', 'c'],
+  preferred: 'a',
+  term: 2,
+  revision: 40,
+  keyCount: 0
+}
 const UNTOLD = { ...CONFIRMED, master: null, term: null, revision: null, keyCount: null }
 
 suite('gokeydb partitions', ({ test }) => {
   test('shows one line per partition, and explains each master that is not certain', () => {
     const partitions = [
-      CONFIRMED, { ...UNTOLD, partition: 1, master: 'a', masterState: 'unconfirmed' }, { ...UNTOLD, partition: 2, masterState: 'none' },
+      CONFIRMED,
+      { ...UNTOLD, partition: 1, master: 'a', masterState: 'unconfirmed' },
+      { ...UNTOLD, partition: 2, masterState: 'none' },
       { ...UNTOLD, partition: 3, masterState: 'unknown' }
     ]
     expect.equal(renderPartitions(partitions, 'host:1').split('\n'), [
@@ -29,12 +40,20 @@ suite('gokeydb partitions', ({ test }) => {
     expect.match(renderPartitions([], 'host:1'), /belongs to no cluster yet/)
   })
 
-  test('asks a node over HTTP, and prints a table or JSON', () => answering((request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}], async (url) => {
-    expect.match(await partitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
-    expect.equal(JSON.parse(await partitionsText(url, { json: true })), { partitions: [CONFIRMED] })
-  }))
+  test('asks a node over HTTP, and prints a table or JSON', () =>
+    answering(
+      (request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}],
+      async (url) => {
+        expect.match(await partitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
+        expect.equal(JSON.parse(await partitionsText(url, { json: true })), { partitions: [CONFIRMED] })
+      }
+    ))
 
-  test('fails if the answer is not from a GoKeyDB node', () => answering(() => [200, '<html>'], async (url) => {
-    expect.match(await partitionsText(url, { json: true }).catch(String), /does not answer like a GoKeyDB node/)
-  }))
+  test('fails if the answer is not from a GoKeyDB node', () =>
+    answering(
+      () => [200, '<html>'],
+      async (url) => {
+        expect.match(await partitionsText(url, { json: true }).catch(String), /does not answer like a GoKeyDB node/)
+      }
+    ))
 })

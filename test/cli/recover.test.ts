@@ -5,21 +5,43 @@ import type { Answer } from './answering.js'
 
 const recovery = { member: 'a', term: 9, empty: false }
 /** A map with four partitions, the last of which was recovered long ago. */
-const mapWith = (epoch: number, recoveries: readonly unknown[]): unknown => ({ epoch, partitions: [...recoveries, { ...recovery, term: 5 }].map((each, id) => ({ id, recovery: each })) })
+const mapWith = (epoch: number, recoveries: readonly unknown[]): unknown => ({
+  epoch,
+  partitions: [...recoveries, { ...recovery, term: 5 }].map((each, id) => ({ id, recovery: each }))
+})
 
 /** Runs `gokeydb recover` against a fake node. Returns the lines that it printed and the HTTP requests that it sent. */
-async function run (refusal?: Answer, masterless: readonly number[] = [0]): Promise<{ lines: string[], asked: string[] }> {
+async function run(
+  refusal?: Answer,
+  masterless: readonly number[] = [0]
+): Promise<{ lines: string[]; asked: string[] }> {
   const lines: string[] = []
   const asked: string[] = []
   let answerCount = 0
-  await answering((request) => {
-    asked.push(request)
-    if (request.startsWith('POST')) return refusal ?? [200, { lost: ['b', 'c'] }]
-    if (request.includes('/map')) return [200, asked.some((each) => each.startsWith('POST')) ? mapWith(9, [recovery, recovery, { ...recovery, empty: true }]) : mapWith(7, [null, null, null])]
-    return [200, { partitions: { count: 4, masterless: masterless[Math.min(answerCount++, masterless.length - 1)] } }]
-  }, async (url) => {
-    await recoverCluster(url, ['b', 'c'], { say: (line) => { lines.push(line) }, wait: async () => {} }).catch((error: unknown) => { lines.push(`failed: ${error instanceof Error ? error.message : String(error)}`) })
-  })
+  await answering(
+    (request) => {
+      asked.push(request)
+      if (request.startsWith('POST')) return refusal ?? [200, { lost: ['b', 'c'] }]
+      if (request.includes('/map'))
+        return [
+          200,
+          asked.some((each) => each.startsWith('POST'))
+            ? mapWith(9, [recovery, recovery, { ...recovery, empty: true }])
+            : mapWith(7, [null, null, null])
+        ]
+      return [200, { partitions: { count: 4, masterless: masterless[Math.min(answerCount++, masterless.length - 1)] } }]
+    },
+    async (url) => {
+      await recoverCluster(url, ['b', 'c'], {
+        say: (line) => {
+          lines.push(line)
+        },
+        wait: async () => {}
+      }).catch((error: unknown) => {
+        lines.push(`failed: ${error instanceof Error ? error.message : String(error)}`)
+      })
+    }
+  )
   return { lines, asked }
 }
 
@@ -27,21 +49,39 @@ suite('gokeydb recover', ({ test }) => {
   test('says what happened to the partitions, and waits until all accept writes', async () => {
     const { lines, asked } = await run(undefined, [3, 1, 0])
     expect.equal(lines, [
-      'b, c are declared lost: the cluster continues without them', '2 partitions had lost most copies, and continue with the newest one that is left', '1 partition had no copy left, and is empty now',
+      'b, c are declared lost: the cluster continues without them',
+      '2 partitions had lost most copies, and continue with the newest one that is left',
+      '1 partition had no copy left, and is empty now',
       'every partition takes writes again'
     ])
-    expect.equal(asked, ['GET /v1/cluster/map', 'POST /v1/cluster/recover?timeout=30000&lost=b%2Cc', 'GET /v1/cluster/map?after=7&timeout=5000', 'GET /v1/cluster/map', ...Array<string>(3).fill('GET /status')])
+    expect.equal(asked, [
+      'GET /v1/cluster/map',
+      'POST /v1/cluster/recover?timeout=30000&lost=b%2Cc',
+      'GET /v1/cluster/map?after=7&timeout=5000',
+      'GET /v1/cluster/map',
+      ...Array<string>(3).fill('GET /status')
+    ])
   })
 
   test('fails with the reason of a refusal, or if it takes too long', async () => {
-    expect.equal((await run([409, { error: { message: 'd cannot be reached either' } }])).lines, ['failed: d cannot be reached either'])
+    expect.equal((await run([409, { error: { message: 'd cannot be reached either' } }])).lines, [
+      'failed: d cannot be reached either'
+    ])
     expect.match((await run(undefined, [1])).lines.at(-1) ?? '', /^failed: some partitions still have no master/)
   })
 
   test('if no node answers, suggests a command that names the same nodes', async () => {
     let gone = ''
-    await answering(() => undefined, async (url) => { gone = url })
-    const problem = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(() => '', String)
+    await answering(
+      () => undefined,
+      async (url) => {
+        gone = url
+      }
+    )
+    const problem = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(
+      () => '',
+      String
+    )
     expect.match(problem, /gokeydb recover HOST:PORT --lost b,c$/)
   })
 })

@@ -7,19 +7,47 @@ import { answering } from './answering.js'
 import type { Answer } from './answering.js'
 
 const MIB = 1024 * 1024
-const NONE: Plan = { state: 'none', partitions: { from: 4, to: 4, now: 4 }, stages: [], steps: { done: 0, total: 0 }, bytes: { done: 0, total: 0 }, waitingFor: '', reason: '', left: [] }
+const NONE: Plan = {
+  state: 'none',
+  partitions: { from: 4, to: 4, now: 4 },
+  stages: [],
+  steps: { done: 0, total: 0 },
+  bytes: { done: 0, total: 0 },
+  waitingFor: '',
+  reason: '',
+  left: []
+}
 const PROPOSED: Plan = {
-  ...NONE, state: 'proposed', partitions: { from: 4, to: 8, now: 4 }, steps: { done: 0, total: 3 }, bytes: { done: 0, total: 3 * MIB },
+  ...NONE,
+  state: 'proposed',
+  partitions: { from: 4, to: 8, now: 4 },
+  steps: { done: 0, total: 3 },
+  bytes: { done: 0, total: 3 * MIB },
   left: [
-    { kind: 'split', partition: 0, from: ['n1', 'n2'], to: ['n1', 'n2'], bytes: 0 }, { kind: 'split', partition: 1, from: ['n2', 'n1'], to: ['n2', 'n1'], bytes: 0 },
+    { kind: 'split', partition: 0, from: ['n1', 'n2'], to: ['n1', 'n2'], bytes: 0 },
+    { kind: 'split', partition: 1, from: ['n2', 'n1'], to: ['n2', 'n1'], bytes: 0 },
     { kind: 'move', partition: 3, from: ['n2', 'n1'], to: ['n3', 'n1'], bytes: 3 * MIB }
   ]
 }
 const RUNNING: Plan = {
-  ...PROPOSED, state: 'running', partitions: { from: 4, to: 8, now: 8 }, steps: { done: 2, total: 3 }, bytes: { done: MIB, total: 3 * MIB }, left: PROPOSED.left.slice(2),
-  stages: [{ kind: 'split', state: 'done', deadlineMs: null, retries: 1 }, { kind: 'move', state: 'running', deadlineMs: 540_000, retries: 0 }]
+  ...PROPOSED,
+  state: 'running',
+  partitions: { from: 4, to: 8, now: 8 },
+  steps: { done: 2, total: 3 },
+  bytes: { done: MIB, total: 3 * MIB },
+  left: PROPOSED.left.slice(2),
+  stages: [
+    { kind: 'split', state: 'done', deadlineMs: null, retries: 1 },
+    { kind: 'move', state: 'running', deadlineMs: 540_000, retries: 0 }
+  ]
 }
-const DONE: Plan = { ...RUNNING, state: 'done', steps: { done: 3, total: 3 }, bytes: { done: 3 * MIB, total: 3 * MIB }, left: [] }
+const DONE: Plan = {
+  ...RUNNING,
+  state: 'done',
+  steps: { done: 3, total: 3 },
+  bytes: { done: 3 * MIB, total: 3 * MIB },
+  left: []
+}
 const CANCELLING: Plan = { ...RUNNING, state: 'cancelling', reason: 'an operator cancelled it' }
 const CANCELLED: Plan = { ...CANCELLING, state: 'cancelled', partitions: { from: 4, to: 8, now: 4 } }
 
@@ -31,25 +59,42 @@ class Told {
   others: string[] = []
   #nowMs = 0
 
-  async run (action: ScaleAction, plans: readonly Plan[], answer: (request: string) => Answer = () => [200, {}]): Promise<this> {
+  async run(
+    action: ScaleAction,
+    plans: readonly Plan[],
+    answer: (request: string) => Answer = () => [200, {}]
+  ): Promise<this> {
     let answerCount = 0
-    await answering((request, url) => {
-      if (request === 'GET /v1/members') return [200, { members: [url, ...this.others].map((http) => ({ http, health: 'alive' })) }]
-      this.asked.push(request)
-      if (request.startsWith('POST')) return answer(request)
-      return [200, request.includes('?') ? PROPOSED : plans[Math.min(answerCount++, plans.length - 1)]]
-    }, (url) => this.ask(url, action))
+    await answering(
+      (request, url) => {
+        if (request === 'GET /v1/members')
+          return [200, { members: [url, ...this.others].map((http) => ({ http, health: 'alive' })) }]
+        this.asked.push(request)
+        if (request.startsWith('POST')) return answer(request)
+        return [200, request.includes('?') ? PROPOSED : plans[Math.min(answerCount++, plans.length - 1)]]
+      },
+      (url) => this.ask(url, action)
+    )
     return this
   }
 
-  async ask (url: string, action: ScaleAction): Promise<void> {
+  async ask(url: string, action: ScaleAction): Promise<void> {
     const { drawn } = this
     try {
       await scaleCluster(url, action, {
-        say: (line) => { this.lines.push(line) },
-        redraw: drawn === undefined ? undefined : (line) => { drawn.push(line) },
+        say: (line) => {
+          this.lines.push(line)
+        },
+        redraw:
+          drawn === undefined
+            ? undefined
+            : (line) => {
+                drawn.push(line)
+              },
         nowMs: () => this.#nowMs,
-        wait: async (ms) => { this.#nowMs += ms }
+        wait: async (ms) => {
+          this.#nowMs += ms
+        }
       })
     } catch (error) {
       this.lines.push(`failed: ${error instanceof Error ? error.message : String(error)}`)
@@ -64,11 +109,17 @@ const END = 'there are 8 partitions: the plan from 4 to 8 is done'
 suite('a plan as text', ({ test }) => {
   test('is a sentence before, while and after it runs', () => {
     expect.equal([NONE, PROPOSED, RUNNING, CANCELLING, DONE, CANCELLED].map(headlineOf), [
-      'there are 4 partitions, and no scaling plan has ever run', SUMMARY, `scaling from 4 to 8 partitions: ${PROGRESS}`,
-      'cancelling, back to 4 partitions: 50 %, reverting, 2 of 3 steps, 1.0 MiB of 3.0 MiB: an operator cancelled it', END,
+      'there are 4 partitions, and no scaling plan has ever run',
+      SUMMARY,
+      `scaling from 4 to 8 partitions: ${PROGRESS}`,
+      'cancelling, back to 4 partitions: 50 %, reverting, 2 of 3 steps, 1.0 MiB of 3.0 MiB: an operator cancelled it',
+      END,
       'there are 4 partitions: the plan from 4 to 8 was cancelled: an operator cancelled it'
     ])
-    expect.is(summaryOf({ ...PROPOSED, partitions: { from: 1, to: 2, now: 1 }, left: [], bytes: { done: 0, total: 0 } }), '1 partition becomes 2: 0 B to copy')
+    expect.is(
+      summaryOf({ ...PROPOSED, partitions: { from: 1, to: 2, now: 1 }, left: [], bytes: { done: 0, total: 0 } }),
+      '1 partition becomes 2: 0 B to copy'
+    )
   })
 
   test('says what it is waiting for, and for how long', () => {
@@ -80,9 +131,15 @@ suite('a plan as text', ({ test }) => {
 
   test('has a bar that is full only at its end', () => {
     expect.is(progressBar(RUNNING), `${'█'.repeat(12)}${'░'.repeat(12)} ${PROGRESS}`)
-    expect.match(progressBar({ ...RUNNING, steps: { done: 999, total: 1000 }, bytes: { done: 0, total: 0 } }), /^█{23}░ 99 %/)
+    expect.match(
+      progressBar({ ...RUNNING, steps: { done: 999, total: 1000 }, bytes: { done: 0, total: 0 } }),
+      /^█{23}░ 99 %/
+    )
     expect.match(progressBar({ ...NONE, state: 'running' }), /^░{24} 0 %, preparing, 0 of 0 steps$/)
-    expect.match(progressBar({ ...NONE, state: 'running', steps: { ...NONE.steps, done: 4, total: 4 } }), /, finishing, 4 of 4 steps$/)
+    expect.match(
+      progressBar({ ...NONE, state: 'running', steps: { ...NONE.steps, done: 4, total: 4 } }),
+      /, finishing, 4 of 4 steps$/
+    )
   })
 
   test('lists every step', () => {
@@ -101,30 +158,64 @@ suite('a plan as text', ({ test }) => {
 suite('gokeydb scale', ({ test }) => {
   test('shows the steps, starts the plan, and reports each change once until it is done', async () => {
     const waiting: Plan = { ...RUNNING, waitingFor: 'n3' }
-    const { asked, lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, NONE, RUNNING, RUNNING, waiting, { ...waiting, stages: [{ kind: 'move', state: 'running', deadlineMs: 1, retries: 0 }] }, DONE])
+    const { asked, lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [
+      NONE,
+      NONE,
+      RUNNING,
+      RUNNING,
+      waiting,
+      { ...waiting, stages: [{ kind: 'move', state: 'running', deadlineMs: 1, retries: 0 }] },
+      DONE
+    ])
     expect.equal(lines, [SUMMARY, PROGRESS, `${PROGRESS}; waiting: n3; cancelled in 9m0s unless it can continue`, END])
-    expect.equal(asked, ['GET /v1/cluster/plan', 'GET /v1/cluster/plan?partitions=8', 'POST /v1/cluster/scale?partitions=8', ...Array<string>(6).fill('GET /v1/cluster/plan')])
+    expect.equal(asked, [
+      'GET /v1/cluster/plan',
+      'GET /v1/cluster/plan?partitions=8',
+      'POST /v1/cluster/scale?partitions=8',
+      ...Array<string>(6).fill('GET /v1/cluster/plan')
+    ])
   })
 
   test('redraws one line in a terminal', async () => {
     const told = new Told()
     told.drawn = []
-    expect.equal((await told.run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE])).lines, [SUMMARY, END])
+    expect.equal((await told.run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE])).lines, [
+      SUMMARY,
+      END
+    ])
     expect.equal(told.drawn, [progressBar(RUNNING), progressBar(RUNNING)])
   })
 
   test('fails with the reason if the plan is cancelled or refused', async () => {
-    expect.is((await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, CANCELLING, CANCELLED])).lines.pop(), `failed: ${headlineOf(CANCELLED)}`)
-    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE], () => [409, { error: { message: 'the cluster was not changed: why' } }])
+    expect.is(
+      (await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, CANCELLING, CANCELLED])).lines.pop(),
+      `failed: ${headlineOf(CANCELLED)}`
+    )
+    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE], () => [
+      409,
+      { error: { message: 'the cluster was not changed: why' } }
+    ])
     expect.is(lines.pop(), 'failed: the cluster was not changed: why')
   })
 
   test('ignores the result of an earlier plan for the first minute', async () => {
-    const again = await new Told().run({ kind: 'begin', partitions: 8 }, [CANCELLED, CANCELLED, CANCELLED, RUNNING, DONE])
+    const again = await new Told().run({ kind: 'begin', partitions: 8 }, [
+      CANCELLED,
+      CANCELLED,
+      CANCELLED,
+      RUNNING,
+      DONE
+    ])
     expect.is(again.lines.pop(), END)
-    expect.is((await new Told().run({ kind: 'begin', partitions: 8 }, [CANCELLED])).lines.pop(), `failed: ${headlineOf(CANCELLED)}`)
+    expect.is(
+      (await new Told().run({ kind: 'begin', partitions: 8 }, [CANCELLED])).lines.pop(),
+      `failed: ${headlineOf(CANCELLED)}`
+    )
     const other: Plan = { ...RUNNING, partitions: { from: 4, to: 2, now: 4 } }
-    expect.match((await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, other])).lines.pop() ?? '', /^failed: another plan is running instead: scaling from 4 to 2 partitions/)
+    expect.match(
+      (await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, other])).lines.pop() ?? '',
+      /^failed: another plan is running instead: scaling from 4 to 2 partitions/
+    )
   })
 
   test('starts no plan that is already done or running', async () => {
@@ -137,46 +228,86 @@ suite('gokeydb scale', ({ test }) => {
 
   test('continues if the answer to its request was lost and the retry is refused', async () => {
     let tries = 0
-    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE], () => ++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }])
+    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE], () =>
+      ++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }]
+    )
     expect.match(lines[1] ?? '', /^http:\S+ no longer answers; retrying$/)
     expect.equal(lines.slice(2), [PROGRESS, END])
   })
 
   test('asks another member once the given node no longer answers', async () => {
     const told = new Told()
-    await answering((request) => request === 'GET /v1/members' ? [200, { members: [] }] : [200, DONE], async (other) => {
-      told.others = [other]
-      let answerCount = 0
-      await answering((request, url) => {
-        if (request === 'GET /v1/members') return [200, { members: [{ http: url, health: 'alive' }, { http: other, health: 'alive' }] }]
-        return ++answerCount > 2 ? undefined : [200, RUNNING]
-      }, (url) => told.ask(url, { kind: 'begin', partitions: 8 }))
-    })
+    await answering(
+      (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, DONE]),
+      async (other) => {
+        told.others = [other]
+        let answerCount = 0
+        await answering(
+          (request, url) => {
+            if (request === 'GET /v1/members')
+              return [
+                200,
+                {
+                  members: [
+                    { http: url, health: 'alive' },
+                    { http: other, health: 'alive' }
+                  ]
+                }
+              ]
+            return ++answerCount > 2 ? undefined : [200, RUNNING]
+          },
+          (url) => told.ask(url, { kind: 'begin', partitions: 8 })
+        )
+      }
+    )
     expect.match(told.lines[2] ?? '', /no longer answers; retrying, also at the other nodes$/)
     expect.equal([told.lines.length, told.lines[3]], [4, END])
   })
 
   test('does not turn to a peer that is no member, which would get the token', async () => {
     const asked: string[] = []
-    await answering((request) => void asked.push(request), async (stranger) => {
-      let answerCount = 0
-      await answering((request) => {
-        if (request === 'GET /v1/members') return [200, { members: [{ http: stranger, health: 'alive', memberId: null }] }]
-        return ++answerCount === 2 ? undefined : [200, answerCount === 1 ? RUNNING : DONE]
-      }, (url) => new Told().ask(url, { kind: 'begin', partitions: 8 }))
-      expect.ok(answerCount > 2)
-    })
+    await answering(
+      (request) => void asked.push(request),
+      async (stranger) => {
+        let answerCount = 0
+        await answering(
+          (request) => {
+            if (request === 'GET /v1/members')
+              return [200, { members: [{ http: stranger, health: 'alive', memberId: null }] }]
+            return ++answerCount === 2 ? undefined : [200, answerCount === 1 ? RUNNING : DONE]
+          },
+          (url) => new Told().ask(url, { kind: 'begin', partitions: 8 })
+        )
+        expect.ok(answerCount > 2)
+      }
+    )
     expect.equal(asked, [])
   })
 
   test('gives up after a minute without an answer, and at once if there never was one', async () => {
     let answerCount = 0
     const told = new Told()
-    await answering((request, url) => request === 'GET /v1/members' ? [200, { members: [{ http: url, health: 'alive' }] }] : ++answerCount > 1 ? [503, { error: { message: 'no quorum' } }] : [200, RUNNING],
-      (url) => told.ask(url, { kind: 'begin', partitions: 8 }))
-    expect.equal(told.lines, ['this plan is already running', 'no quorum; retrying', 'failed: given up after 60 s: no quorum'])
+    await answering(
+      (request, url) =>
+        request === 'GET /v1/members'
+          ? [200, { members: [{ http: url, health: 'alive' }] }]
+          : ++answerCount > 1
+            ? [503, { error: { message: 'no quorum' } }]
+            : [200, RUNNING],
+      (url) => told.ask(url, { kind: 'begin', partitions: 8 })
+    )
+    expect.equal(told.lines, [
+      'this plan is already running',
+      'no quorum; retrying',
+      'failed: given up after 60 s: no quorum'
+    ])
     let gone = ''
-    await answering(() => undefined, async (url) => { gone = url })
+    await answering(
+      () => undefined,
+      async (url) => {
+        gone = url
+      }
+    )
     const unanswered = new Told()
     await unanswered.ask(gone, { kind: 'show' })
     expect.match(unanswered.lines.join(), /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
@@ -184,10 +315,23 @@ suite('gokeydb scale', ({ test }) => {
 
   test('if no node answers, suggests a command that does the same at another address', async () => {
     let gone = ''
-    await answering(() => undefined, async (url) => { gone = url })
+    await answering(
+      () => undefined,
+      async (url) => {
+        gone = url
+      }
+    )
     const told = new Told()
-    for (const action of [{ kind: 'begin', partitions: 8 }, { kind: 'propose', partitions: 8 }, { kind: 'cancel' }] as const) await told.ask(gone, action)
-    expect.equal(told.lines.map((line) => line.split(': ').pop()), ['gokeydb scale 8 HOST:PORT', 'gokeydb scale 8 HOST:PORT --dry-run', 'gokeydb scale cancel HOST:PORT'])
+    for (const action of [
+      { kind: 'begin', partitions: 8 },
+      { kind: 'propose', partitions: 8 },
+      { kind: 'cancel' }
+    ] as const)
+      await told.ask(gone, action)
+    expect.equal(
+      told.lines.map((line) => line.split(': ').pop()),
+      ['gokeydb scale 8 HOST:PORT', 'gokeydb scale 8 HOST:PORT --dry-run', 'gokeydb scale cancel HOST:PORT']
+    )
   })
 
   test('a plan that keeps the number of partitions is not called scaling', () => {
@@ -201,7 +345,10 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(back.lines, [PROGRESS, progressOf(CANCELLING), headlineOf(CANCELLED)])
     expect.ok(back.asked.includes('POST /v1/cluster/cancel'))
     expect.equal((await new Told().run({ kind: 'cancel' }, [DONE])).lines, [`failed: nothing to cancel: ${END}`])
-    expect.is((await new Told().run({ kind: 'cancel' }, [RUNNING, DONE])).lines.pop(), `failed: too late to cancel: ${END}`)
+    expect.is(
+      (await new Told().run({ kind: 'cancel' }, [RUNNING, DONE])).lines.pop(),
+      `failed: too late to cancel: ${END}`
+    )
   })
 
   test('shows the last plan or a proposed one, and changes nothing', async () => {
@@ -214,7 +361,10 @@ suite('gokeydb scale', ({ test }) => {
 
   test('fails if the answer is not from a GoKeyDB node', async () => {
     const told = new Told()
-    await answering((request) => request === 'GET /v1/members' ? [200, { members: [] }] : [200, {}], (url) => told.ask(url, { kind: 'show' }))
+    await answering(
+      (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, {}]),
+      (url) => told.ask(url, { kind: 'show' })
+    )
     expect.equal(told.lines, ['failed: the answer is not from a GoKeyDB node (HTTP 200); check the address'])
   })
 })
@@ -222,7 +372,13 @@ suite('gokeydb scale', ({ test }) => {
 suite('a terminal', ({ test }) => {
   test('gets its progress line redrawn, cut to its width, and kept when the command ends', () => {
     let text = ''
-    const terminal = new Terminal({ isTTY: true, columns: 6, write: (more) => { text += more } })
+    const terminal = new Terminal({
+      isTTY: true,
+      columns: 6,
+      write: (more) => {
+        text += more
+      }
+    })
     terminal.redraw?.('1234567')
     terminal.redraw?.('abc')
     terminal.say('a whole line')

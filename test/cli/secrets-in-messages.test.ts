@@ -9,45 +9,105 @@ const MARK = 'zq8k'
 const SECRETS = ['Xzq8k3Jv9/Lzq8kPx7+w==', '/Xzq8k3Jv9Lw', 'a7zq8k0c4e19b2d6', 'my zq8k horse, zq8k staple']
 
 /** All that the program would print about a start. */
-function printed (args: readonly string[], file = '', env: Environment = {}): string {
+function printed(args: readonly string[], file = '', env: Environment = {}): string {
   const command = parseCommandLine(args, env)
-  const result = command.kind === 'start' ? resolveStart(command.options, (path) => path === 'c.yaml' ? file : readFileSync(path, 'utf8')) : command
+  const result =
+    command.kind === 'start'
+      ? resolveStart(command.options, (path) => (path === 'c.yaml' ? file : readFileSync(path, 'utf8')))
+      : command
   return 'problems' in result ? result.problems.map(formatProblem).join('\n') : ''
 }
 
 /** `X` stands for the secret. */
-function expectHidden (places: readonly string[], print: (place: string) => string): void {
+function expectHidden(places: readonly string[], print: (place: string) => string): void {
   const messages = places.flatMap((place) => SECRETS.map((secret) => print(place.replaceAll('X', secret))))
-  expect.equal(messages.filter((message) => message.includes(MARK)), [])
+  expect.equal(
+    messages.filter((message) => message.includes(MARK)),
+    []
+  )
 }
 
 const inFile = (text: string): string => printed(['-config=c.yaml', '-node=node1'], text)
 
 suite('no message quotes a secret', ({ test }) => {
   test('that YAML reads as something else', () => {
-    const signs = [...'*&!|>%@`#-?:,[]{}"\'', '!!', '!<', '!a!', '"\\U', '"a"', '] ', '|\n    a\n   ', 'a\n', 'a\n  ', '!!omap [X: 1, X: 1] #']
-    expectHidden(signs.flatMap((sign) => [`cluster:\n  secret: ${sign}X\n`, `cluster: {fallback_secret: ${sign}X}`, `${sign}X\n---\n`]), inFile)
+    const signs = [
+      ...'*&!|>%@`#-?:,[]{}"\'',
+      '!!',
+      '!<',
+      '!a!',
+      '"\\U',
+      '"a"',
+      '] ',
+      '|\n    a\n   ',
+      'a\n',
+      'a\n  ',
+      '!!omap [X: 1, X: 1] #'
+    ]
+    expectHidden(
+      signs.flatMap((sign) => [
+        `cluster:\n  secret: ${sign}X\n`,
+        `cluster: {fallback_secret: ${sign}X}`,
+        `${sign}X\n---\n`
+      ]),
+      inFile
+    )
   })
 
   test('that has become a key, or a part of another value', () => {
-    expectHidden([
-      'X', 'cluster:\n  secret:X', 'cluster: {nodes: 4, secret:X}', 'cluster: {secret X: 1}', 'cluster: {X: 1}', 'cluster: {secrte: X}', 'secret: X',
-      'cluster:\n  nodes: 4\n    secret:X', 'network:\n  hosts: {secret:X}', 'network:\n  join:\n  - /ip4/10.0.0.1/tcp/1/p2p/a\n    secret:X'
-    ], inFile)
+    expectHidden(
+      [
+        'X',
+        'cluster:\n  secret:X',
+        'cluster: {nodes: 4, secret:X}',
+        'cluster: {secret X: 1}',
+        'cluster: {X: 1}',
+        'cluster: {secrte: X}',
+        'secret: X',
+        'cluster:\n  nodes: 4\n    secret:X',
+        'network:\n  hosts: {secret:X}',
+        'network:\n  join:\n  - /ip4/10.0.0.1/tcp/1/p2p/a\n    secret:X'
+      ],
+      inFile
+    )
   })
 
   test('that is the value of another key', () => {
-    const keys = { cluster: ['secret_file', 'fallback_secret_file', 'master_slaves', 'replicas'], network: ['require_token', 'hosts', 'tls', 'join'] }
-    expectHidden(Object.entries(keys).flatMap(([section, names]) => names.map((name) => `cluster: {nodes: 1}\n${section}:\n  ${name}: X`)), inFile)
+    const keys = {
+      cluster: ['secret_file', 'fallback_secret_file', 'master_slaves', 'replicas'],
+      network: ['require_token', 'hosts', 'tls', 'join']
+    }
+    expectHidden(
+      Object.entries(keys).flatMap(([section, names]) =>
+        names.map((name) => `cluster: {nodes: 1}\n${section}:\n  ${name}: X`)
+      ),
+      inFile
+    )
     expect.not.match(inFile('cluster: 4815162342'), '4815')
   })
 
   test('on the command line or in the environment', () => {
-    expectHidden([
-      'X', 'start|X', 'start|secret=X', '--secret|X', '--secret=X', '--secret:X', '-sX', '--secret-file|X', '--join|X', '--log-level|X', 'members|1|X',
-      '--config|cluster: {secret: X}', '--tls-cert|c.yaml|--tls-key|-----BEGIN PRIVATE KEY----- X', 'members|redis://:X@db', 'get|a|--url|redis://:X@db',
-      '--origin|https://me:X@shop.example'
-    ], (line) => printed(line.split('|')))
+    expectHidden(
+      [
+        'X',
+        'start|X',
+        'start|secret=X',
+        '--secret|X',
+        '--secret=X',
+        '--secret:X',
+        '-sX',
+        '--secret-file|X',
+        '--join|X',
+        '--log-level|X',
+        'members|1|X',
+        '--config|cluster: {secret: X}',
+        '--tls-cert|c.yaml|--tls-key|-----BEGIN PRIVATE KEY----- X',
+        'members|redis://:X@db',
+        'get|a|--url|redis://:X@db',
+        '--origin|https://me:X@shop.example'
+      ],
+      (line) => printed(line.split('|'))
+    )
     for (const name of ['CLUSTER_SECRET_FILE', 'NETWORK_REQUIRE_TOKEN', 'INSECURE']) {
       expectHidden(['X'], (value) => printed([], '', { [`GOKEYDB_${name}`]: value }))
     }
@@ -56,10 +116,13 @@ suite('no message quotes a secret', ({ test }) => {
   })
 
   test('and each still says where the mistake is, and what to do', () => {
-    expect.equal([inFile('cluster: {nodes: 1, secret:hunter2}'), printed(['start', 'hunter2'])], [
-      'c.yaml:1:21: cluster has no such key; write "key: value" with a space, and put a value with commas in quotes',
-      'argument 2: "start" takes options only'
-    ])
+    expect.equal(
+      [inFile('cluster: {nodes: 1, secret:hunter2}'), printed(['start', 'hunter2'])],
+      [
+        'c.yaml:1:21: cluster has no such key; write "key: value" with a space, and put a value with commas in quotes',
+        'argument 2: "start" takes options only'
+      ]
+    )
   })
 
   test('if a variable would make the YAML parser print what it reads', () => {

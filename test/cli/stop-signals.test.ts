@@ -19,28 +19,52 @@ class Process {
   problem: string | undefined
   readonly stopSignals: StopSignals
   #nowMs = 0
-  #timers: Array<{ readonly atMs: number, readonly body: () => void }> = []
+  #timers: Array<{ readonly atMs: number; readonly body: () => void }> = []
 
-  constructor (leaves: boolean, drainMs = 0) {
-    const note = (level: string) => (message: string, fields?: LogFields): void => {
-      if (message.startsWith('stop')) this.reasons.push(`${message} (${String(fields?.['reason'])})`)
-      else this.events.push(`${level}: ${message}`)
-    }
+  constructor(leaves: boolean, drainMs = 0) {
+    const note =
+      (level: string) =>
+      (message: string, fields?: LogFields): void => {
+        if (message.startsWith('stop')) this.reasons.push(`${message} (${String(fields?.['reason'])})`)
+        else this.events.push(`${level}: ${message}`)
+      }
     const log: Logger = { debug: note('debug'), info: note('info'), warn: note('warn'), error: note('error') }
-    this.stopSignals = new StopSignals({
-      leave: (decided) => { this.events.push('leave'); this.decide = decided },
-      checkLeaving: (checked) => { checked(this.problem) },
-      drain: () => { this.events.push('drain') },
-      stop: () => { this.events.push('stop'); return new Promise((resolve) => { this.stopped = resolve }) }
-    }, { leaves, drainMs, departedMs: 2000 }, {
-      log,
-      after: (ms, body) => { this.#timers.push({ atMs: this.#nowMs + ms, body }) },
-      exit: () => { this.events.push('exit') },
-      fail: (reason) => { this.events.push(`fail: ${reason}`) }
-    })
+    this.stopSignals = new StopSignals(
+      {
+        leave: (decided) => {
+          this.events.push('leave')
+          this.decide = decided
+        },
+        checkLeaving: (checked) => {
+          checked(this.problem)
+        },
+        drain: () => {
+          this.events.push('drain')
+        },
+        stop: () => {
+          this.events.push('stop')
+          return new Promise((resolve) => {
+            this.stopped = resolve
+          })
+        }
+      },
+      { leaves, drainMs, departedMs: 2000 },
+      {
+        log,
+        after: (ms, body) => {
+          this.#timers.push({ atMs: this.#nowMs + ms, body })
+        },
+        exit: () => {
+          this.events.push('exit')
+        },
+        fail: (reason) => {
+          this.events.push(`fail: ${reason}`)
+        }
+      }
+    )
   }
 
-  pass (ms: number): void {
+  pass(ms: number): void {
     this.#nowMs += ms
     const due = this.#timers.filter(({ atMs }) => atMs <= this.#nowMs)
     this.#timers = this.#timers.filter((timer) => !due.includes(timer))
@@ -48,8 +72,10 @@ class Process {
   }
 }
 
-const LEAVES = 'info: this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member'
-const DRAINS = 'info: this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait'
+const LEAVES =
+  'info: this node is leaving its cluster and will then stop; a second signal ends the process at once, and the node then stays a member'
+const DRAINS =
+  'info: this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait'
 const STAYS = 'warn: this node stops without having left its cluster: it stays a member'
 
 suite('the end of a node', ({ test }) => {
@@ -64,7 +90,11 @@ suite('the end of a node', ({ test }) => {
   })
 
   test('begins with SIGHUP too, but is never hurried by it', () => {
-    for (const [leaves, drainMs, events] of [[false, 0, ['stop']], [false, 3000, [DRAINS, 'drain']], [true, 0, [LEAVES, 'leave']]] as const) {
+    for (const [leaves, drainMs, events] of [
+      [false, 0, ['stop']],
+      [false, 3000, [DRAINS, 'drain']],
+      [true, 0, [LEAVES, 'leave']]
+    ] as const) {
       const it = new Process(leaves, drainMs)
       it.stopSignals.signal('SIGHUP')
       it.stopSignals.signal('SIGHUP')
@@ -93,12 +123,17 @@ suite('the end of a node', ({ test }) => {
     hurried.pass(3000)
     expect.equal(hurried.events, [DRAINS, 'drain', 'stop', 'exit'])
     expect.equal(hurried.reasons, [
-      'stopping (SIGTERM)', 'stopping: no longer waiting for load balancers (SIGTERM)', 'stopped at once, without the remaining steps (SIGTERM while the node was already stopping)'
+      'stopping (SIGTERM)',
+      'stopping: no longer waiting for load balancers (SIGTERM)',
+      'stopped at once, without the remaining steps (SIGTERM while the node was already stopping)'
     ])
   })
 
   test('gives load balancers three seconds by default, but none if a person at a terminal started the node', () => {
-    expect.equal([drainMsOf(undefined, false), drainMsOf(undefined, true), drainMsOf(500, true), drainMsOf(0, false)], [3000, 0, 500, 0])
+    expect.equal(
+      [drainMsOf(undefined, false), drainMsOf(undefined, true), drainMsOf(500, true), drainMsOf(0, false)],
+      [3000, 0, 500, 0]
+    )
   })
 
   test('gives load balancers the same time if the node has left its cluster', () => {
@@ -176,8 +211,13 @@ suite('the check whether a node can still leave', ({ test }) => {
   const problems: Array<string | undefined> = []
   const check = leavingCheck({ api: node, peer })
   const checkAs = (own: { readonly leaving: boolean } | undefined): string | undefined => {
-    node.map_ = { ...node.map_, members: own === undefined || member === undefined ? [] : [{ ...member, peer, ...own }] } as MapReport
-    check((problem) => { problems.push(problem) })
+    node.map_ = {
+      ...node.map_,
+      members: own === undefined || member === undefined ? [] : [{ ...member, peer, ...own }]
+    } as MapReport
+    check((problem) => {
+      problems.push(problem)
+    })
     return problems.pop()
   }
 

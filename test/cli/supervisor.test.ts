@@ -10,46 +10,69 @@ class Stage {
   readonly killed: string[] = []
   readonly logs = new Map<string, string[]>()
   readonly children = new Map<string, ChildEvents>()
-  readonly #timers: Array<{ atMs: number, body: () => void }> = []
+  readonly #timers: Array<{ atMs: number; body: () => void }> = []
   readonly supervisor: Supervisor
   code: number | undefined
   #nowMs = 0
 
-  constructor (...names: string[]) {
+  constructor(...names: string[]) {
     const nodes = names.map((name): LocalNode => ({ name, dataDirectory: `/d/${name}`, ip: '127.0.0.1', args: [] }))
     this.supervisor = new Supervisor(nodes, {
       spawn: (node, events) => {
         this.children.set(node.name, events)
-        return { kill: (signal) => { this.killed.push(`${node.name} ${signal}`) }, freeze: () => {}, send: () => {} }
+        return {
+          kill: (signal) => {
+            this.killed.push(`${node.name} ${signal}`)
+          },
+          freeze: () => {},
+          send: () => {}
+        }
       },
       openLog: ({ name }) => {
         const lines: string[] = []
         this.logs.set(name, lines)
-        return { append: (line) => { lines.push(line) }, close: () => { lines.push('(closed)') } }
+        return {
+          append: (line) => {
+            lines.push(line)
+          },
+          close: () => {
+            lines.push('(closed)')
+          }
+        }
       },
-      say: (line) => { this.said.push(line) },
-      warn: (line) => { this.warned.push(line) },
+      say: (line) => {
+        this.said.push(line)
+      },
+      warn: (line) => {
+        this.warned.push(line)
+      },
       nowMs: () => this.#nowMs,
       after: (delayMs, body) => {
         const timer = { atMs: this.#nowMs + delayMs, body }
         this.#timers.push(timer)
-        return { cancel: () => { this.#timers.splice(this.#timers.indexOf(timer), 1) } }
+        return {
+          cancel: () => {
+            this.#timers.splice(this.#timers.indexOf(timer), 1)
+          }
+        }
       }
     })
-    void this.supervisor.start().then((code) => { this.code = code })
+    void this.supervisor.start().then((code) => {
+      this.code = code
+    })
   }
 
-  child (name: string): ChildEvents {
+  child(name: string): ChildEvents {
     const found = this.children.get(name)
     if (found === undefined) throw new Error(`${name} was not started`)
     return found
   }
 
-  ready (name: string, port: number): void {
+  ready(name: string, port: number): void {
     this.child(name).onOutput(`ready ${name} http://127.0.0.1:${port} /ip4/127.0.0.1/tcp/${port + 1000}/p2p/ID`)
   }
 
-  advance (ms: number): void {
+  advance(ms: number): void {
     this.#nowMs += ms
     for (const timer of this.#timers.filter(({ atMs }) => atMs <= this.#nowMs)) {
       this.#timers.splice(this.#timers.indexOf(timer), 1)
@@ -57,7 +80,7 @@ class Stage {
     }
   }
 
-  get pending (): number {
+  get pending(): number {
     return this.#timers.length
   }
 }
@@ -72,8 +95,15 @@ suite('the supervisor', ({ test }) => {
     expect.equal(stage.said, ['ready b http://127.0.0.1:8081 /ip4/127.0.0.1/tcp/9081/p2p/ID'])
     stage.ready('a', 8080)
     expect.is(stage.said[1], 'ready a http://127.0.0.1:8080 /ip4/127.0.0.1/tcp/9080/p2p/ID')
-    expect.match(stage.said[2] ?? '', /^2 of 2 nodes are running\. Logs: .*d\/a\/log\.jsonl and so on\. Ctrl-C stops them\.$/)
-    expect.equal(stage.said.slice(3), ['Watch them in a browser: http://127.0.0.1:8080/', "try: curl -X POST http://127.0.0.1:8080/set -d 'key=mykey&value=myvalue'", "     curl 'http://127.0.0.1:8081/get?key=mykey'"])
+    expect.match(
+      stage.said[2] ?? '',
+      /^2 of 2 nodes are running\. Logs: .*d\/a\/log\.jsonl and so on\. Ctrl-C stops them\.$/
+    )
+    expect.equal(stage.said.slice(3), [
+      'Watch them in a browser: http://127.0.0.1:8080/',
+      "try: curl -X POST http://127.0.0.1:8080/set -d 'key=mykey&value=myvalue'",
+      "     curl 'http://127.0.0.1:8081/get?key=mykey'"
+    ])
     stage.child('a').onOutput('something else')
     expect.equal(stage.logs.get('a'), ['something else'])
   })
@@ -83,14 +113,21 @@ suite('the supervisor', ({ test }) => {
     const line = 'listening a http://127.0.0.1:8080 /ip4/127.0.0.1/tcp/9080/p2p/ID'
     stage.child('a').onOutput(line)
     stage.advance(START_PATIENCE_MS)
-    expect.equal([stage.said, stage.warned], [[line], ['a is not ready yet; http://127.0.0.1:8080/readyz?verbose says why']])
+    expect.equal(
+      [stage.said, stage.warned],
+      [[line], ['a is not ready yet; http://127.0.0.1:8080/readyz?verbose says why']]
+    )
     stage.ready('a', 8080)
     expect.match(stage.said[2] ?? '', /^1 of 1 nodes are running/)
   })
 
   test('logs every line, and shows warnings and errors, each at most once a minute', () => {
     const stage = new Stage('a', 'b')
-    const lines = ['{"time":"t","level":"info","msg":"started"}', '{"time":"t","level":"warn","msg":"no secret","port":1}', '{"time":"t","level":"error","msg":"disk full"}']
+    const lines = [
+      '{"time":"t","level":"info","msg":"started"}',
+      '{"time":"t","level":"warn","msg":"no secret","port":1}',
+      '{"time":"t","level":"error","msg":"disk full"}'
+    ]
     for (const name of ['a', 'b']) for (const line of lines) stage.child(name).onLog(line)
     expect.equal(stage.logs.get('b'), lines)
     expect.equal(stage.warned, ['a warn: no secret port=1', 'a error: disk full', 'b error: disk full'])
@@ -101,7 +138,14 @@ suite('the supervisor', ({ test }) => {
 
   test('shows the error of a crash, and no other text', () => {
     const stage = new Stage('a')
-    for (const line of ['Error: no such thing', '    at somewhere', '(node:1) Warning: x', '{"level":"error"', 'AssertionError: broken']) stage.child('a').onLog(line)
+    for (const line of [
+      'Error: no such thing',
+      '    at somewhere',
+      '(node:1) Warning: x',
+      '{"level":"error"',
+      'AssertionError: broken'
+    ])
+      stage.child('a').onLog(line)
     expect.equal(stage.warned, ['a error: Error: no such thing', 'a error: AssertionError: broken'])
   })
 

@@ -7,27 +7,50 @@ const COMMITTED = reply(200, { revision: 7, results: [{}] })
 const SET: Operation = { op: 'set', key: 'k', value: 'v' }
 
 /** How a write ends, in a few words. */
-const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> => client.transact({ database, operations: [operation] })
-  .then(({ kind }) => kind, (error: unknown) => error instanceof ClientError ? `${error.code} ${error.outcome}` : String(error))
+const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> =>
+  client.transact({ database, operations: [operation] }).then(
+    ({ kind }) => kind,
+    (error: unknown) => (error instanceof ClientError ? `${error.code} ${error.outcome}` : String(error))
+  )
 
 suite('a write of the client', ({ test }) => {
   test('goes from node to node with one idempotency key, and the next one begins where it was answered, with another', async () => {
-    await withFakeNodes(4, [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED], async (urls, received) => {
-      const client = new Client({ urls })
-      expect.equal([await outcomeOf(client), await outcomeOf(client)], ['committed', 'committed'])
-      expect.equal(received.map(({ node }) => node), [0, 1, 2, 3, 3])
-      expect.equal(received.map(({ idempotencyKey }) => idempotencyKey !== undefined && idempotencyKey === received[0]?.idempotencyKey), [true, true, true, true, false])
-    })
+    await withFakeNodes(
+      4,
+      [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
+      async (urls, received) => {
+        const client = new Client({ urls })
+        expect.equal([await outcomeOf(client), await outcomeOf(client)], ['committed', 'committed'])
+        expect.equal(
+          received.map(({ node }) => node),
+          [0, 1, 2, 3, 3]
+        )
+        expect.equal(
+          received.map(
+            ({ idempotencyKey }) => idempotencyKey !== undefined && idempotencyKey === received[0]?.idempotencyKey
+          ),
+          [true, true, true, true, false]
+        )
+      }
+    )
   })
 
   test('leaves a frozen node in time to ask another', async () => {
-    await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => { expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed') })
+    await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => {
+      expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed')
+    })
   })
 
   test('without a key is sent again only while it has certainly changed nothing', async () => {
     await withFakeNodes(3, [refuse(503, 'no_quorum'), hangUp, COMMITTED], async (urls, received) => {
       expect.is(await outcomeOf(new Client({ urls: [NOBODY, ...urls], idempotencyKeys: false })), 'unreachable unknown')
-      expect.equal(received.map(({ node, idempotencyKey }) => [node, idempotencyKey]), [[0, undefined], [1, undefined]])
+      expect.equal(
+        received.map(({ node, idempotencyKey }) => [node, idempotencyKey]),
+        [
+          [0, undefined],
+          [1, undefined]
+        ]
+      )
     })
   })
 
@@ -39,7 +62,11 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('stays unknown after one attempt was, whatever later ones say', async () => {
-    for (const [later, code] of [[refuse(503, 'no_quorum'), 'no_quorum'], [refuse(507, 'disk_full'), 'disk_full'], [refuse(501, 'not_implemented'), 'not_implemented']] as const) {
+    for (const [later, code] of [
+      [refuse(503, 'no_quorum'), 'no_quorum'],
+      [refuse(507, 'disk_full'), 'disk_full'],
+      [refuse(501, 'not_implemented'), 'not_implemented']
+    ] as const) {
       await withFakeNodes(2, [hangUp, later], async (urls, received) => {
         expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
         expect.ok(received.every(({ path }) => path === '/v1/batch'))
@@ -55,6 +82,8 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('is not taken for done because some other server says 200', async () => {
-    await withFakeNodes(1, [reply(200, '<html>')], async (urls) => { expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown') })
+    await withFakeNodes(1, [reply(200, '<html>')], async (urls) => {
+      expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown')
+    })
   })
 })

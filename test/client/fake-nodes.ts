@@ -15,30 +15,57 @@ export interface Received {
 /** What a fake node does with a request. */
 export type Reply = (response: ServerResponse) => void
 
-export const reply = (status: number, body: unknown, headers: Record<string, string> = {}): Reply => (response) => {
-  response.writeHead(status, headers).end(typeof body === 'string' ? body : JSON.stringify(body))
+export const reply =
+  (status: number, body: unknown, headers: Record<string, string> = {}): Reply =>
+  (response) => {
+    response.writeHead(status, headers).end(typeof body === 'string' ? body : JSON.stringify(body))
+  }
+export const refuse = (status: number, code: string, outcome = 'unchanged'): Reply =>
+  reply(status, { error: { code, message: code, outcome } })
+export const hangUp: Reply = (response) => {
+  response.socket?.destroy()
 }
-export const refuse = (status: number, code: string, outcome = 'unchanged'): Reply => reply(status, { error: { code, message: code, outcome } })
-export const hangUp: Reply = (response) => { response.socket?.destroy() }
 export const staySilent: Reply = () => {}
 
 /** Nothing listens on this port (RFC 6335 reserves it), so a connection is refused. */
 export const NOBODY = 'http://127.0.0.1:1023'
 
 /** Runs `use` with servers that share one list of replies, which they give in order. The last one is repeated. */
-export async function withFakeNodes (count: number, replies: readonly Reply[], use: (urls: string[], received: readonly Received[]) => Promise<void>): Promise<void> {
+export async function withFakeNodes(
+  count: number,
+  replies: readonly Reply[],
+  use: (urls: string[], received: readonly Received[]) => Promise<void>
+): Promise<void> {
   const received: Received[] = []
-  const servers = await Promise.all(Array.from({ length: count }, (_, node) => new Promise<Server>((resolve) => {
-    const server = createServer((request, response) => {
-      void text(request).then((body) => {
-        const { pathname: path, searchParams: query } = new URL(request.url ?? '', 'http://node')
-        received.push({ node, method: request.method ?? '', path, query, idempotencyKey: request.headers['idempotency-key'] as string | undefined, body })
-        replies[Math.min(received.length, replies.length) - 1]?.(response)
-      })
-    }).listen(0, '127.0.0.1', () => { resolve(server) })
-  })))
+  const servers = await Promise.all(
+    Array.from(
+      { length: count },
+      (_, node) =>
+        new Promise<Server>((resolve) => {
+          const server = createServer((request, response) => {
+            void text(request).then((body) => {
+              const { pathname: path, searchParams: query } = new URL(request.url ?? '', 'http://node')
+              received.push({
+                node,
+                method: request.method ?? '',
+                path,
+                query,
+                idempotencyKey: request.headers['idempotency-key'] as string | undefined,
+                body
+              })
+              replies[Math.min(received.length, replies.length) - 1]?.(response)
+            })
+          }).listen(0, '127.0.0.1', () => {
+            resolve(server)
+          })
+        })
+    )
+  )
   try {
-    await use(servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`), received)
+    await use(
+      servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+      received
+    )
   } finally {
     for (const server of servers) server.close().closeAllConnections()
   }

@@ -7,23 +7,36 @@ const REQUEST: LockRequest = { database: 0, key: 'lock', holder: 'me', ttlMs: 30
 const LONG = { ...REQUEST, ttlMs: 600_000 }
 
 type Step = () => Promise<TransactionAnswer>
-const committed = (revision: number, afterMs = 0): Step => async () => { await pause(afterMs); return { kind: 'committed', revision, results: [], answer: {} } }
-const conflict = (revision: number): Step => () => Promise.resolve({ kind: 'conflict', check: 0, revision, answer: {} })
+const committed =
+  (revision: number, afterMs = 0): Step =>
+  async () => {
+    await pause(afterMs)
+    return { kind: 'committed', revision, results: [], answer: {} }
+  }
+const conflict =
+  (revision: number): Step =>
+  () =>
+    Promise.resolve({ kind: 'conflict', check: 0, revision, answer: {} })
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new ClientError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
 /** Takes a lock from a cluster that gives these answers in order; a number is the revision after a wait. `asked` gets the requests. */
-function acquire (request: LockRequest, steps: Array<Step | number>, asked: string[] = []): Promise<Lock | undefined> {
-  return acquireLock({
-    transact: ({ checks = [], operations }: Transaction) => {
-      asked.push(`${operations[0]?.op} if ${checks.map((check) => 'revision' in check ? check.revision : 'absent').join()}`)
-      return (steps.shift() as Step | undefined ?? never)()
+function acquire(request: LockRequest, steps: Array<Step | number>, asked: string[] = []): Promise<Lock | undefined> {
+  return acquireLock(
+    {
+      transact: ({ checks = [], operations }: Transaction) => {
+        asked.push(
+          `${operations[0]?.op} if ${checks.map((check) => ('revision' in check ? check.revision : 'absent')).join()}`
+        )
+        return ((steps.shift() as Step | undefined) ?? never)()
+      },
+      waitForChange: (_database, _key, { revision }) => {
+        asked.push(`wait ${revision}`)
+        return Promise.resolve(steps.shift() as number)
+      }
     },
-    waitForChange: (_database, _key, { revision }) => {
-      asked.push(`wait ${revision}`)
-      return Promise.resolve(steps.shift() as number)
-    }
-  }, request)
+    request
+  )
 }
 
 suite('a lock', ({ test }) => {
@@ -48,15 +61,22 @@ suite('a lock', ({ test }) => {
   test('is given up before its ttl is over if a renewal gets no answer, counted from the request', async () => {
     const over = pause(1500).then(() => 'the ttl is over')
     const lock = await acquire({ ...REQUEST, ttlMs: 1500 }, [committed(7, 350), never])
-    expect.match(await Promise.race([lock?.lost, over]) ?? '', 'could not be renewed in time')
+    expect.match((await Promise.race([lock?.lost, over])) ?? '', 'could not be renewed in time')
   })
 
   test('counts a renewed ttl from the request too, however late the answer comes', async () => {
     let renewalSent = (): void => {}
-    const over = new Promise<void>((resolve) => { renewalSent = resolve }).then(() => pause(1500)).then(() => 'the ttl is over')
-    const slowRenewal: Step = () => { renewalSent(); return committed(7, 400)() }
+    const over = new Promise<void>((resolve) => {
+      renewalSent = resolve
+    })
+      .then(() => pause(1500))
+      .then(() => 'the ttl is over')
+    const slowRenewal: Step = () => {
+      renewalSent()
+      return committed(7, 400)()
+    }
     const lock = await acquire({ ...REQUEST, ttlMs: 1500 }, [committed(7), slowRenewal, never])
-    expect.match(await Promise.race([lock?.lost, over]) ?? '', 'could not be renewed in time')
+    expect.match((await Promise.race([lock?.lost, over])) ?? '', 'could not be renewed in time')
   })
 
   test('is not used if its answer came so late that it has ended', async () => {

@@ -28,7 +28,7 @@ interface Edge {
 const WORLD_COUNT_MAX = 1_000_000
 
 /** Visits every world that can occur during a founding. */
-export function explore (faults: Faults): Exploration {
+export function explore(faults: Faults): Exploration {
   const { begin, successors } = rulesOf(faults)
   const first = begin()
   const numbers = new Map<string, number>([[keyOf(first), 0]])
@@ -69,7 +69,8 @@ export function explore (faults: Faults): Exploration {
 }
 
 /** Identifies a world by one character for each node and message. Founded clusters are left out, since the messages contain their maps. */
-const keyOf = ({ nodes, messages }: World): string => nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
+const keyOf = ({ nodes, messages }: World): string =>
+  nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
 
 const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
   first?.clusterId !== undefined && others.every(({ clusterId }) => clusterId === first.clusterId)
@@ -77,7 +78,7 @@ const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
 /** A node that lost its disk belongs to no cluster, so a cluster that only such nodes knew does not count. */
 const isSplit = ({ nodes }: World): boolean => new Set(nodes.flatMap(({ clusterId }) => clusterId ?? [])).size > 1
 
-function wayTo (world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
+function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
   const actions: string[] = []
   for (let edge = edges[world]; edge !== undefined; edge = edges[edge.from]) {
     actions.unshift(`node${edge.node.position + 1}: ${describeEvent(edge.event)}`)
@@ -86,22 +87,25 @@ function wayTo (world: number, edges: ReadonlyArray<Edge | undefined>): string[]
 }
 
 /** The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from the complete worlds. */
-function deadEndsOf (worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
+function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
   const reached = new Set<number>()
-  const waiting = worlds.flatMap((world, at) => isComplete(world) ? [at] : [])
+  const waiting = worlds.flatMap((world, at) => (isComplete(world) ? [at] : []))
   for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
     if (reached.has(at)) continue
     reached.add(at)
     for (const before of predecessors[at] as readonly number[]) waiting.push(before)
   }
-  return worlds.flatMap((_, at) => reached.has(at) ? [] : [at])
+  return worlds.flatMap((_, at) => (reached.has(at) ? [] : [at]))
 }
 
 /**
  * Follows random events, for cases with too many worlds to visit all. Returns the number of runs after which all nodes belonged to one cluster. If
  * two nodes belong to different clusters, it stops, and also returns the events that led to this.
  */
-export function wander (faults: Faults, { lives, steps }: { readonly lives: number, readonly steps: number }): { readonly completed: number, readonly split: readonly string[] | undefined } {
+export function wander(
+  faults: Faults,
+  { lives, steps }: { readonly lives: number; readonly steps: number }
+): { readonly completed: number; readonly split: readonly string[] | undefined } {
   const { begin, successors } = rulesOf(faults)
   const random = new Prng('wander')
   let completed = 0
@@ -109,8 +113,10 @@ export function wander (faults: Faults, { lives, steps }: { readonly lives: numb
     const way: string[] = []
     let world = begin()
     for (let step = 0; step < steps; step++) {
-      const found: Array<{ readonly world: World, readonly event: string }> = []
-      successors(world, (next, { position }, event) => { found.push({ world: next, event: `node${position + 1}: ${describeEvent(event)}` }) })
+      const found: Array<{ readonly world: World; readonly event: string }> = []
+      successors(world, (next, { position }, event) => {
+        found.push({ world: next, event: `node${position + 1}: ${describeEvent(event)}` })
+      })
       const taken = found[random.below(found.length)]
       if (taken === undefined) break
       way.push(taken.event)

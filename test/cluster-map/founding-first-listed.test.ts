@@ -25,7 +25,10 @@ suite('the first-listed node', ({ test }) => {
     node.hello(3)
     expect.equal(node.acceptance(2, X), ['wake 1000'])
     expect.equal(node.acceptance(3, X), ['found', 'offer-map Node2Disk1', 'offer-map Node3Disk1'])
-    expect.equal(node.foundedMap?.members.map(({ peer }) => peer), [peerOf(1), peerOf(2), peerOf(3)])
+    expect.equal(
+      node.foundedMap?.members.map(({ peer }) => peer),
+      [peerOf(1), peerOf(2), peerOf(3)]
+    )
     expect.equal([node.foundedMap?.clusterId, node.phase], [X, 'member'])
   })
 
@@ -34,10 +37,22 @@ suite('the first-listed node', ({ test }) => {
     for (const number of [2, 3, 4]) node.hello(number)
     node.acceptance(2, X, 100)
     expect.equal(node.acceptance(4, X, 500), ['wake 1000'])
-    expect.equal(node.acceptance(2, X, 900), ['wake 1000'], 'a repeated acceptance is not a third one, and starts no new grace period')
-    expect.equal(node.step({ kind: 'tick' }, 1000), ['persist', 'found-propose Node3Disk1', `wake ${500 + FOUNDING_GRACE_MS}`])
+    expect.equal(
+      node.acceptance(2, X, 900),
+      ['wake 1000'],
+      'a repeated acceptance is not a third one, and starts no new grace period'
+    )
+    expect.equal(node.step({ kind: 'tick' }, 1000), [
+      'persist',
+      'found-propose Node3Disk1',
+      `wake ${500 + FOUNDING_GRACE_MS}`
+    ])
     expect.equal(node.step({ kind: 'tick' }, 500 + FOUNDING_GRACE_MS - 1), ['wake 2000'])
-    expect.equal(node.step({ kind: 'tick' }, 500 + FOUNDING_GRACE_MS), ['found', 'offer-map Node4Disk1', 'offer-map Node2Disk1'])
+    expect.equal(node.step({ kind: 'tick' }, 500 + FOUNDING_GRACE_MS), [
+      'found',
+      'offer-map Node4Disk1',
+      'offer-map Node2Disk1'
+    ])
     expect.is(node.foundedMap?.members[2]?.peer, undefined)
   })
 
@@ -58,7 +73,10 @@ suite('the first-listed node', ({ test }) => {
     expect.is(node.phase, 'proposing')
     node.acceptance(4, X)
     node.step({ kind: 'tick' }, 20_000)
-    expect.equal(node.foundedMap?.members.map(({ peer }) => peer), [peerOf(1), peerOf(2, 1), undefined, peerOf(4)])
+    expect.equal(
+      node.foundedMap?.members.map(({ peer }) => peer),
+      [peerOf(1), peerOf(2, 1), undefined, peerOf(4)]
+    )
   })
 
   test('counts a peer once, even if it uses another name', () => {
@@ -89,7 +107,11 @@ suite('the first-listed node', ({ test }) => {
       for (const proposed of [false, true]) {
         const node = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }))
         if (proposed) for (const number of [2, 3, 4]) node.hello(number)
-        expect.equal(hear(node), ['persist', 'map-request Node3Disk1', ...proposed && isPromise ? ['found-propose Node3Disk1'] : []])
+        expect.equal(hear(node), [
+          'persist',
+          'map-request Node3Disk1',
+          ...(proposed && isPromise ? ['found-propose Node3Disk1'] : [])
+        ])
         expect.equal(node.state.record, { proposed: proposed ? Y : undefined, accepted: undefined, contender: X })
         const again = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }), { record: node.state.record })
         for (const each of [node, again]) {
@@ -97,7 +119,10 @@ suite('the first-listed node', ({ test }) => {
           for (const number of [2, 4]) each.acceptance(number, Y)
           each.step({ kind: 'tick' }, 10_000)
           expect.is(each.phase, 'proposing')
-          expect.match(describeFounding(each.setup, each.state), /needs all 3 other nodes, since another cluster, 1.*, was proposed earlier .*; accepted so far: 2, missing: node3/)
+          expect.match(
+            describeFounding(each.setup, each.state),
+            /needs all 3 other nodes, since another cluster, 1.*, was proposed earlier .*; accepted so far: 2, missing: node3/
+          )
           expect.ok(each.acceptance(3, Y).includes('found'))
         }
       }
@@ -106,7 +131,10 @@ suite('the first-listed node', ({ test }) => {
 
   test('asks a node that accepted another id to accept its own instead: once, and again when it repeats its proposals', () => {
     const node = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }))
-    const supersedes = (): unknown[] => node.effects.flatMap((effect) => effect.kind === 'send' && effect.message.kind === 'found-propose' ? effect.message.supersedes : [])
+    const supersedes = (): unknown[] =>
+      node.effects.flatMap((effect) =>
+        effect.kind === 'send' && effect.message.kind === 'found-propose' ? effect.message.supersedes : []
+      )
     node.hello(3)
     expect.equal(supersedes(), [undefined])
     node.refusal(3, 'founding_refused', X)
@@ -120,7 +148,13 @@ suite('the first-listed node', ({ test }) => {
   test('accepts the map of the cluster that it learned of, whichever members are left in it', () => {
     const node = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }))
     node.hello(3, X)
-    expect.equal(node.map({ ...mapOf(X), members: mapOf(X).members.map((member) => ({ ...member, name: nodeName(member.id + 20) })) }), ['adopt'])
+    expect.equal(
+      node.map({
+        ...mapOf(X),
+        members: mapOf(X).members.map((member) => ({ ...member, name: nodeName(member.id + 20) }))
+      }),
+      ['adopt']
+    )
   })
 
   test('does not join a cluster only because an unknown node claims it, but requests the map', () => {
@@ -128,7 +162,13 @@ suite('the first-listed node', ({ test }) => {
     node.hello(2)
     expect.equal(node.hello(9, X), ['map-request Node9Disk1'])
     expect.is(node.phase, 'proposing')
-    expect.equal(node.map({ ...mapOf(X), members: mapOf(X).members.map((member) => member.id === 1 ? { ...member, name: nodeName(50) } : member) }), ['refuse configuration_differs'])
+    expect.equal(
+      node.map({
+        ...mapOf(X),
+        members: mapOf(X).members.map((member) => (member.id === 1 ? { ...member, name: nodeName(50) } : member))
+      }),
+      ['refuse configuration_differs']
+    )
     expect.equal(node.map(mapOf(X)), ['adopt'])
     expect.is(node.phase, 'member')
   })
@@ -155,9 +195,15 @@ suite('the first-listed node', ({ test }) => {
 
   test('reports which nodes it waits for', () => {
     const node = new TestNode(setupOf(1))
-    expect.is(describeFounding(node.setup, node.state), 'no other node of the configuration has connected yet; founding the cluster needs 2 of the 3 other nodes')
+    expect.is(
+      describeFounding(node.setup, node.state),
+      'no other node of the configuration has connected yet; founding the cluster needs 2 of the 3 other nodes'
+    )
     node.hello(2)
     node.acceptance(2, X)
-    expect.is(describeFounding(node.setup, node.state), `founding cluster ${X} needs 2 of the 3 other nodes; accepted so far: 1, missing: node3, node4`)
+    expect.is(
+      describeFounding(node.setup, node.state),
+      `founding cluster ${X} needs 2 of the 3 other nodes; accepted so far: 1, missing: node3, node4`
+    )
   })
 })

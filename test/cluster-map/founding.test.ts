@@ -28,9 +28,19 @@ suite('a named node', ({ test }) => {
 
   test('forgets an accepted cluster id once its proposer withdraws it; no other node can withdraw it', () => {
     const late = new TestNode(setupOf(1), { record: { proposed: X }, clusterId: Y })
-    expect.equal([late.acceptance(2, X), late.refusal(2, 'foreign_cluster', X), late.acceptance(2, Y)], [['refuse founding_withdrawn'], ['refuse founding_withdrawn'], ['offer-map Node2Disk1']])
+    expect.equal(
+      [late.acceptance(2, X), late.refusal(2, 'foreign_cluster', X), late.acceptance(2, Y)],
+      [['refuse founding_withdrawn'], ['refuse founding_withdrawn'], ['offer-map Node2Disk1']]
+    )
     const node = new TestNode(setupOf(2), { record: { accepted: X } })
-    expect.equal([node.refusal(3, 'founding_withdrawn', X), node.refusal(1, 'founding_withdrawn', Y), node.refusal(1, 'founding_refused', X)], [[], [], []])
+    expect.equal(
+      [
+        node.refusal(3, 'founding_withdrawn', X),
+        node.refusal(1, 'founding_withdrawn', Y),
+        node.refusal(1, 'founding_refused', X)
+      ],
+      [[], [], []]
+    )
     expect.equal(node.refusal(1, 'founding_withdrawn', X), ['persist', 'map-request Node1Disk1'])
     expect.equal([node.phase, node.state.record], ['waiting', NO_PROMISES])
   })
@@ -53,7 +63,13 @@ suite('a named node', ({ test }) => {
   test('that has accepted a cluster adopts the map of that cluster, whichever members are left in it', () => {
     const node = new TestNode(setupOf(2))
     node.proposal(X)
-    expect.equal(node.map({ ...mapOf(X), members: mapOf(X).members.map((member) => ({ ...member, name: nodeName(member.id + 20) })) }), ['adopt'])
+    expect.equal(
+      node.map({
+        ...mapOf(X),
+        members: mapOf(X).members.map((member) => ({ ...member, name: nodeName(member.id + 20) }))
+      }),
+      ['adopt']
+    )
   })
 
   test('that has accepted a cluster refuses the maps of other clusters', () => {
@@ -66,7 +82,10 @@ suite('a named node', ({ test }) => {
   })
 
   test('that has accepted no cluster adopts a map only if the map lists this node or another node of its configuration', () => {
-    const strangers = { ...mapOf(X, 3), members: mapOf(X, 3).members.map((member) => ({ ...member, name: nodeName(member.id + 20) })) }
+    const strangers = {
+      ...mapOf(X, 3),
+      members: mapOf(X, 3).members.map((member) => ({ ...member, name: nodeName(member.id + 20) }))
+    }
     expect.equal(new TestNode(setupOf(4)).map(strangers), ['refuse configuration_differs'])
     expect.equal(new TestNode(setupOf(4)).map(mapOf(X, 3)), ['adopt'])
     expect.equal(new TestNode(setupOf(3)).map(mapOf(X, 3)), ['adopt'])
@@ -90,15 +109,22 @@ suite('a named node', ({ test }) => {
 
   test('ignores acceptances, other refusals and timers', () => {
     const node = new TestNode(setupOf(2))
-    expect.equal([node.acceptance(3, X), node.refusal(3, 'founding_refused', X), node.step({ kind: 'tick' }, 1e6)], [[], [], []])
+    expect.equal(
+      [node.acceptance(3, X), node.refusal(3, 'founding_refused', X), node.step({ kind: 'tick' }, 1e6)],
+      [[], [], []]
+    )
     expect.is(node.phase, 'waiting')
   })
 
   test('reports what it waits for', () => {
     const node = new TestNode(setupOf(2))
-    expect.is(describeFounding(node.setup, node.state), 'waiting for node1, the first-listed node, to found the cluster')
+    expect.is(
+      describeFounding(node.setup, node.state),
+      'waiting for node1, the first-listed node, to found the cluster'
+    )
     node.proposal(X)
-    const advice = (founder: string): string => `accepted cluster ${X}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
+    const advice = (founder: string): string =>
+      `accepted cluster ${X}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
     expect.is(describeFounding(node.setup, node.state), advice('node1'))
     const alone = new TestNode(setupOf(2, { role: 'lone', names: [node.setup.ownName] }), { record: { accepted: X } })
     expect.is(describeFounding(alone.setup, alone.state), advice('the node that founds it'))
@@ -170,7 +196,8 @@ suite('a joiner', ({ test }) => {
   })
 
   test('joins an existing cluster, even if it had accepted another cluster that was never founded', () => {
-    for (const record of [{ contender: X }, { accepted: X }, { proposed: X }]) expect.equal(new TestNode(joiner, { record }).map(mapOf(Y)), ['adopt'])
+    for (const record of [{ contender: X }, { accepted: X }, { proposed: X }])
+      expect.equal(new TestNode(joiner, { record }).map(mapOf(Y)), ['adopt'])
   })
 })
 

@@ -1,6 +1,12 @@
 import { assert, type ClusterId, type PeerId } from '../../src/base/index.js'
 import {
-  startFounding, stepFounding, type FoundingInput, type FoundingRecord, type FoundingSetup, type FoundingState, type FoundingStep
+  startFounding,
+  stepFounding,
+  type FoundingInput,
+  type FoundingRecord,
+  type FoundingSetup,
+  type FoundingState,
+  type FoundingStep
 } from '../../src/cluster-map/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
@@ -60,22 +66,24 @@ export type Event = Message | 'tick' | 'restart' | 'wipe'
 const GRACE_IS_OVER_MS = 1_000_000
 
 export interface Rules {
-  begin (): World
-  successors (world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void
+  begin(): World
+  successors(world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void
 }
 
 /** Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is one event away. */
-export function rulesOf (faults: Faults): Rules {
+export function rulesOf(faults: Faults): Rules {
   const nodes = new Interned<NodeWorld>()
   const messages = new Interned<Message>()
   /** The reactions that are already known, by node and event. */
   const reactions: Array<Map<Event, Reaction>> = []
 
-  const peersBefore = ({ position, wipes }: NodeWorld): PeerId[] => Array.from({ length: wipes }, (_, wipe) => peerOf(position + 1, wipe))
-  const setup = (position: number, wipes: number): FoundingSetup => setupOf(position + 1, { count: faults.nodeCount, wipes })
+  const peersBefore = ({ position, wipes }: NodeWorld): PeerId[] =>
+    Array.from({ length: wipes }, (_, wipe) => peerOf(position + 1, wipe))
+  const setup = (position: number, wipes: number): FoundingSetup =>
+    setupOf(position + 1, { count: faults.nodeCount, wipes })
 
-  function reactionOf (node: NodeWorld, event: Exclude<Event, 'wipe'>): Reaction {
-    const known = reactions[node.id] ??= new Map()
+  function reactionOf(node: NodeWorld, event: Exclude<Event, 'wipe'>): Reaction {
+    const known = (reactions[node.id] ??= new Map())
     let reaction = known.get(event)
     if (reaction === undefined) {
       reaction = react(node, event)
@@ -84,21 +92,30 @@ export function rulesOf (faults: Faults): Rules {
     return reaction
   }
 
-  function react (node: NodeWorld, event: Exclude<Event, 'wipe'>): Reaction {
+  function react(node: NodeWorld, event: Exclude<Event, 'wipe'>): Reaction {
     const { position, wipes, gone, state, record, clusterId } = node
     const own = setup(position, wipes)
     switch (event) {
-      case 'tick': return carriedOut(node, stepFounding(own, state, { kind: 'tick' }, GRACE_IS_OVER_MS))
-      case 'restart': return carriedOut(node, startFounding(own, { record, clusterId }, 0))
+      case 'tick':
+        return carriedOut(node, stepFounding(own, state, { kind: 'tick' }, GRACE_IS_OVER_MS))
+      case 'restart':
+        return carriedOut(node, startFounding(own, { record, clusterId }, 0))
       default: {
-        const isForNode = event.to === own.ownPeer || (event.to === 'all' && 'peer' in event.input && event.input.peer !== own.ownPeer && !gone.includes(event.input.peer))
-        return isForNode ? carriedOut(node, stepFounding(own, state, event.input, 0)) : { node, sent: [], founded: undefined }
+        const isForNode =
+          event.to === own.ownPeer ||
+          (event.to === 'all' &&
+            'peer' in event.input &&
+            event.input.peer !== own.ownPeer &&
+            !gone.includes(event.input.peer))
+        return isForNode
+          ? carriedOut(node, stepFounding(own, state, event.input, 0))
+          : { node, sent: [], founded: undefined }
       }
     }
   }
 
   /** Completes a step with all its effects: persisted data is durable, and messages are sent. */
-  function carriedOut (node: NodeWorld, { state, effects }: FoundingStep): Reaction {
+  function carriedOut(node: NodeWorld, { state, effects }: FoundingStep): Reaction {
     const { position, wipes, gone } = node
     const sender = { peer: peerOf(position + 1, wipes), name: nodeName(position + 1) }
     const sent: Array<Omit<Message, 'id'>> = []
@@ -106,7 +123,9 @@ export function rulesOf (faults: Faults): Rules {
     let founded: ClusterMap | undefined
     for (const effect of effects) {
       switch (effect.kind) {
-        case 'persist': record = effect.record; break
+        case 'persist':
+          record = effect.record
+          break
         case 'found':
         case 'adopt':
           if (effect.kind === 'found') founded = effect.map
@@ -116,43 +135,78 @@ export function rulesOf (faults: Faults): Rules {
           break
         case 'send': {
           const { message, peer: to } = effect
-          if (message.kind === 'found-propose') sent.push({ to, input: { kind: 'proposal', ...sender, clusterId: message.clusterId, configuration: message.configuration, supersedes: message.supersedes } })
-          else if (message.kind === 'found-accept') sent.push({ to, input: { kind: 'acceptance', ...sender, clusterId: message.clusterId } })
-          else if (message.kind === 'refuse') sent.push({ to, input: { kind: 'refusal', ...sender, code: message.code, clusterId: message.clusterId } })
+          if (message.kind === 'found-propose')
+            sent.push({
+              to,
+              input: {
+                kind: 'proposal',
+                ...sender,
+                clusterId: message.clusterId,
+                configuration: message.configuration,
+                supersedes: message.supersedes
+              }
+            })
+          else if (message.kind === 'found-accept')
+            sent.push({ to, input: { kind: 'acceptance', ...sender, clusterId: message.clusterId } })
+          else if (message.kind === 'refuse')
+            sent.push({ to, input: { kind: 'refusal', ...sender, code: message.code, clusterId: message.clusterId } })
           break
         }
         case 'offer-map': // already sent to all nodes
         case 'wake': // a timer may fire at any time
       }
     }
-    return { node: nodes.of({ position, wipes, gone, record, clusterId, state }), sent: sent.map((message) => messages.of(message)), founded }
+    return {
+      node: nodes.of({ position, wipes, gone, record, clusterId, state }),
+      sent: sent.map((message) => messages.of(message)),
+      founded
+    }
   }
 
-  function born (position: number, wipes: number, gone: readonly PeerId[]): Reaction {
+  function born(position: number, wipes: number, gone: readonly PeerId[]): Reaction {
     const step = startFounding(setup(position, wipes), { record: NO_PROMISES, clusterId: undefined }, 0)
     const node = nodes.of({ position, wipes, gone, record: NO_PROMISES, clusterId: undefined, state: step.state })
-    const hello = messages.of({ to: 'all', input: { kind: 'hello', peer: peerOf(position + 1, wipes), name: nodeName(position + 1), clusterName: 'test', clusterId: undefined } })
+    const hello = messages.of({
+      to: 'all',
+      input: {
+        kind: 'hello',
+        peer: peerOf(position + 1, wipes),
+        name: nodeName(position + 1),
+        clusterName: 'test',
+        clusterId: undefined
+      }
+    })
     assert(step.effects.length === 0, 'no lone node founds a cluster here')
     return { node, sent: [hello], founded: undefined }
   }
 
-  function after (world: World, { node, sent, founded }: Reaction): World {
+  function after(world: World, { node, sent, founded }: Reaction): World {
     return {
-      nodes: world.nodes.map((other) => other.position === node.position ? node : other),
+      nodes: world.nodes.map((other) => (other.position === node.position ? node : other)),
       messages: withAll(world.messages, sent),
       founded: founded === undefined ? world.founded : [...world.founded, founded]
     }
   }
 
-  function begin (): World {
+  function begin(): World {
     const all = Array.from({ length: faults.nodeCount }, (_, position) => born(position, 0, []))
-    return { nodes: all.map(({ node }) => node), messages: withAll('', all.flatMap(({ sent }) => sent)), founded: [] }
+    return {
+      nodes: all.map(({ node }) => node),
+      messages: withAll(
+        '',
+        all.flatMap(({ sent }) => sent)
+      ),
+      founded: []
+    }
   }
 
-  function successors (world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void {
-    const otherWipes = world.nodes.reduce((sum, { position, wipes }) => position === 0 ? sum : sum + wipes, 0)
+  function successors(world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void {
+    const otherWipes = world.nodes.reduce((sum, { position, wipes }) => (position === 0 ? sum : sum + wipes), 0)
     const consider = (node: NodeWorld, event: Event): void => {
-      const reaction = event === 'wipe' ? born(node.position, node.wipes + 1, faults.ghosts === true ? [] : world.nodes.flatMap(peersBefore)) : reactionOf(node, event)
+      const reaction =
+        event === 'wipe'
+          ? born(node.position, node.wipes + 1, faults.ghosts === true ? [] : world.nodes.flatMap(peersBefore))
+          : reactionOf(node, event)
       if (reaction.node === node && withAll(world.messages, reaction.sent) === world.messages) return
       visit(after(world, reaction), node, event)
     }
@@ -169,7 +223,7 @@ export function rulesOf (faults: Faults): Rules {
 }
 
 /** A human-readable description of an event. */
-export function describeEvent (event: Event): string {
+export function describeEvent(event: Event): string {
   if (typeof event === 'string') return event
   const { input } = event
   if (input.kind === 'tick') return 'tick'
@@ -177,7 +231,7 @@ export function describeEvent (event: Event): string {
   return `${input.kind} ${id?.slice(0, 2) ?? 'none'} of ${input.peer.slice(-10)}`
 }
 
-function withAll (messages: string, added: readonly Message[]): string {
+function withAll(messages: string, added: readonly Message[]): string {
   let all = messages
   for (const { id } of added) {
     let place = 0
@@ -192,8 +246,10 @@ class Interned<Value extends { readonly id: number }> {
   readonly #values = new Map<string, Value>()
   readonly #byId: Value[] = []
 
-  of (value: Omit<Value, 'id'>): Value {
-    const text = JSON.stringify(value, (_, inner: unknown) => inner instanceof Map ? [...inner].sort((left, right) => String(left) < String(right) ? -1 : 1) : inner)
+  of(value: Omit<Value, 'id'>): Value {
+    const text = JSON.stringify(value, (_, inner: unknown) =>
+      inner instanceof Map ? [...inner].sort((left, right) => (String(left) < String(right) ? -1 : 1)) : inner
+    )
     let interned = this.#values.get(text)
     if (interned === undefined) {
       interned = { id: this.#values.size, ...value } as Value
@@ -203,7 +259,7 @@ class Interned<Value extends { readonly id: number }> {
     return interned
   }
 
-  at (id: number): Value {
+  at(id: number): Value {
     return this.#byId[id] as Value
   }
 }

@@ -7,32 +7,48 @@ import { SAMPLE } from './sample.js'
 
 const MIB = 1024 * 1024
 
-function read (text: string): number | string | undefined {
+function read(text: string): number | string | undefined {
   const parsed = parseConfig(`cluster: {nodes: 1}\nstorage: {memory: ${text}}`, 'c.yaml')
   return parsed.ok ? parsed.config.memoryBytes : parsed.problems.map(formatProblem).join()
 }
 
 suite('the memory of a node', ({ test }) => {
   test('is written as for Docker or Kubernetes', () => {
-    expect.equal(['256MiB', '256m', '256Mi', '"300 MB"', '1.5GiB', '2g', 'unlimited'].map(read), [256 * MIB, 256 * MIB, 256 * MIB, 300e6, 1536 * MIB, 2048 * MIB, Infinity])
+    expect.equal(['256MiB', '256m', '256Mi', '"300 MB"', '1.5GiB', '2g', 'unlimited'].map(read), [
+      256 * MIB,
+      256 * MIB,
+      256 * MIB,
+      300e6,
+      1536 * MIB,
+      2048 * MIB,
+      Infinity
+    ])
   })
 
   test('is refused if it is too little or has no unit', () => {
-    for (const text of ['255MiB', '256', '0', 'much', '-1GiB']) expect.match(String(read(text)), /storage\.memory must be a size of at least 256MiB with its unit/, text)
+    for (const text of ['255MiB', '256', '0', 'much', '-1GiB'])
+      expect.match(String(read(text)), /storage\.memory must be a size of at least 256MiB with its unit/, text)
   })
 
   test('is what the container allows, unless it is set', () => {
     expect.equal(chooseMemory(undefined, Infinity), { ok: true, bytes: Infinity, warning: undefined })
     expect.equal(chooseMemory(undefined, 256 * MIB), { ok: true, bytes: 256 * MIB, warning: undefined })
     expect.equal(chooseMemory(300 * MIB, 512 * MIB), { ok: true, bytes: 300 * MIB, warning: undefined })
-    expect.match(JSON.stringify(chooseMemory(256 * MIB, 128 * MIB)), /"ok":true.*more than the 128MiB that the container allows/)
-    expect.match(JSON.stringify(chooseMemory(undefined, 128 * MIB)), /"ok":false.*allows 128MiB of memory, but a node needs at least 256MiB; raise the limit/)
+    expect.match(
+      JSON.stringify(chooseMemory(256 * MIB, 128 * MIB)),
+      /"ok":true.*more than the 128MiB that the container allows/
+    )
+    expect.match(
+      JSON.stringify(chooseMemory(undefined, 128 * MIB)),
+      /"ok":false.*allows 128MiB of memory, but a node needs at least 256MiB; raise the limit/
+    )
   })
 
   test('is a share of the container for the nodes of "local"', () => {
     const local = (containerMib: number, ...flags: string[]): readonly unknown[] => {
       const command = parseCommandLine(['local', '-config=c.yaml', ...flags], {})
-      const result = command.kind === 'local' ? resolveLocal(command.options, oneFile(SAMPLE), containerMib * MIB) : undefined
+      const result =
+        command.kind === 'local' ? resolveLocal(command.options, oneFile(SAMPLE), containerMib * MIB) : undefined
       if (result?.ok !== true) throw new Error(JSON.stringify(result))
       return [result.nodes[0]?.args.filter((arg) => arg.startsWith('--memory')).join(), result.warning !== undefined]
     }

@@ -1,11 +1,19 @@
 import { resolve } from 'node:path'
 import { toNodeName } from '../../src/base/index.js'
-import { clusterSignature, formatProblem, gatherProblems, nodeSettings, readSecret, standaloneSettings } from '../../src/config/index.js'
+import {
+  clusterSignature,
+  formatProblem,
+  gatherProblems,
+  nodeSettings,
+  readSecret,
+  standaloneSettings
+} from '../../src/config/index.js'
 import type { NodeOverrides, NodeSettings, SecretSource } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 import { parseRight, SAMPLE } from './sample.js'
 
-const settingsOf = (text: string, name: string, overrides: NodeOverrides = {}): NodeSettings => nodeSettings(parseRight(text), toNodeName(name), overrides)
+const settingsOf = (text: string, name: string, overrides: NodeOverrides = {}): NodeSettings =>
+  nodeSettings(parseRight(text), toNodeName(name), overrides)
 
 const HOSTED = `${SAMPLE}  hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: 10.0.0.3, node4: 10.0.0.1, node5: 10.0.0.2, node6: db.example.org}\n`
 
@@ -40,7 +48,10 @@ cluster: # ours
 
   test('never changes, because nodes store and compare it', () => {
     expect.is(signature('cluster: {nodes: 2}'), '{"name":"gokeydb","nodes":2,"replicas":3,"master_slaves":null}')
-    expect.is(signature('cluster: {nodes: 1, master_slaves: [{master: a, slaves: [b]}]}'), '{"name":"gokeydb","nodes":1,"replicas":3,"master_slaves":[{"master":"a","slaves":["b"]}]}')
+    expect.is(
+      signature('cluster: {nodes: 1, master_slaves: [{master: a, slaves: [b]}]}'),
+      '{"name":"gokeydb","nodes":1,"replicas":3,"master_slaves":[{"master":"a","slaves":["b"]}]}'
+    )
   })
 })
 
@@ -52,7 +63,10 @@ suite('the settings of one node of a file', ({ test }) => {
     expect.equal([settings.httpHost, settings.httpPort, settings.advertisedHost], ['0.0.0.0', 8083, '127.0.0.1'])
     expect.equal(settings.listen, ['/ip4/0.0.0.0/tcp/9083'])
     expect.equal(settings.announce, [])
-    expect.equal(settings.nodes.map(({ name }) => name), ['node1', 'node2', 'node3', 'node4', 'node5', 'node6'])
+    expect.equal(
+      settings.nodes.map(({ name }) => name),
+      ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
+    )
     expect.is(settings.nodes[0]?.multiaddr, '/ip4/127.0.0.1/tcp/9080')
     expect.is(settings.signature, clusterSignature(parseRight(SAMPLE)))
   })
@@ -62,7 +76,8 @@ suite('the settings of one node of a file', ({ test }) => {
   })
 
   test('take ports from flags as given, without counting them up', () => {
-    const listen = parseRight('cluster: {nodes: 1}\nnetwork: {listen: [/ip4/127.0.0.1/tcp/7000]}').nodes[0]?.listen ?? []
+    const listen =
+      parseRight('cluster: {nodes: 1}\nnetwork: {listen: [/ip4/127.0.0.1/tcp/7000]}').nodes[0]?.listen ?? []
     const settings = settingsOf(SAMPLE, 'node4', { httpPort: 6000, listen })
     expect.is(settings.httpPort, 6000)
     expect.equal(settings.listen, ['/ip4/127.0.0.1/tcp/7000'])
@@ -77,49 +92,92 @@ suite('the settings of one node of a file', ({ test }) => {
     const own = settings.listen
     expect.equal(settingsOf(HOSTED, 'node4', { listen: own }).announce, [], 'its port may be a different one')
     expect.equal(settingsOf(HOSTED, 'node4', { announce: own }).announce, own)
-    expect.equal(settingsOf(`${HOSTED}  announce: [/ip4/203.0.113.7/tcp/9080]\n`, 'node4').announce, ['/ip4/203.0.113.7/tcp/9081'])
+    expect.equal(settingsOf(`${HOSTED}  announce: [/ip4/203.0.113.7/tcp/9080]\n`, 'node4').announce, [
+      '/ip4/203.0.113.7/tcp/9081'
+    ])
   })
 })
 
 suite('the settings of a node without a file', ({ test }) => {
   const of = (values: Record<string, string[]>): NodeSettings => {
-    const result = standaloneSettings(undefined, Object.entries(values).map(([key, texts]) => ({ key, texts, source: key, rank: 2 })))
+    const result = standaloneSettings(
+      undefined,
+      Object.entries(values).map(([key, texts]) => ({ key, texts, source: key, rank: 2 }))
+    )
     if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
     return result.settings
   }
 
   test('are the defaults if nothing is given', () => {
     const settings = of({})
-    expect.equal([settings.name, settings.dataDirectory, settings.httpHost, settings.httpPort, settings.partitions, settings.replicas], [undefined, resolve('data'), '127.0.0.1', 8080, 16, 3])
-    expect.equal([settings.listen, settings.announce, settings.join, settings.nodes], [['/ip4/127.0.0.1/tcp/9080'], [], [], []])
+    expect.equal(
+      [
+        settings.name,
+        settings.dataDirectory,
+        settings.httpHost,
+        settings.httpPort,
+        settings.partitions,
+        settings.replicas
+      ],
+      [undefined, resolve('data'), '127.0.0.1', 8080, 16, 3]
+    )
+    expect.equal(
+      [settings.listen, settings.announce, settings.join, settings.nodes],
+      [['/ip4/127.0.0.1/tcp/9080'], [], [], []]
+    )
     expect.equal([settings.groups, settings.signature], [undefined, undefined])
   })
 
   test('are the given values', () => {
-    const settings = of({ 'storage.path': ['d'], 'network.port': ['0'], 'network.bind_ip': ['0.0.0.0'], 'network.listen': ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'], 'network.join': ['/dns4/a/tcp/1'], 'cluster.nodes': ['4'] })
-    expect.equal([settings.dataDirectory, settings.httpPort, settings.httpHost, settings.advertisedHost, settings.partitions], [resolve('d'), 0, '0.0.0.0', '127.0.0.1', 4])
+    const settings = of({
+      'storage.path': ['d'],
+      'network.port': ['0'],
+      'network.bind_ip': ['0.0.0.0'],
+      'network.listen': ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'],
+      'network.join': ['/dns4/a/tcp/1'],
+      'cluster.nodes': ['4']
+    })
+    expect.equal(
+      [settings.dataDirectory, settings.httpPort, settings.httpHost, settings.advertisedHost, settings.partitions],
+      [resolve('d'), 0, '0.0.0.0', '127.0.0.1', 4]
+    )
     expect.equal([settings.listen, settings.join], [['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'], ['/dns4/a/tcp/1']])
   })
 })
 
 suite('a secret file', ({ test }) => {
-  const read = (value: SecretSource, readFile: (path: string) => string): { secret: string | undefined, problems: string[] } => {
+  const read = (
+    value: SecretSource,
+    readFile: (path: string) => string
+  ): { secret: string | undefined; problems: string[] } => {
     const { report, problems } = gatherProblems()
     const secret = readSecret({ value, at: { source: 'c.yaml', line: 3, column: 4 }, rank: 0 }, readFile, report)
     return { secret, problems: problems().map(formatProblem) }
   }
 
   test('is read without its last line break', () => {
-    const texts = new Map([['a', 'one two\r\n'], ['b', ' x \n\n'], ['c', 'x']])
+    const texts = new Map([
+      ['a', 'one two\r\n'],
+      ['b', ' x \n\n'],
+      ['c', 'x']
+    ])
     const readFile = (path: string): string => texts.get(path) ?? ''
-    expect.equal(['a', 'b', 'c'].map((path) => read({ kind: 'file', path }, readFile).secret), ['one two', ' x \n', 'x'])
+    expect.equal(
+      ['a', 'b', 'c'].map((path) => read({ kind: 'file', path }, readFile).secret),
+      ['one two', ' x \n', 'x']
+    )
   })
 
   test('is refused if it is missing, empty or too long', () => {
-    const fail = (path: string): string => { throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' }) }
-    expect.equal(read({ kind: 'file', path: 'gone' }, fail).problems,
-      ['c.yaml:3:4: cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'])
+    const fail = (path: string): string => {
+      throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' })
+    }
+    expect.equal(read({ kind: 'file', path: 'gone' }, fail).problems, [
+      'c.yaml:3:4: cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'
+    ])
     expect.equal(read({ kind: 'file', path: 'e' }, () => '\n').problems, ['c.yaml:3:4: the secret file "e" is empty'])
-    expect.equal(read({ kind: 'file', path: 'l' }, () => 'x'.repeat(1025)).problems, ['c.yaml:3:4: the secret file "l" holds 1025 characters; at most 1024 are allowed'])
+    expect.equal(read({ kind: 'file', path: 'l' }, () => 'x'.repeat(1025)).problems, [
+      'c.yaml:3:4: the secret file "l" holds 1025 characters; at most 1024 are allowed'
+    ])
   })
 })

@@ -18,14 +18,18 @@ network:
 `
 
 /** Parses a valid file. If it is invalid, the test fails with the problems. */
-export function parseRight (text: string, overrides: readonly KeyOverride[] = []): ClusterConfig {
+export function parseRight(text: string, overrides: readonly KeyOverride[] = []): ClusterConfig {
   const result = parseConfig(text, 'c.yaml', overrides)
   if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
   return result.config
 }
 
 /** The problems of a file, as `line:column message`. */
-export function problemsOf (text: string, overrides: readonly KeyOverride[] = []): string[] {
+export function problemsOf(text: string, overrides: readonly KeyOverride[] = []): string[] {
   const result = parseConfig(text, 'c.yaml', overrides)
-  return result.ok ? [] : result.problems.map(({ source, line, column, message }) => line === undefined ? `${source} ${message}` : `${line}:${column ?? '?'} ${message}`)
+  return result.ok
+    ? []
+    : result.problems.map(({ source, line, column, message }) =>
+        line === undefined ? `${source} ${message}` : `${line}:${column ?? '?'} ${message}`
+      )
 }

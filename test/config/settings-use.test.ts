@@ -41,12 +41,15 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
 }
 
 /** The settings of node1 if its file has two partitions and these keys. */
-function settingsWith (...keys: readonly string[]): Readonly<Record<string, unknown>> {
+function settingsWith(...keys: readonly string[]): Readonly<Record<string, unknown>> {
   const file: Record<string, Record<string, unknown>> = { cluster: { nodes: 2 } }
   for (const key of keys) {
     const [section = '', name = '', inner] = key.split('.')
     const value = SAMPLES[key as SettingKey]
-    file[section] = { ...file[section], [name]: inner === undefined ? value : { ...file[section]?.[name] as object, [inner]: value } }
+    file[section] = {
+      ...file[section],
+      [name]: inner === undefined ? value : { ...(file[section]?.[name] as object), [inner]: value }
+    }
   }
   const parsed = parseConfig(JSON.stringify(file), 'sample.yaml')
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
@@ -54,7 +57,7 @@ function settingsWith (...keys: readonly string[]): Readonly<Record<string, unkn
 }
 
 /** Whether source text uses a name outside its comments, imports and single-quoted strings. */
-function uses (source: string, name: string): boolean {
+function uses(source: string, name: string): boolean {
   const code = source.replace(/^import .*|'(?:\\.|[^'\\\n])*'|\/\*[^]*?\*\/|\/\/.*/gm, '')
   return new RegExp(`\\b${name}\\b`).test(code)
 }
@@ -65,7 +68,10 @@ suite('the row of a setting', ({ test }) => {
       const needed = key.startsWith('cluster.fallback') ? ['cluster.secret'] : []
       const pair = key.startsWith('network.tls') ? ['network.tls.cert', 'network.tls.key'] : []
       const without = pair.includes(key) ? [] : [...needed, ...pair]
-      expect.ok(!isDeepStrictEqual(settingsWith(...needed, ...pair, key)[usedAs], settingsWith(...without)[usedAs]), `${key} changes ${usedAs}`)
+      expect.ok(
+        !isDeepStrictEqual(settingsWith(...needed, ...pair, key)[usedAs], settingsWith(...without)[usedAs]),
+        `${key} changes ${usedAs}`
+      )
       expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
     })
   }
@@ -78,14 +84,27 @@ suite('the row of a setting', ({ test }) => {
   }
 
   test('cannot name a file that only mentions the setting', () => {
-    const mentions = ['// drainMs', '/**\n * drainMs\n */', 'log(\'drainMs\')', 'import { drainMs } from \'./other.js\'', 'drainMsOf(1)']
-    expect.equal(mentions.filter((source) => uses(source, 'drainMs')), [])
+    const mentions = [
+      '// drainMs',
+      '/**\n * drainMs\n */',
+      "log('drainMs')",
+      "import { drainMs } from './other.js'",
+      'drainMsOf(1)'
+    ]
+    expect.equal(
+      mentions.filter((source) => uses(source, 'drainMs')),
+      []
+    )
     expect.ok(uses('/** a */ wait(options.drainMs) /** b */', 'drainMs'))
   })
 
   test('tells users the unit, range and default of a tuning number', () => {
     for (const [name, { comment }] of Object.entries(TUNING)) {
-      expect.equal(['{min}', '{max}', '{default}'].filter((column) => !comment.includes(column)), [], name)
+      expect.equal(
+        ['{min}', '{max}', '{default}'].filter((column) => !comment.includes(column)),
+        [],
+        name
+      )
       expect.match(comment, name.includes('Ms') ? /milliseconds/i : /percent|requests|bytes/i)
     }
   })

@@ -20,17 +20,19 @@ const rows = new Map<string, Row>([
 ])
 
 /** The description of each key in config.yaml: the comment beside it and the lines below, joined. */
-function describedKeys (text: string): ReadonlyMap<string, string> {
+function describedKeys(text: string): ReadonlyMap<string, string> {
   const described = new Map<string, string>()
   let section = ''
   let key = ''
   for (const line of text.split('\n')) {
     const bare = line.replace(/^( *)# /, '$1') // a commented-out key counts as well
     if (bare === '  tls:') continue // the only section within a section
-    const [, name, inner] = /^([a-z]+):$|^ {2}([a-z0-9_.]+):/.exec(bare.replace(/^ {4}(?=(cert|key|ca):)/, '  tls.')) ?? []
+    const [, name, inner] =
+      /^([a-z]+):$|^ {2}([a-z0-9_.]+):/.exec(bare.replace(/^ {4}(?=(cert|key|ca):)/, '  tls.')) ?? []
     if (name !== undefined) section = name
     if (inner !== undefined) key = `${section}.${inner}`
-    const comment = name === undefined && inner === undefined && bare !== line ? bare.trim() : / # (.*)$/.exec(bare)?.[1]
+    const comment =
+      name === undefined && inner === undefined && bare !== line ? bare.trim() : / # (.*)$/.exec(bare)?.[1]
     if (key !== '') described.set(key, [described.get(key) ?? '', comment ?? ''].join(' ').trim())
   }
   return described
@@ -44,7 +46,9 @@ suite('the table of settings', ({ test }) => {
   })
 
   for (const [key, row] of rows) {
-    test(`describes ${key} as config.yaml does`, () => { expect.is(described.get(key), commentOf(row)) })
+    test(`describes ${key} as config.yaml does`, () => {
+      expect.is(described.get(key), commentOf(row))
+    })
   }
 
   test('has the same defaults as replication and membership', () => {

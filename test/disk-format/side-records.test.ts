@@ -1,18 +1,40 @@
 import { BUCKET_COUNT, DecodeError, toBucket, toPartitionId, toRevision } from '../../src/base/index.js'
 import {
-  ALL_FRONT, dataKey, dataKeyOn, decodeDraft, decodeSides, decodeValueRecord, draftKey, encodeDraft, encodeSides, encodeValueRecord, sideRuns, sidesKey, withChecksum
+  ALL_FRONT,
+  dataKey,
+  dataKeyOn,
+  decodeDraft,
+  decodeSides,
+  decodeValueRecord,
+  draftKey,
+  encodeDraft,
+  encodeSides,
+  encodeValueRecord,
+  sideRuns,
+  sidesKey,
+  withChecksum
 } from '../../src/disk-format/index.js'
 import { expect, suite } from '../harness.js'
 
 const P = toPartitionId(3)
-const range = (first: number, last: number): { readonly first: ReturnType<typeof toBucket>, readonly last: ReturnType<typeof toBucket> } => ({ first: toBucket(first), last: toBucket(last) })
+const range = (
+  first: number,
+  last: number
+): { readonly first: ReturnType<typeof toBucket>; readonly last: ReturnType<typeof toBucket> } => ({
+  first: toBucket(first),
+  last: toBucket(last)
+})
 
 suite('the sides of buckets', ({ test }) => {
   test('are stored as ranges, and divide partitions into runs', () => {
     const sides = ALL_FRONT.map((_, bucket) => bucket >= 256 && bucket < 512)
     expect.equal(decodeSides(encodeSides(sides)), sides)
     expect.equal(decodeSides(encodeSides(ALL_FRONT)), ALL_FRONT)
-    expect.equal(sideRuns(range(0, BUCKET_COUNT - 1), sides), [{ ...range(0, 255), isBack: false }, { ...range(256, 511), isBack: true }, { ...range(512, 1023), isBack: false }])
+    expect.equal(sideRuns(range(0, BUCKET_COUNT - 1), sides), [
+      { ...range(0, 255), isBack: false },
+      { ...range(256, 511), isBack: true },
+      { ...range(512, 1023), isBack: false }
+    ])
     expect.equal(sideRuns(range(511, 511), sides), [{ ...range(511, 511), isBack: true }])
   })
 

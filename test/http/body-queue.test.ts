@@ -9,20 +9,26 @@ class Rig {
   readonly refused: string[] = []
   /** Bodies that are not listed have arrived completely. */
   readonly readBytes = new Map<string, number>()
-  readonly timers = new Set<{ readonly ms: number, readonly body: () => void }>()
+  readonly timers = new Set<{ readonly ms: number; readonly body: () => void }>()
   readonly #queue = new BodyQueue(2 * MIB, (ms, body) => {
     const timer = { ms, body }
     this.timers.add(timer)
-    return () => { this.timers.delete(timer) }
+    return () => {
+      this.timers.delete(timer)
+    }
   })
 
-  enter (name: string, sizeBytes: number): (() => void) | undefined {
-    const body = { pause: () => this.paused.add(name), resume: () => this.paused.delete(name), readBytes: () => this.readBytes.get(name) ?? sizeBytes }
+  enter(name: string, sizeBytes: number): (() => void) | undefined {
+    const body = {
+      pause: () => this.paused.add(name),
+      resume: () => this.paused.delete(name),
+      readBytes: () => this.readBytes.get(name) ?? sizeBytes
+    }
     return this.#queue.enter(body, sizeBytes, () => this.refused.push(name))
   }
 
   /** Fires the oldest timer of this length. */
-  fire (ms: number): void {
+  fire(ms: number): void {
     const found = [...this.timers].find((timer) => timer.ms === ms)
     if (found !== undefined) this.timers.delete(found)
     found?.body()

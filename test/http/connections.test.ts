@@ -4,7 +4,7 @@ import type { Connection } from '../../src/http/connections.js'
 import { expect, suite } from '../harness.js'
 
 /** Opens a connection that needs no network, and that has been idle since `activeAtMs`. */
-function idle (connections: Connections, activeAtMs: number): { readonly connection: Connection, bytesRead: number } {
+function idle(connections: Connections, activeAtMs: number): { readonly connection: Connection; bytesRead: number } {
   const socket = new Socket()
   const record = { connection: connections.open(socket), bytesRead: 1 }
   Object.defineProperty(socket, 'bytesRead', { get: () => record.bytesRead })
@@ -17,18 +17,21 @@ function idle (connections: Connections, activeAtMs: number): { readonly connect
 class NotingSocket extends Socket {
   readonly set: string[] = []
 
-  override setNoDelay (on?: boolean): this {
+  override setNoDelay(on?: boolean): this {
     this.set.push(`no delay: ${on}`)
     return this
   }
 
-  override setKeepAlive (on?: boolean, afterMs?: number): this {
+  override setKeepAlive(on?: boolean, afterMs?: number): this {
     this.set.push(`probes: ${on}, after ${afterMs} ms`)
     return this
   }
 }
 
-const nextTurn = (): Promise<void> => new Promise((resolve) => { setImmediate(resolve) })
+const nextTurn = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve)
+  })
 
 suite('kept-alive connections', ({ test }) => {
   test('send each answer at once, and get their socket options only once', () => {
@@ -63,7 +66,10 @@ suite('idle connections', ({ test }) => {
     expect.is(connections.count, 0)
     asking.bytesRead += 20
     await nextTurn()
-    expect.equal([silent, asking].map(({ connection }) => connection.socket.destroyed), [true, false])
+    expect.equal(
+      [silent, asking].map(({ connection }) => connection.socket.destroyed),
+      [true, false]
+    )
     expect.is(connections.count, 1)
     asking.connection.socket.destroy()
   })
@@ -104,7 +110,10 @@ suite('idle connections', ({ test }) => {
     if (second !== undefined) second.connection.activeAtMs = 5
     expect.is(connections.makeRoom(3), 1)
     await nextTurn()
-    expect.equal(all.map(({ connection }) => connection.socket.destroyed), [true, false, true, false])
+    expect.equal(
+      all.map(({ connection }) => connection.socket.destroyed),
+      [true, false, true, false]
+    )
     for (const { connection } of all) connection.socket.destroy()
   })
 })

@@ -3,14 +3,19 @@ import { type Fixture, RawClient, errorOf, post, startFixture } from './fixture.
 
 suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   let fixture: Fixture
-  before(async () => { fixture = await startFixture() })
+  before(async () => {
+    fixture = await startFixture()
+  })
   after(() => fixture.server.stop(0))
-  beforeEach(() => { fixture.node.mode = { kind: 'at-once' } })
+  beforeEach(() => {
+    fixture.node.mode = { kind: 'at-once' }
+  })
 
   const set = (body: BodyInit, headers: Record<string, string> = {}, query = ''): Promise<Response> =>
     fetch(`${fixture.url}/set${query}`, { method: 'POST', body, headers })
   const form = (key: string, value: string): Promise<Response> => set(new URLSearchParams({ key, value }))
-  const get = (query: string, headers: Record<string, string> = {}): Promise<Response> => fetch(`${fixture.url}/get?${query}`, { headers })
+  const get = (query: string, headers: Record<string, string> = {}): Promise<Response> =>
+    fetch(`${fixture.url}/get?${query}`, { headers })
   const bytesOf = async (response: Response): Promise<Buffer> => Buffer.from(await response.arrayBuffer())
 
   test('a set returns the key as given and the revision, a get returns the bytes', async () => {
@@ -20,7 +25,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
       const answer = await form(key, 'x + y & z')
       expect.is(answer.status, 200)
       expect.is(answer.headers.get('content-type'), 'application/json')
-      const { key: given, revision } = await answer.json() as { key: string, revision: number }
+      const { key: given, revision } = (await answer.json()) as { key: string; revision: number }
       expect.is(given, key)
       const read = await get(new URLSearchParams({ key }).toString())
       expect.is(read.status, 200)
@@ -34,7 +39,8 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   })
 
   test('a key with one unusual character comes back as valid JSON', async () => {
-    for (const key of ['a"', 'a\\', 'a\t', 'a\x7f', 'aä', 'a#', 'a'.repeat(40)]) expect.is((await (await form(key, 'v')).json() as { key: string }).key, key)
+    for (const key of ['a"', 'a\\', 'a\t', 'a\x7f', 'aä', 'a#', 'a'.repeat(40)])
+      expect.is(((await (await form(key, 'v')).json()) as { key: string }).key, key)
   })
 
   test('every byte value survives a form', async () => {
@@ -43,7 +49,9 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     await set(`key=bytes&value=${escaped}`, { 'content-type': 'application/x-www-form-urlencoded' })
     expect.equal(await bytesOf(await get('key=bytes')), value)
     const raw = value.filter((byte) => byte !== 0x25 && byte !== 0x26 && byte !== 0x2b)
-    await set(Buffer.concat([Buffer.from('key=bytes&value='), raw]), { 'content-type': 'application/x-www-form-urlencoded' })
+    await set(Buffer.concat([Buffer.from('key=bytes&value='), raw]), {
+      'content-type': 'application/x-www-form-urlencoded'
+    })
     expect.equal(await bytesOf(await get('key=bytes')), Buffer.from(raw))
   })
 
@@ -84,12 +92,15 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     const text = await get('key=j', { accept: 'application/json' })
     expect.is(text.headers.get('content-type'), 'application/json')
     expect.match(text.headers.get('etag') ?? '', /^"\d+"$/)
-    const { revision, ...rest } = await text.json() as Record<string, unknown>
+    const { revision, ...rest } = (await text.json()) as Record<string, unknown>
     expect.type(revision, 'number')
     expect.equal(rest, { key: 'j', value: 'täxt' })
     expect.is((await set(JSON.stringify({ key: 'j', value: '/wA=', encoding: 'base64' }), json)).status, 200)
     expect.equal(await bytesOf(await get('key=j')), Buffer.from([0xff, 0]))
-    const { revision: _, ...binary } = await (await get('key=j', { accept: 'application/json' })).json() as Record<string, unknown>
+    const { revision: _, ...binary } = (await (await get('key=j', { accept: 'application/json' })).json()) as Record<
+      string,
+      unknown
+    >
     expect.equal(binary, { key: 'j', value: '/wA=', encoding: 'base64' })
   })
 
@@ -105,14 +116,18 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   test('a delete reports whether the key existed', async () => {
     await form('d', '1')
     const byForm = await fetch(`${fixture.url}/delete`, { method: 'POST', body: new URLSearchParams({ key: 'd' }) })
-    const { deleted, revision } = await byForm.json() as { deleted: boolean, revision: number }
+    const { deleted, revision } = (await byForm.json()) as { deleted: boolean; revision: number }
     expect.is(deleted, true)
     expect.type(revision, 'number')
     const byQuery = await fetch(`${fixture.url}/delete?key=d`, { method: 'DELETE' })
-    expect.is((await byQuery.json() as { deleted: boolean }).deleted, false)
+    expect.is(((await byQuery.json()) as { deleted: boolean }).deleted, false)
     await form('d', '1')
-    const byJson = await fetch(`${fixture.url}/delete`, { method: 'POST', body: '{"key":"d"}', headers: { 'content-type': 'application/json' } })
-    expect.is((await byJson.json() as { deleted: boolean }).deleted, true)
+    const byJson = await fetch(`${fixture.url}/delete`, {
+      method: 'POST',
+      body: '{"key":"d"}',
+      headers: { 'content-type': 'application/json' }
+    })
+    expect.is(((await byJson.json()) as { deleted: boolean }).deleted, true)
   })
 
   test('timeout and consistency are passed to the node, with their defaults', async () => {
@@ -155,7 +170,9 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     const bytes = post('/set', 'key=pieces&value=0123456789')
     for (const byte of bytes) {
       client.send(Buffer.from([byte]))
-      await new Promise((resolve) => { setImmediate(resolve) })
+      await new Promise((resolve) => {
+        setImmediate(resolve)
+      })
     }
     expect.is((await client.answer()).status, 200)
     const chunks = [...'key=chunks&value=abc'].map((character) => `1\r\n${character}\r\n`).join('')
@@ -176,23 +193,37 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
       const answer = await fetch(`${fixture.url}/set`, { method: 'POST', body })
       expect.is(answer.status, 200, await answer.clone().text())
       const read = await get('key=multipart-%C3%BC')
-      expect.is(read.headers.get('content-type'), filename === undefined ? 'text/plain; charset=utf-8' : 'application/octet-stream')
+      expect.is(
+        read.headers.get('content-type'),
+        filename === undefined ? 'text/plain; charset=utf-8' : 'application/octet-stream'
+      )
       expect.equal(Buffer.from(await read.arrayBuffer()), filename === undefined ? Buffer.from('text ü') : value)
     }
     const asApache = await fetch(`${fixture.url}/set`, {
-      method: 'POST', headers: { 'Content-Type': 'multipart/form-data; boundary=x; charset=ISO-8859-1' },
-      body: ['key', 'value'].map((name) => `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n1\r\n`).join('') + '--x--\r\n'
+      method: 'POST',
+      headers: { 'Content-Type': 'multipart/form-data; boundary=x; charset=ISO-8859-1' },
+      body:
+        ['key', 'value'].map((name) => `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n1\r\n`).join('') +
+        '--x--\r\n'
     })
     expect.is(asApache.status, 200)
   })
 
   test('the name of an uploaded file may be in any charset, and nothing is printed about it', async () => {
     const { warn } = console
-    console.warn = (text) => { throw new Error(`printed: ${text}`) }
+    console.warn = (text) => {
+      throw new Error(`printed: ${text}`)
+    }
     try {
-      for (const name of ['filename="caf\xe9.txt"', 'filename*=unknown\'\'a.txt']) {
-        const parts = ['name=key\r\n\r\n\xc3\xbc', `name=value; ${name}\r\nContent-Type: text/plain; charset=latin1\r\n\r\n\xff\0\xc3\xbc`]
-        const body = Buffer.from(`${parts.map((part) => `--x\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--x--\r\n`, 'latin1')
+      for (const name of ['filename="caf\xe9.txt"', "filename*=unknown''a.txt"]) {
+        const parts = [
+          'name=key\r\n\r\n\xc3\xbc',
+          `name=value; ${name}\r\nContent-Type: text/plain; charset=latin1\r\n\r\n\xff\0\xc3\xbc`
+        ]
+        const body = Buffer.from(
+          `${parts.map((part) => `--x\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--x--\r\n`,
+          'latin1'
+        )
         expect.is((await set(body, { 'Content-Type': 'multipart/form-data; boundary=x' })).status, 200, name)
         expect.is((await bytesOf(await get('key=%C3%BC'))).toString('hex'), 'ff00c3bc')
       }
@@ -210,14 +241,33 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
       ['multipart/form-data; boundary=x', `${part('key')}${part('key')}--x--\r\n`, 400, /key: comes twice/],
       ['multipart/form-data; boundary=x', `${part('key')}${part('other')}--x--\r\n`, 400, /other: is not a field/],
       ['multipart/form-data; boundary=x', `${part('key')}--x--\r\n`, 400, /value: is absent/],
-      ['multipart/form-data; boundary=x', `${part('key')}--x\r\nContent-Disposition: form-data\r\n\r\n1\r\n--x--\r\n`, 400, /a part has no name/],
+      [
+        'multipart/form-data; boundary=x',
+        `${part('key')}--x\r\nContent-Disposition: form-data\r\n\r\n1\r\n--x--\r\n`,
+        400,
+        /a part has no name/
+      ],
       ['multipart/form-data; boundary=x', `${part('key')}--x\r\n\r\n1\r\n--x--\r\n`, 400, /is no multipart form/],
-      ['multipart/form-data; boundary=x', `${part('key')}${part('value').replace('\r\n\r\n', '\r\nContent-Transfer-Encoding: BASE64\r\n\r\n')}--x--\r\n`, 400, /value: has a Content-Transfer-Encoding/],
-      ['multipart/form-data; boundary=x', `${part('key')}${part('value').replace('\r\n\r\n1', '\r\nContent-Type: text/plain; charset=ISO-8859-1\r\n\r\nü')}--x--\r\n`, 400, /value: is text in another charset/],
+      [
+        'multipart/form-data; boundary=x',
+        `${part('key')}${part('value').replace('\r\n\r\n', '\r\nContent-Transfer-Encoding: BASE64\r\n\r\n')}--x--\r\n`,
+        400,
+        /value: has a Content-Transfer-Encoding/
+      ],
+      [
+        'multipart/form-data; boundary=x',
+        `${part('key')}${part('value').replace('\r\n\r\n1', '\r\nContent-Type: text/plain; charset=ISO-8859-1\r\n\r\nü')}--x--\r\n`,
+        400,
+        /value: is text in another charset/
+      ],
       ['text/plain', 'key=a&value=b', 415, /"Content-Type: application\/x-www-form-urlencoded"/]
     ]
     for (const [contentType, body, status, says] of table) {
-      const answer = await fetch(`${fixture.url}/set`, { method: 'POST', headers: { 'Content-Type': contentType }, body })
+      const answer = await fetch(`${fixture.url}/set`, {
+        method: 'POST',
+        headers: { 'Content-Type': contentType },
+        body
+      })
       const text = await answer.text()
       expect.is(answer.status, status, text)
       expect.match((JSON.parse(text) as { error: { message: string } }).error.message, says)
@@ -228,7 +278,11 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     fixture.node.mode = { kind: 'later' }
     await form('p', '0')
     const client = new RawClient(fixture.port)
-    client.send(post('/set', 'key=p&value=1'), 'GET /get?key=p HTTP/1.1\r\nHost: x\r\n\r\n', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
+    client.send(
+      post('/set', 'key=p&value=1'),
+      'GET /get?key=p HTTP/1.1\r\nHost: x\r\n\r\n',
+      'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
+    )
     expect.match((await client.answer()).body.toString(), '"key":"p"')
     expect.is((await client.answer()).headers.get('content-type'), 'text/plain; charset=utf-8')
     expect.match((await client.answer()).body.toString(), 'live')

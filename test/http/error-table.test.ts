@@ -3,15 +3,26 @@ import { type KvErrorCode, outcomeByCode } from '../../src/base/index.js'
 import { statusByCode } from '../../src/http/index.js'
 import { expect, suite } from '../harness.js'
 
-suite('the README\'s table of errors', ({ test }) => {
-  const section = readFileSync('README.md', 'utf8').split(/^#+ /m).find((each) => each.startsWith('Errors\n')) ?? ''
-  const rows = [...section.matchAll(/^\| `(\w+)` \| (\d+) \| (.+) \| (.+) \|$/gm)].map(([, code = '', status, meaning = '']) => ({ code, status: Number(status), meaning }))
+suite("the README's table of errors", ({ test }) => {
+  const section =
+    readFileSync('README.md', 'utf8')
+      .split(/^#+ /m)
+      .find((each) => each.startsWith('Errors\n')) ?? ''
+  const rows = [...section.matchAll(/^\| `(\w+)` \| (\d+) \| (.+) \| (.+) \|$/gm)].map(
+    ([, code = '', status, meaning = '']) => ({ code, status: Number(status), meaning })
+  )
 
   test('has each code once, with its status, a meaning and what to do', () => {
-    expect.equal(rows.map(({ code, status }) => `${code} ${status}`).sort(), Object.entries(statusByCode).map((pair) => pair.join(' ')).sort())
+    expect.equal(
+      rows.map(({ code, status }) => `${code} ${status}`).sort(),
+      Object.entries(statusByCode)
+        .map((pair) => pair.join(' '))
+        .sort()
+    )
   })
 
   test('marks exactly the codes whose outcome is unknown', () => {
-    for (const { code, meaning } of rows) expect.is(meaning.includes('**unknown**'), outcomeByCode[code as KvErrorCode] === 'unknown', code)
+    for (const { code, meaning } of rows)
+      expect.is(meaning.includes('**unknown**'), outcomeByCode[code as KvErrorCode] === 'unknown', code)
   })
 })

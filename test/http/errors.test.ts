@@ -44,19 +44,28 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
 
 suite('errors', ({ test, before, after, beforeEach }) => {
   let fixture: Fixture
-  before(async () => { fixture = await startFixture() })
+  before(async () => {
+    fixture = await startFixture()
+  })
   after(() => fixture.server.stop(0))
   beforeEach(() => {
     fixture.node.mode = { kind: 'at-once' }
     fixture.node.calls.length = 0
   })
 
-  const ask = async (method: string, path: string, init: RequestInit = {}): Promise<{ status: number, code: string, message: string, headers: Headers }> => {
+  const ask = async (
+    method: string,
+    path: string,
+    init: RequestInit = {}
+  ): Promise<{ status: number; code: string; message: string; headers: Headers }> => {
     const response = await fetch(`${fixture.url}${path}`, { method, ...init })
     expect.is(response.headers.get('content-type'), 'application/json', path)
     return { status: response.status, headers: response.headers, ...errorOf(await response.text()) }
   }
-  const formOf = (body: string): RequestInit => ({ body, headers: { 'content-type': 'application/x-www-form-urlencoded' } })
+  const formOf = (body: string): RequestInit => ({
+    body,
+    headers: { 'content-type': 'application/x-www-form-urlencoded' }
+  })
 
   for (const detail of Object.values(details)) {
     test(`a node's ${detail.code} is ${statusByCode[detail.code]}, for a get, a set and a delete`, async () => {
@@ -69,7 +78,9 @@ suite('errors', ({ test, before, after, beforeEach }) => {
         expect.is(response.status, statusByCode[detail.code])
         expect.is(response.headers.get('cache-control'), 'no-store')
         expect.equal(errorOf(await response.text()), {
-          code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code]
+          code: detail.code,
+          message: describeKvError(detail),
+          outcome: outcomeByCode[detail.code]
         })
         const retryAfter = response.headers.get('retry-after')
         if (detail.code === 'overloaded' || detail.code === 'client_limited') expect.is(retryAfter, '3')
@@ -81,7 +92,17 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   }
 
   test('an unknown path is a different error than a missing key', async () => {
-    for (const path of ['/nothing', '/set/', '/Set', '//set', '/v1', '/v1/kvx', '/v1/clusters', '/get/key', `/${'x'.repeat(8000)}`]) {
+    for (const path of [
+      '/nothing',
+      '/set/',
+      '/Set',
+      '//set',
+      '/v1',
+      '/v1/kvx',
+      '/v1/clusters',
+      '/get/key',
+      `/${'x'.repeat(8000)}`
+    ]) {
       const { status, code, message } = await ask('GET', path)
       expect.is(status, 404, path)
       expect.is(code, 'route_unknown', path)
@@ -112,14 +133,28 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   })
 
   test('OPTIONS returns the methods of a path; for the whole server, it returns whether the server is ready', async () => {
-    for (const [path, allow] of [['/v1/members', 'GET, HEAD, OPTIONS'], ['/set', 'POST, OPTIONS'], ['/get?key=a', 'GET, HEAD, OPTIONS'], ['/', 'GET, HEAD, OPTIONS']] as const) {
+    for (const [path, allow] of [
+      ['/v1/members', 'GET, HEAD, OPTIONS'],
+      ['/set', 'POST, OPTIONS'],
+      ['/get?key=a', 'GET, HEAD, OPTIONS'],
+      ['/', 'GET, HEAD, OPTIONS']
+    ] as const) {
       const response = await fetch(`${fixture.url}${path}`, { method: 'OPTIONS' })
-      expect.equal([response.status, response.headers.get('allow'), response.headers.get('content-length')], [204, allow, null], path)
+      expect.equal(
+        [response.status, response.headers.get('allow'), response.headers.get('content-length')],
+        [204, allow, null],
+        path
+      )
     }
     expect.is((await ask('OPTIONS', '/nothing')).status, 404)
     // the default health checks of HAProxy and of cloud load balancers
-    const check = async (line: string): Promise<number> => (await new RawClient(fixture.port).send(`${line} HTTP/1.0\r\n\r\n`).answer()).status
-    const checks = async (): Promise<number[]> => [await check('OPTIONS /'), await check('OPTIONS *'), await check('GET /')]
+    const check = async (line: string): Promise<number> =>
+      (await new RawClient(fixture.port).send(`${line} HTTP/1.0\r\n\r\n`).answer()).status
+    const checks = async (): Promise<number[]> => [
+      await check('OPTIONS /'),
+      await check('OPTIONS *'),
+      await check('GET /')
+    ]
     expect.equal(await checks(), [204, 204, 200])
     const { readiness_ } = fixture.node
     fixture.node.readiness_ = { ready: false, checks: [], behindCount: 0 }
@@ -128,17 +163,24 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   })
 
   test('features that are not built yet are 501, with their name', async () => {
-    const table: Array<[string, string, string]> = [
-      ['POST', '/v1/cluster/transfer', '/v1/cluster/transfer']
-    ]
+    const table: Array<[string, string, string]> = [['POST', '/v1/cluster/transfer', '/v1/cluster/transfer']]
     for (const [method, path, feature] of table) {
       const { status, code, message } = await ask(method, path)
       expect.is(status, 501, path)
       expect.is(code, 'not_implemented', path)
       expect.is(message, `${feature} is not implemented yet`)
     }
-    const ranges = [['POST', '/set'], ['POST', '/delete'], ['DELETE', '/delete?key=a'], ['PUT', '/v1/kv/a']].map((request) => [...request, 'Content-Range'])
-    for (const [method = '', path = '', header = ''] of [...ranges, ['POST', '/v1/cluster/leave', 'If-Match'], ['POST', '/v1/cluster/cancel', 'If-None-Match']]) {
+    const ranges = [
+      ['POST', '/set'],
+      ['POST', '/delete'],
+      ['DELETE', '/delete?key=a'],
+      ['PUT', '/v1/kv/a']
+    ].map((request) => [...request, 'Content-Range'])
+    for (const [method = '', path = '', header = ''] of [
+      ...ranges,
+      ['POST', '/v1/cluster/leave', 'If-Match'],
+      ['POST', '/v1/cluster/cancel', 'If-None-Match']
+    ]) {
       const { status, message } = await ask(method, path, { headers: { [header]: '"1"' } })
       expect.equal([status, message], [501, `${header} is not implemented yet`])
     }
@@ -200,17 +242,35 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       expect.is(code, 'key_too_large')
       expect.match(message, '1024')
     }
-    expect.is((await fetch(`${fixture.url}/set`, { method: 'POST', ...formOf(`value=&key=${'k'.repeat(1024)}`) })).status, 200)
+    expect.is(
+      (await fetch(`${fixture.url}/set`, { method: 'POST', ...formOf(`value=&key=${'k'.repeat(1024)}`) })).status,
+      200
+    )
   })
 
   test('other content types are 415', async () => {
-    for (const type of ['text/plain', 'multipart/mixed; boundary=x', 'application/x-www-form-urlencoded; charset=ISO-8859-1']) {
-      const { status, message } = await ask('POST', '/set', { body: 'key=a&value=%FC', headers: { 'content-type': type } })
+    for (const type of [
+      'text/plain',
+      'multipart/mixed; boundary=x',
+      'application/x-www-form-urlencoded; charset=ISO-8859-1'
+    ]) {
+      const { status, message } = await ask('POST', '/set', {
+        body: 'key=a&value=%FC',
+        headers: { 'content-type': type }
+      })
       expect.is(status, 415)
       expect.match(message, 'application/json')
     }
     expect.is((await ask('POST', '/delete', { body: 'x', headers: { 'content-encoding': 'gzip' } })).status, 415)
-    expect.is((await ask('POST', '/delete', { body: 'key=%FC', headers: { 'content-type': 'application/x-www-form-urlencoded; charset=ISO-8859-1' } })).status, 415)
+    expect.is(
+      (
+        await ask('POST', '/delete', {
+          body: 'key=%FC',
+          headers: { 'content-type': 'application/x-www-form-urlencoded; charset=ISO-8859-1' }
+        })
+      ).status,
+      415
+    )
   })
 
   test('a connection remains usable after an error', async () => {
@@ -236,7 +296,10 @@ suite('errors', ({ test, before, after, beforeEach }) => {
 
   test('an exception in the node is 500 and is logged, and the next request is served', async () => {
     fixture.node.mode = { kind: 'throws', error: new Error('secret inner state') }
-    for (const [method, path, init] of [['GET', '/get?key=a', {}], ['POST', '/set', formOf('key=a&value=b')]] as const) {
+    for (const [method, path, init] of [
+      ['GET', '/get?key=a', {}],
+      ['POST', '/set', formOf('key=a&value=b')]
+    ] as const) {
       const { status, code, message } = await ask(method, path, init)
       expect.is(status, 500)
       expect.is(code, 'internal')
@@ -249,21 +312,25 @@ suite('errors', ({ test, before, after, beforeEach }) => {
     expect.is((await fetch(`${fixture.url}/set`, { method: 'POST', ...formOf('key=a&value=b') })).status, 200)
   })
 
-  test('a second answer to a request is not sent', () => withFixture({}, async ({ port, node }) => {
-    node.mode = { kind: 'twice' }
-    const client = new RawClient(port).send(post('/set', 'key=a&value=b'), post('/set', 'key=c&value=d'))
-    for (const key of ['a', 'c']) expect.match((await client.answer()).body.toString(), `"key":"${key}"`)
-    client.send('GET /get?key=z HTTP/1.1\r\nHost: x\r\n\r\n', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
-    expect.is((await client.answer()).status, 404)
-    expect.match((await client.answer()).body.toString(), 'live')
-    client.close()
-  }))
+  test('a second answer to a request is not sent', () =>
+    withFixture({}, async ({ port, node }) => {
+      node.mode = { kind: 'twice' }
+      const client = new RawClient(port).send(post('/set', 'key=a&value=b'), post('/set', 'key=c&value=d'))
+      for (const key of ['a', 'c']) expect.match((await client.answer()).body.toString(), `"key":"${key}"`)
+      client.send('GET /get?key=z HTTP/1.1\r\nHost: x\r\n\r\n', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
+      expect.is((await client.answer()).status, 404)
+      expect.match((await client.answer()).body.toString(), 'live')
+      client.close()
+    }))
 
-  test('a broken assertion is answered with 500 and then stops the process', () => withFixture({}, async ({ url, node }) => {
-    const broken = new AssertionError('two masters')
-    const uncaught = new Promise((resolve) => { process.once('uncaughtException', resolve) })
-    node.mode = { kind: 'throws', error: broken }
-    expect.is((await fetch(`${url}/get?key=a`)).status, 500)
-    expect.is(await uncaught, broken)
-  }))
+  test('a broken assertion is answered with 500 and then stops the process', () =>
+    withFixture({}, async ({ url, node }) => {
+      const broken = new AssertionError('two masters')
+      const uncaught = new Promise((resolve) => {
+        process.once('uncaughtException', resolve)
+      })
+      node.mode = { kind: 'throws', error: broken }
+      expect.is((await fetch(`${url}/get?key=a`)).status, 500)
+      expect.is(await uncaught, broken)
+    }))
 })

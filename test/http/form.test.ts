@@ -7,7 +7,7 @@ const fields = formFields('key', 'value', 'ttl')
 const SEED = 20261101
 
 /** Encodes bytes as a form value. `choose` decides for each byte whether to escape it even if that is not required. */
-function encode (bytes: Uint8Array, choose: (at: number) => number): Buffer {
+function encode(bytes: Uint8Array, choose: (at: number) => number): Buffer {
   const parts: number[] = []
   bytes.forEach((byte, at) => {
     const choice = choose(at)
@@ -24,50 +24,94 @@ function encode (bytes: Uint8Array, choose: (at: number) => number): Buffer {
   return Buffer.from(parts)
 }
 
-function parsed (form: string | Buffer): Array<string | undefined> {
+function parsed(form: string | Buffer): Array<string | undefined> {
   const values = parseForm(Buffer.from(form), fields)
   if (values instanceof Refusal) throw new Error(`refused: ${JSON.stringify(values.detail)}`)
   return values.map((value) => value?.toString('latin1'))
 }
 
-function refused (form: string | Buffer): { field: string, reason: string } {
+function refused(form: string | Buffer): { field: string; reason: string } {
   const refusal = parseForm(Buffer.from(form), fields)
-  if (!(refusal instanceof Refusal) || refusal.detail.code !== 'bad_request') throw new Error(`not refused: ${form.toString('latin1')}`)
+  if (!(refusal instanceof Refusal) || refusal.detail.code !== 'bad_request')
+    throw new Error(`not refused: ${form.toString('latin1')}`)
   return refusal.detail
 }
 
 suite('form parser', ({ test }) => {
   test('any bytes are decoded as they were encoded', () => {
-    const arbitrary = fc.tuple(fc.uint8Array({ maxLength: 80 }), fc.uint8Array({ maxLength: 400 }), fc.array(fc.nat(3), { minLength: 1, maxLength: 50 }))
-    fc.assert(fc.property(arbitrary, ([key, value, choices]) => {
-      const choose = (at: number): number => choices[at % choices.length] as number
-      const form = Buffer.concat([Buffer.from('value='), encode(value, choose), Buffer.from('&key='), encode(key, choose)])
-      const values = parseForm(form, fields)
-      if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
-      expect.equal(values[0]?.toString('hex'), Buffer.from(key).toString('hex'))
-      expect.equal(values[1]?.toString('hex'), Buffer.from(value).toString('hex'))
-    }), { seed: SEED, numRuns: 400 })
+    const arbitrary = fc.tuple(
+      fc.uint8Array({ maxLength: 80 }),
+      fc.uint8Array({ maxLength: 400 }),
+      fc.array(fc.nat(3), { minLength: 1, maxLength: 50 })
+    )
+    fc.assert(
+      fc.property(arbitrary, ([key, value, choices]) => {
+        const choose = (at: number): number => choices[at % choices.length] as number
+        const form = Buffer.concat([
+          Buffer.from('value='),
+          encode(value, choose),
+          Buffer.from('&key='),
+          encode(key, choose)
+        ])
+        const values = parseForm(form, fields)
+        if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
+        expect.equal(values[0]?.toString('hex'), Buffer.from(key).toString('hex'))
+        expect.equal(values[1]?.toString('hex'), Buffer.from(value).toString('hex'))
+      }),
+      { seed: SEED, numRuns: 400 }
+    )
   })
 
   test('text encoded by URLSearchParams is decoded to the same text', () => {
     const text = fc.string({ unit: 'binary', maxLength: 60 }).filter((value) => value.isWellFormed())
-    fc.assert(fc.property(text, text, (key, value) => {
-      const values = parseForm(Buffer.from(new URLSearchParams({ key, value }).toString()), fields)
-      if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
-      expect.equal(values.map((bytes) => bytes?.toString()), [key, value, undefined])
-    }), { seed: SEED, numRuns: 200 })
+    fc.assert(
+      fc.property(text, text, (key, value) => {
+        const values = parseForm(Buffer.from(new URLSearchParams({ key, value }).toString()), fields)
+        if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
+        expect.equal(
+          values.map((bytes) => bytes?.toString()),
+          [key, value, undefined]
+        )
+      }),
+      { seed: SEED, numRuns: 200 }
+    )
   })
 
   test('every accepted form has the same meaning as in URLSearchParams, and hostile bytes never throw', () => {
-    const piece = fc.constantFrom('key', 'value', 'ttl', '=', '=', '&', '%', '%4', '%41', '%zz', '%C3%A9', '+', 'a', 'é', '\u0000', ' ', 'k%65y')
-    fc.assert(fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
-      const form = pieces.join('')
-      const values = parseForm(Buffer.from(form), fields)
-      if (values instanceof Refusal) return
-      const oracle = new URLSearchParams(form)
-      const expected = fields.names.map((name) => oracle.get(name) ?? undefined)
-      expect.equal(values.map((bytes) => bytes?.toString()), expected, form)
-    }), { seed: SEED, numRuns: 1500 })
+    const piece = fc.constantFrom(
+      'key',
+      'value',
+      'ttl',
+      '=',
+      '=',
+      '&',
+      '%',
+      '%4',
+      '%41',
+      '%zz',
+      '%C3%A9',
+      '+',
+      'a',
+      'é',
+      '\u0000',
+      ' ',
+      'k%65y'
+    )
+    fc.assert(
+      fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
+        const form = pieces.join('')
+        const values = parseForm(Buffer.from(form), fields)
+        if (values instanceof Refusal) return
+        const oracle = new URLSearchParams(form)
+        const expected = fields.names.map((name) => oracle.get(name) ?? undefined)
+        expect.equal(
+          values.map((bytes) => bytes?.toString()),
+          expected,
+          form
+        )
+      }),
+      { seed: SEED, numRuns: 1500 }
+    )
   })
 
   test('an empty value is different from an absent one', () => {
@@ -89,16 +133,30 @@ suite('form parser', ({ test }) => {
   })
 
   test('a semicolon, a NUL and a byte order mark have no special meaning', () => {
-    expect.equal(parsed(Buffer.from('key=\ufeffa;b\u0000')), [Buffer.from('\ufeffa;b\u0000').toString('latin1'), undefined, undefined])
+    expect.equal(parsed(Buffer.from('key=\ufeffa;b\u0000')), [
+      Buffer.from('\ufeffa;b\u0000').toString('latin1'),
+      undefined,
+      undefined
+    ])
   })
 
   test('a malformed escape is refused at any position', () => {
     for (const escape of ['%', '%4', '%ZZ', '%4g', '%g4', '%%41', '% 41', '%+1', '%\u00e9']) {
-      for (const form of [`key=${escape}`, `value=ab${escape}&key=a`, `key=${escape}&value=b`, `key=%41${escape}`, `${escape}=a`]) {
+      for (const form of [
+        `key=${escape}`,
+        `value=ab${escape}&key=a`,
+        `key=${escape}&value=b`,
+        `key=%41${escape}`,
+        `${escape}=a`
+      ]) {
         expect.match(refused(form).reason, 'malformed escape')
       }
     }
-    expect.equal(refused('key=ab%ZZc'), { code: 'bad_request', field: 'key', reason: 'malformed escape "%ZZ" at byte 2' })
+    expect.equal(refused('key=ab%ZZc'), {
+      code: 'bad_request',
+      field: 'key',
+      reason: 'malformed escape "%ZZ" at byte 2'
+    })
   })
 
   test('a repeated field is refused, even with an escaped name', () => {
@@ -120,7 +178,8 @@ suite('form parser', ({ test }) => {
   })
 
   test('JSON that is sent as a form is refused with the content type that it needs', () => {
-    for (const body of ['{"key":"a","value":"1"}', '{"key":"a","value":"x=1&y"}']) expect.match(refused(body).reason, 'content-type: application/json')
+    for (const body of ['{"key":"a","value":"1"}', '{"key":"a","value":"x=1&y"}'])
+      expect.match(refused(body).reason, 'content-type: application/json')
     expect.equal(parsed('key={a}&value={"b":1}'), ['{a}', '{"b":1}', undefined])
   })
 

@@ -13,18 +13,27 @@ suite('a request that takes several reads', ({ test }) => {
     expect.is(room.freeBytes, 10)
   })
 
-  test('keeps its bytes and its place in a pipeline', () => withFixture({}, async ({ port }) => {
-    const values = [70_000, 200_000, 5000, 300_000].map((size) => `${size}-`.repeat(size).slice(0, size))
-    const client = new RawClient(port).send(Buffer.concat(values.flatMap((value) => [post('/set', `key=a&value=${value}`), Buffer.from('GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n')])))
-    for (const value of values) {
-      expect.is((await client.answer()).status, 200)
-      expect.ok(String((await client.answer()).body) === value)
-    }
-  }))
+  test('keeps its bytes and its place in a pipeline', () =>
+    withFixture({}, async ({ port }) => {
+      const values = [70_000, 200_000, 5000, 300_000].map((size) => `${size}-`.repeat(size).slice(0, size))
+      const client = new RawClient(port).send(
+        Buffer.concat(
+          values.flatMap((value) => [
+            post('/set', `key=a&value=${value}`),
+            Buffer.from('GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n')
+          ])
+        )
+      )
+      for (const value of values) {
+        expect.is((await client.answer()).status, 200)
+        expect.ok(String((await client.answer()).body) === value)
+      }
+    }))
 
-  test('is refused by its head if the body does not come', () => withFixture({}, async ({ port }) => {
-    const client = new RawClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
-    expect.is((await client.answer()).status, 400)
-    client.socket.destroy()
-  }))
+  test('is refused by its head if the body does not come', () =>
+    withFixture({}, async ({ port }) => {
+      const client = new RawClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
+      expect.is((await client.answer()).status, 400)
+      client.socket.destroy()
+    }))
 })

@@ -22,7 +22,7 @@ const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\
 /** A request that the server's own parser (the fast path) leaves to node:http, which then handles all later requests of the connection. */
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
-async function listenError (host: string, port: number): Promise<ListenError> {
+async function listenError(host: string, port: number): Promise<ListenError> {
   const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
   try {
     await server.listen(host, port)
@@ -45,19 +45,21 @@ suite('listening', ({ test }) => {
     await server.stop(0)
   })
 
-  test('an address that is in use, or belongs to another machine, causes an error that names the address', () => withFixture({}, async ({ port }) => {
-    const taken = await listenError('127.0.0.1', port)
-    expect.is(taken.code, 'EADDRINUSE')
-    expect.match(taken.message, `127.0.0.1:${port}`)
-    expect.match(taken.message, 'another process')
-    const foreign = await listenError('192.0.2.1', 0)
-    expect.is(foreign.code, 'EADDRNOTAVAIL')
-    expect.match(foreign.message, '192.0.2.1:0')
-    expect.match((await listenError('2001:db8::1', 80)).message, '[2001:db8::1]:80')
-  }))
+  test('an address that is in use, or belongs to another machine, causes an error that names the address', () =>
+    withFixture({}, async ({ port }) => {
+      const taken = await listenError('127.0.0.1', port)
+      expect.is(taken.code, 'EADDRINUSE')
+      expect.match(taken.message, `127.0.0.1:${port}`)
+      expect.match(taken.message, 'another process')
+      const foreign = await listenError('192.0.2.1', 0)
+      expect.is(foreign.code, 'EADDRNOTAVAIL')
+      expect.match(foreign.message, '192.0.2.1:0')
+      expect.match((await listenError('2001:db8::1', 80)).message, '[2001:db8::1]:80')
+    }))
 
   test('options that contradict each other are refused', () => {
-    const create = (options: object) => () => createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
+    const create = (options: object) => () =>
+      createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
     const refused = (error: Error): boolean => error instanceof AssertionError
     expect.throws(create({ headersTimeoutMs: 40_000 }), refused)
     expect.throws(create({ checkIntervalMs: 20_000 }), refused)
@@ -66,133 +68,172 @@ suite('listening', ({ test }) => {
   })
 
   for (const path of ['/get?key=a', '/livez']) {
-    test(`at the maximum, connections that have been idle since ${path} are closed to admit new ones`, () => withFixture({ connectionsMax: 2 }, async ({ port, log }) => {
-      const idle = [new RawClient(port), new RawClient(port)] as const
-      for (const client of idle) await client.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
-      await new RawClient(port).send(get('a')).answer()
-      await Promise.race(idle.map(({ closed }) => closed))
-      expect.is(idle.filter(({ socket }) => socket.writable).length, 1)
-      expect.equal(log.map(({ level }) => level), ['warn'])
-    }))
+    test(`at the maximum, connections that have been idle since ${path} are closed to admit new ones`, () =>
+      withFixture({ connectionsMax: 2 }, async ({ port, log }) => {
+        const idle = [new RawClient(port), new RawClient(port)] as const
+        for (const client of idle) await client.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
+        await new RawClient(port).send(get('a')).answer()
+        await Promise.race(idle.map(({ closed }) => closed))
+        expect.is(idle.filter(({ socket }) => socket.writable).length, 1)
+        expect.equal(
+          log.map(({ level }) => level),
+          ['warn']
+        )
+      }))
   }
 
-  const strays = { 'a line end': [livez, '\r\n'], 'the body of a refused request': ['POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n', 'a=b'] } as const
+  const strays = {
+    'a line end': [livez, '\r\n'],
+    'the body of a refused request': ['POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n', 'a=b']
+  } as const
   for (const [what, [request, stray]] of Object.entries(strays)) {
-    test(`at the maximum, idle connections are also closed if the last input was ${what}`, () => withFixture({ connectionsMax: 2, headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port }) => {
-      const idle = [new RawClient(port), new RawClient(port)] as const
-      for (const client of idle) {
-        await client.send(request).answer()
-        client.send(stray)
-      }
-      await until('one is closed for a new connection', () => {
-        new RawClient(port).send(get('a'))
-        return idle.some(({ socket }) => !socket.writable)
-      })
-      expect.equal(idle.map(({ rest }) => rest.length), [0, 0])
-    }))
+    test(`at the maximum, idle connections are also closed if the last input was ${what}`, () =>
+      withFixture({ connectionsMax: 2, headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port }) => {
+        const idle = [new RawClient(port), new RawClient(port)] as const
+        for (const client of idle) {
+          await client.send(request).answer()
+          client.send(stray)
+        }
+        await until('one is closed for a new connection', () => {
+          new RawClient(port).send(get('a'))
+          return idle.some(({ socket }) => !socket.writable)
+        })
+        expect.equal(
+          idle.map(({ rest }) => rest.length),
+          [0, 0]
+        )
+      }))
   }
 
-  test('if all connections are busy, a few more connections are served, and any further ones are closed', () => withFixture({ connectionsMax: 1 }, async ({ port, node }) => {
-    node.mode = { kind: 'never' }
-    const busy: RawClient[] = []
-    let isFull = false
-    while (!isFull) {
-      const client = new RawClient(port).send(get('a'))
-      void client.closed.then(() => { isFull = true })
-      await until('the request waits, or its connection is closed', () => isFull || node.unanswered.length > busy.length)
-      if (!isFull) busy.push(client)
-    }
-    expect.ok(busy.length > 1 && busy.length < 100, `${busy.length} were served`)
-    node.answerAll()
-    for (const client of busy) await client.answer()
-    node.mode = { kind: 'at-once' }
-    const next = new RawClient(port).send(get('a'))
-    await next.answer()
-    for (const client of [next, ...busy]) client.close()
-  }))
+  test('if all connections are busy, a few more connections are served, and any further ones are closed', () =>
+    withFixture({ connectionsMax: 1 }, async ({ port, node }) => {
+      node.mode = { kind: 'never' }
+      const busy: RawClient[] = []
+      let isFull = false
+      while (!isFull) {
+        const client = new RawClient(port).send(get('a'))
+        void client.closed.then(() => {
+          isFull = true
+        })
+        await until(
+          'the request waits, or its connection is closed',
+          () => isFull || node.unanswered.length > busy.length
+        )
+        if (!isFull) busy.push(client)
+      }
+      expect.ok(busy.length > 1 && busy.length < 100, `${busy.length} were served`)
+      node.answerAll()
+      for (const client of busy) await client.answer()
+      node.mode = { kind: 'at-once' }
+      const next = new RawClient(port).send(get('a'))
+      await next.answer()
+      for (const client of [next, ...busy]) client.close()
+    }))
 })
 
 suite('connections', ({ test }) => {
-  test('get all answers after the client has closed its side, and then end', () => withFixture({}, async ({ port, node }) => {
-    for (const first of ['', livez]) {
-      node.mode = { kind: 'never' }
-      const client = new RawClient(port).send(first, get('a'), get('b'))
-      client.socket.end()
-      await until('both wait', () => node.unanswered.length === 2)
-      await new Promise((resolve) => { setTimeout(resolve, 20) })
-      for (const answer of node.unanswered.splice(0)) answer()
-      if (first !== '') await client.answer()
-      expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 404])
-      await client.closed
-    }
-  }))
-
-  for (const [way, first] of [['fast path', ''], ['node:http', livez]] as const) {
-    test(`get an error if the client closes its side in the middle of a request, however long the previous request takes, through the ${way}`, () => withFixture({
-      headersTimeoutMs: 20, checkIntervalMs: 5
-    }, async ({ port, node }) => {
-      const client = new RawClient(port)
-      if (first !== '') await client.send(first).answer()
-      node.mode = { kind: 'never' }
-      client.send(get('a'), 'GET /get?key=b')
-      client.socket.end()
-      await until('the first waits', () => node.unanswered.length === 1)
-      await new Promise((resolve) => { setTimeout(resolve, 50) })
-      node.answerAll()
-      expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 400])
-      await client.closed
+  test('get all answers after the client has closed its side, and then end', () =>
+    withFixture({}, async ({ port, node }) => {
+      for (const first of ['', livez]) {
+        node.mode = { kind: 'never' }
+        const client = new RawClient(port).send(first, get('a'), get('b'))
+        client.socket.end()
+        await until('both wait', () => node.unanswered.length === 2)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 20)
+        })
+        for (const answer of node.unanswered.splice(0)) answer()
+        if (first !== '') await client.answer()
+        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 404])
+        await client.closed
+      }
     }))
+
+  for (const [way, first] of [
+    ['fast path', ''],
+    ['node:http', livez]
+  ] as const) {
+    test(`get an error if the client closes its side in the middle of a request, however long the previous request takes, through the ${way}`, () =>
+      withFixture({ headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port, node }) => {
+        const client = new RawClient(port)
+        if (first !== '') await client.send(first).answer()
+        node.mode = { kind: 'never' }
+        client.send(get('a'), 'GET /get?key=b')
+        client.socket.end()
+        await until('the first waits', () => node.unanswered.length === 1)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 50)
+        })
+        node.answerAll()
+        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 400])
+        await client.closed
+      }))
   }
 
   test('may be opened by a thousand clients while the process is busy', async () => {
-    if (Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) < COUNT) return skipped(`the system queues fewer than ${COUNT} connections (net.core.somaxconn)`)
+    if (Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) < COUNT)
+      return skipped(`the system queues fewer than ${COUNT} connections (net.core.somaxconn)`)
     await withFixture({}, async ({ port }) => {
       const connected = new SharedArrayBuffer(4)
       const clients = new Worker(CONNECTING, { eval: true, workerData: { port, count: COUNT, connected } })
       const count = new Int32Array(connected)
       // This blocks the event loop, so the server accepts no connection: all must fit into the listen backlog. A client that does not fit retries
       // only after a second, and finds the backlog still full.
-      for (let at = 0; at < COUNT; at = Atomics.load(count, 0)) if (Atomics.wait(count, 0, at, 30_000) === 'timed-out') break
+      for (let at = 0; at < COUNT; at = Atomics.load(count, 0))
+        if (Atomics.wait(count, 0, at, 30_000) === 'timed-out') break
       expect.is(Atomics.load(count, 0), COUNT)
       await clients.terminate()
     })
   })
 
-  test('of node:http answer a request that came just before the end of the idle time, and are closed later', () => withFixture({ keepAliveTimeoutMs: 60 }, async ({ port }) => {
-    const client = new RawClient(port)
-    await client.send(livez).answer()
-    client.send(get('a'))
-    const endMs = performance.now() + 1200 // node:http adds a second to the idle time
-    while (performance.now() < endMs); // the server is busy, so it checks the idle time before it reads the request
-    expect.is((await client.answer()).status, 404)
-    await client.closed
-  }))
+  test('of node:http answer a request that came just before the end of the idle time, and are closed later', () =>
+    withFixture({ keepAliveTimeoutMs: 60 }, async ({ port }) => {
+      const client = new RawClient(port)
+      await client.send(livez).answer()
+      client.send(get('a'))
+      const endMs = performance.now() + 1200 // node:http adds a second to the idle time
+      while (performance.now() < endMs); // the server is busy, so it checks the idle time before it reads the request
+      expect.is((await client.answer()).status, 404)
+      await client.closed
+    }))
 
   const kinds = { 'after an answer': get('a'), 'after one of node:http': livez, 'before their first request': '' }
   for (const [kind, request] of Object.entries(kinds)) {
-    test(`use TCP keep-alive while they are idle ${kind}`, () => withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
-      const client = new RawClient(port).send(request)
-      if (request !== '') await client.answer()
-      else await once(client.socket, 'connect')
-      const sides = [port, client.socket.localPort ?? 0].map((side) => `0100007F:${side.toString(16).toUpperCase().padStart(4, '0')}`).join(' ')
-      const line = (): string => readFileSync('/proc/net/tcp', 'utf8').split('\n').find((each) => each.includes(sides)) ?? ''
-      await until('the timer for probes runs', () => / 01 \w+:\w+ 02:/.test(line()))
-      client.close()
-    }))
+    test(`use TCP keep-alive while they are idle ${kind}`, () =>
+      withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
+        const client = new RawClient(port).send(request)
+        if (request !== '') await client.answer()
+        else await once(client.socket, 'connect')
+        const sides = [port, client.socket.localPort ?? 0]
+          .map((side) => `0100007F:${side.toString(16).toUpperCase().padStart(4, '0')}`)
+          .join(' ')
+        const line = (): string =>
+          readFileSync('/proc/net/tcp', 'utf8')
+            .split('\n')
+            .find((each) => each.includes(sides)) ?? ''
+        await until('the timer for probes runs', () => / 01 \w+:\w+ 02:/.test(line()))
+        client.close()
+      }))
   }
 
-  test('that have been idle for longest are closed first', () => withFixture({ connectionsMax: 3, checkIntervalMs: 5 }, async ({ port }) => {
-    const clients = [new RawClient(port), new RawClient(port), new RawClient(port)]
-    for (const index of [0, 1, 2, 0, 1]) {
-      await clients[index]?.send(get('a')).answer()
-      await new Promise((resolve) => { setTimeout(resolve, 30) })
-    }
-    const next = new RawClient(port).send(get('a'))
-    await next.answer()
-    await clients[2]?.closed
-    expect.equal(clients.map(({ socket }) => socket.writable), [true, true, false])
-    for (const client of [next, ...clients]) client.close()
-  }))
+  test('that have been idle for longest are closed first', () =>
+    withFixture({ connectionsMax: 3, checkIntervalMs: 5 }, async ({ port }) => {
+      const clients = [new RawClient(port), new RawClient(port), new RawClient(port)]
+      for (const index of [0, 1, 2, 0, 1]) {
+        await clients[index]?.send(get('a')).answer()
+        await new Promise((resolve) => {
+          setTimeout(resolve, 30)
+        })
+      }
+      const next = new RawClient(port).send(get('a'))
+      await next.answer()
+      await clients[2]?.closed
+      expect.equal(
+        clients.map(({ socket }) => socket.writable),
+        [true, true, false]
+      )
+      for (const client of [next, ...clients]) client.close()
+    }))
 })
 
 suite('stopping', ({ test }) => {
@@ -208,7 +249,11 @@ suite('stopping', ({ test }) => {
     const kept = new RawClient(port).send(get('a'))
     await kept.answer()
     server.drain()
-    for (const [client, request] of [[kept, get('a')], [new RawClient(port), get('a')], [new RawClient(port), `${get('a')}\r\n`]] as const) {
+    for (const [client, request] of [
+      [kept, get('a')],
+      [new RawClient(port), get('a')],
+      [new RawClient(port), `${get('a')}\r\n`]
+    ] as const) {
       client.send(request)
       expect.is((await client.answer()).headers.get('connection'), 'close')
       await client.closed
@@ -222,11 +267,15 @@ suite('stopping', ({ test }) => {
     await client.answer()
     server.drainFor(20)
     expect.is((await client.send(get('a')).answer()).headers.get('connection'), 'close')
-    await new Promise((resolve) => { setTimeout(resolve, 50) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 50)
+    })
     const back = [get('a'), livez].map((request) => new RawClient(port).send(request))
     for (const each of back) expect.is((await each.answer()).headers.get('connection'), 'keep-alive')
     const stopped = server.stop(10_000, 5000)
-    await new Promise((resolve) => { setTimeout(resolve, 200) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 200)
+    })
     for (const each of back) expect.is((await each.send(get('a')).answer()).headers.get('connection'), 'close')
     await stopped
   })
@@ -239,22 +288,33 @@ suite('stopping', ({ test }) => {
     await server.stop(10_000)
     await Promise.all([used.closed, fresh.closed])
     expect.ok(performance.now() - startMs < 10_000, 'the server does not wait for the end of the grace period')
-    expect.is(await fetch(`http://127.0.0.1:${port}/livez`).then(() => 'answered', () => 'refused'), 'refused')
+    expect.is(
+      await fetch(`http://127.0.0.1:${port}/livez`).then(
+        () => 'answered',
+        () => 'refused'
+      ),
+      'refused'
+    )
   })
 
-  test('the end of a limited drain does not end an unlimited drain that began later', () => withFixture({}, async ({ server, port }) => {
-    server.drainFor(20)
-    server.drain()
-    await new Promise((resolve) => { setTimeout(resolve, 60) })
-    expect.is((await new RawClient(port).send(get('a')).answer()).headers.get('connection'), 'close')
-  }))
+  test('the end of a limited drain does not end an unlimited drain that began later', () =>
+    withFixture({}, async ({ server, port }) => {
+      server.drainFor(20)
+      server.drain()
+      await new Promise((resolve) => {
+        setTimeout(resolve, 60)
+      })
+      expect.is((await new RawClient(port).send(get('a')).answer()).headers.get('connection'), 'close')
+    }))
 
   test('a line end without a request does not delay the stop', async () => {
     const { server, port } = await startFixture()
     const client = new RawClient(port)
     await client.send(post('/delete', 'key=a')).answer()
     client.send('\r\n')
-    await new Promise((resolve) => { setTimeout(resolve, 20) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20)
+    })
     const startMs = performance.now()
     await server.stop(60_000)
     expect.ok(performance.now() - startMs < 60_000, 'the server does not wait for the end of the grace period')
@@ -272,11 +332,16 @@ suite('stopping', ({ test }) => {
   test('received requests are answered, and then their connections end', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
-    const [setting, reading] = [new RawClient(port).send(post('/set', 'key=a&value=b')), new RawClient(port).send(get('a'))]
+    const [setting, reading] = [
+      new RawClient(port).send(post('/set', 'key=a&value=b')),
+      new RawClient(port).send(get('a'))
+    ]
     const half = post('/set', 'key=half&value=1')
     const sending = new RawClient(port).send(half.subarray(0, half.length - 1))
     await until('two requests wait', () => node.calls.length === 2)
-    await new Promise((resolve) => { setTimeout(resolve, 20) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20)
+    })
     const stopped = server.stop(10_000)
     sending.send(half.subarray(half.length - 1))
     await until('three requests wait', () => node.calls.length === 3)
@@ -316,7 +381,9 @@ suite('stopping', ({ test }) => {
     await until('all wait', () => node.unanswered.length === 16)
     node.answerAll()
     const stopped = server.stop(60_000)
-    await new Promise((resolve) => { setTimeout(resolve, 200) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 200)
+    })
     const startMs = performance.now()
     for (const reader of readers) {
       reader.socket.resume()
@@ -338,7 +405,10 @@ suite('stopping', ({ test }) => {
     await until('all are read', () => node.calls.length === 17)
     const startMs = performance.now()
     await server.stop(100)
-    expect.ok(performance.now() - startMs < answerTimeoutMs, 'the server does not wait until the client has read its answers')
+    expect.ok(
+      performance.now() - startMs < answerTimeoutMs,
+      'the server does not wait until the client has read its answers'
+    )
     client.close()
   })
 
@@ -353,15 +423,25 @@ suite('stopping', ({ test }) => {
     await server.stop(200)
     const tookMs = performance.now() - startMs
     expect.ok(tookMs >= 190, `${tookMs} ms`)
-    const outcomes = [await first.answer(), await first.answer(), await first.answer(), await second.answer()].map(({ status, body }) => [status, errorOf(body).outcome])
-    expect.equal(outcomes, [[504, 'unknown'], [503, 'unchanged'], [503, 'unchanged'], [504, 'unknown']])
+    const outcomes = [await first.answer(), await first.answer(), await first.answer(), await second.answer()].map(
+      ({ status, body }) => [status, errorOf(body).outcome]
+    )
+    expect.equal(outcomes, [
+      [504, 'unknown'],
+      [503, 'unchanged'],
+      [503, 'unchanged'],
+      [504, 'unknown']
+    ])
     expect.is((await second.answer({ head: true })).status, 503)
     await Promise.all([first, second, sending].map(({ closed }) => closed))
     expect.is(node.calls.length, 2)
     node.answerAll()
   })
 
-  for (const [way, first] of [['fast path', ''], ['node:http', livez]] as const) {
+  for (const [way, first] of [
+    ['fast path', ''],
+    ['node:http', livez]
+  ] as const) {
     test(`no further request is started after the grace period, through the ${way}`, async () => {
       const { server, port, node } = await startFixture()
       const client = new RawClient(port)
@@ -376,16 +456,21 @@ suite('stopping', ({ test }) => {
     })
   }
 
-  test('an answer for a disconnected client has no effect', () => withFixture({}, async ({ port, url, node, log }) => {
-    node.mode = { kind: 'never' }
-    const clients = [new RawClient(port).send(get('a')), new RawClient(port).send(post('/set', 'key=a&value=b')), new RawClient(port).send(get('a'), get('b'))]
-    await until('all wait', () => node.calls.length === 4)
-    for (const client of clients) client.close()
-    await Promise.all(clients.map((client) => client.closed))
-    node.answerAll()
-    node.mode = { kind: 'at-once' }
-    expect.is((await fetch(`${url}/livez`)).status, 200)
-    node.answerAll()
-    expect.equal(log, [])
-  }))
+  test('an answer for a disconnected client has no effect', () =>
+    withFixture({}, async ({ port, url, node, log }) => {
+      node.mode = { kind: 'never' }
+      const clients = [
+        new RawClient(port).send(get('a')),
+        new RawClient(port).send(post('/set', 'key=a&value=b')),
+        new RawClient(port).send(get('a'), get('b'))
+      ]
+      await until('all wait', () => node.calls.length === 4)
+      for (const client of clients) client.close()
+      await Promise.all(clients.map((client) => client.closed))
+      node.answerAll()
+      node.mode = { kind: 'at-once' }
+      expect.is((await fetch(`${url}/livez`)).status, 200)
+      node.answerAll()
+      expect.equal(log, [])
+    }))
 })

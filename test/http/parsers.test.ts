@@ -7,12 +7,12 @@ import { Refusal } from '../../src/http/refusal.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
 
-function refusal (result: unknown): Record<string, unknown> {
+function refusal(result: unknown): Record<string, unknown> {
   if (!(result instanceof Refusal)) throw new Error(`accepted: ${JSON.stringify(result)}`)
   return { ...result.detail }
 }
 
-function setOf (body: string): { key: string, value: string } {
+function setOf(body: string): { key: string; value: string } {
   const result = parseJsonSet(Buffer.from(body))
   if (result instanceof Refusal) throw new Error(JSON.stringify(result.detail))
   return { key: result.key.toString(), value: result.value.toString('latin1') }
@@ -31,7 +31,8 @@ suite('content types', ({ test }) => {
       ['application/JSON ; charset=utf-8', 'json'],
       ['application/json; profile=x', 'json']
     ]
-    for (const [contentType, format] of table) expect.is(bodyFormat(contentType, undefined), format, String(contentType))
+    for (const [contentType, format] of table)
+      expect.is(bodyFormat(contentType, undefined), format, String(contentType))
     expect.is(bodyFormat(undefined, 'identity'), 'form')
   })
 
@@ -44,7 +45,10 @@ suite('content types', ({ test }) => {
 
   test('a long run of spaces or digits does not stall the parser', () => {
     const start = process.cpuUsage()
-    expect.is(refusal(charsetProblem(`application/json; charset=${' '.repeat(4000)}a"b`, 'json', Buffer.from('ü')))['code'], 'unsupported_media_type')
+    expect.is(
+      refusal(charsetProblem(`application/json; charset=${' '.repeat(4000)}a"b`, 'json', Buffer.from('ü')))['code'],
+      'unsupported_media_type'
+    )
     expect.is(refusal(checkTtl(`${'1'.repeat(200_000)}x`))['field'], 'ttl')
     const tookMs = process.cpuUsage(start).user / 1000
     expect.ok(tookMs < 1000 * slowness(), `it took ${tookMs} ms`)
@@ -61,7 +65,11 @@ suite('content types', ({ test }) => {
     ]
     for (const [charset, format, body, isTaken] of table) {
       const type = format === 'form' ? 'application/x-www-form-urlencoded' : 'application/json'
-      expect.is(charsetProblem(`${type}; charset=${charset}`, format, Buffer.from(body, 'latin1')) === undefined, isTaken, `${charset} ${body}`)
+      expect.is(
+        charsetProblem(`${type}; charset=${charset}`, format, Buffer.from(body, 'latin1')) === undefined,
+        isTaken,
+        `${charset} ${body}`
+      )
     }
   })
 
@@ -92,7 +100,11 @@ suite('fields', ({ test }) => {
     expect.instance(checkKey(Buffer.from('\u0000')), Buffer)
     expect.is(refusal(checkKey(undefined))['reason'], 'is absent')
     expect.is(refusal(checkKey(Buffer.alloc(0)))['reason'], 'is empty')
-    expect.equal(refusal(checkKey(Buffer.alloc(1025, 'k'))), { code: 'key_too_large', sizeBytes: 1025, sizeBytesMax: 1024 })
+    expect.equal(refusal(checkKey(Buffer.alloc(1025, 'k'))), {
+      code: 'key_too_large',
+      sizeBytes: 1025,
+      sizeBytesMax: 1024
+    })
     for (const bytes of [[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xc3], [0xf4, 0x90, 0x80, 0x80]]) {
       expect.instance(checkKey(Buffer.from(bytes)), Buffer)
     }
@@ -102,14 +114,33 @@ suite('fields', ({ test }) => {
     expect.instance(checkValue(Buffer.alloc(0)), Buffer)
     expect.instance(checkValue(Buffer.alloc(1024 * 1024, 0xff)), Buffer)
     expect.is(refusal(checkValue(undefined))['field'], 'value')
-    expect.equal(refusal(checkValue(Buffer.alloc(1024 * 1024 + 1))), { code: 'value_too_large', sizeBytes: 1048577, sizeBytesMax: 1048576 })
+    expect.equal(refusal(checkValue(Buffer.alloc(1024 * 1024 + 1))), {
+      code: 'value_too_large',
+      sizeBytes: 1048577,
+      sizeBytesMax: 1048576
+    })
   })
 
   test('a timeout is a whole number of milliseconds from 1 to 60000', () => {
     expect.is(checkTimeout(undefined, 4321), 4321)
     expect.is(checkTimeout(Buffer.from('1'), 5000), 1)
     expect.is(checkTimeout(Buffer.from('60000'), 5000), 60_000)
-    for (const text of ['', '0', '60001', '99999', '100000', '-1', '1.5', '1e3', ' 5', '0x10', '５', 'abc', '5000x', '1'.repeat(40)]) {
+    for (const text of [
+      '',
+      '0',
+      '60001',
+      '99999',
+      '100000',
+      '-1',
+      '1.5',
+      '1e3',
+      ' 5',
+      '0x10',
+      '５',
+      'abc',
+      '5000x',
+      '1'.repeat(40)
+    ]) {
       expect.is(refusal(checkTimeout(Buffer.from(text), 5000))['field'], 'timeout', text)
     }
   })
@@ -135,14 +166,29 @@ suite('JSON bodies', ({ test }) => {
 
   test('an invalid body is refused with the name of the field', () => {
     const table: Array<[string, string]> = [
-      ['', 'body'], ['{', 'body'], ['nope', 'body'], ['[]', 'body'], ['null', 'body'], ['"x"', 'body'], ['1', 'body'],
-      ['{"key":"a","value":"b"}x', 'body'], ['\ufeff{"key":"a","value":"b"}', 'body'],
-      ['{"value":"b"}', 'key'], ['{"key":"","value":"b"}', 'key'], ['{"key":1,"value":"b"}', 'key'],
-      ['{"key":null,"value":"b"}', 'key'], ['{"key":"\\ud800","value":"b"}', 'key'],
-      ['{"key":"a"}', 'value'], ['{"key":"a","value":1}', 'value'], ['{"key":"a","value":null}', 'value'],
-      ['{"key":"a","value":{}}', 'value'], ['{"key":"a","value":"\\udfff"}', 'value'],
-      ['{"key":"a","value":"b","Ttl":5}', 'Ttl'], ['{"key":"a","value":"b","__proto__":{}}', '__proto__'],
-      ['{"key":"a","value":"b","encoding":"hex"}', 'encoding'], ['{"key":"a","value":"b","encoding":null}', 'encoding']
+      ['', 'body'],
+      ['{', 'body'],
+      ['nope', 'body'],
+      ['[]', 'body'],
+      ['null', 'body'],
+      ['"x"', 'body'],
+      ['1', 'body'],
+      ['{"key":"a","value":"b"}x', 'body'],
+      ['\ufeff{"key":"a","value":"b"}', 'body'],
+      ['{"value":"b"}', 'key'],
+      ['{"key":"","value":"b"}', 'key'],
+      ['{"key":1,"value":"b"}', 'key'],
+      ['{"key":null,"value":"b"}', 'key'],
+      ['{"key":"\\ud800","value":"b"}', 'key'],
+      ['{"key":"a"}', 'value'],
+      ['{"key":"a","value":1}', 'value'],
+      ['{"key":"a","value":null}', 'value'],
+      ['{"key":"a","value":{}}', 'value'],
+      ['{"key":"a","value":"\\udfff"}', 'value'],
+      ['{"key":"a","value":"b","Ttl":5}', 'Ttl'],
+      ['{"key":"a","value":"b","__proto__":{}}', '__proto__'],
+      ['{"key":"a","value":"b","encoding":"hex"}', 'encoding'],
+      ['{"key":"a","value":"b","encoding":null}', 'encoding']
     ]
     for (const base64 of ['a', 'YQ', 'YR==', 'Y Q==', 'YQ==\\n', '-_-_', 'YQ=', '====', '\\u0100']) {
       table.push([`{"key":"a","value":"${base64}","encoding":"base64"}`, 'value'])
@@ -173,8 +219,16 @@ suite('JSON bodies', ({ test }) => {
   test('megabytes of brackets, fields, strings or escapes are refused or read within a moment', () => {
     const size = 6 * 1024 * 1024
     const fields = Array.from({ length: 400_000 }, (_, index) => `"f${index}":0`).join()
-    const bodies = ['['.repeat(size), '{"a":'.repeat(size / 5), `{${fields}}`, '"'.repeat(size), `"${'\\"'.repeat(size / 2)}`,
-      `{"key":"${'\\'.repeat(size)}`, ' '.repeat(size), `{"key":[${'1,'.repeat(size / 2)}1]}`]
+    const bodies = [
+      '['.repeat(size),
+      '{"a":'.repeat(size / 5),
+      `{${fields}}`,
+      '"'.repeat(size),
+      `"${'\\"'.repeat(size / 2)}`,
+      `{"key":"${'\\'.repeat(size)}`,
+      ' '.repeat(size),
+      `{"key":[${'1,'.repeat(size / 2)}1]}`
+    ]
     for (const body of bodies) {
       const bytes = Buffer.from(body)
       const start = process.cpuUsage()
@@ -188,9 +242,17 @@ suite('JSON bodies', ({ test }) => {
 suite('error statuses', ({ test }) => {
   test('every code has the documented status', () => {
     const expected: Record<KvErrorCode, number> = {
-      condition_failed: 412, operation_invalid: 409, keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429,
+      condition_failed: 412,
+      operation_invalid: 409,
+      keys_apart: 400,
+      batch_too_large: 413,
+      idempotency_key_reused: 422,
+      reader_too_slow: 429,
       bad_request: 400,
-      unauthorized: 401, forbidden: 403, token_unknown: 404, snapshot_gone: 410,
+      unauthorized: 401,
+      forbidden: 403,
+      token_unknown: 404,
+      snapshot_gone: 410,
       origin_refused: 403,
       host_unknown: 421,
       key_missing: 404,

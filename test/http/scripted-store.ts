@@ -13,7 +13,7 @@ export class ScriptedStore {
   })
 
   /** Waits for the next call, which must have this name, and takes it out of `calls`. */
-  async next<Name extends StoreCall['call']> (name: Name): Promise<CallOf<Name>> {
+  async next<Name extends StoreCall['call']>(name: Name): Promise<CallOf<Name>> {
     await until(`the store gets the call "${name}"`, () => this.calls.length > 0)
     const call = this.calls.shift()
     if (call?.call !== name) throw new Error(`the store got the call "${call?.call}" instead of "${name}"`)
@@ -21,7 +21,7 @@ export class ScriptedStore {
   }
 
   /** Waits for a watch, and gives it these events. */
-  async watch (...events: WatchEvent[]): Promise<CallOf<'watch'>> {
+  async watch(...events: WatchEvent[]): Promise<CallOf<'watch'>> {
     const call = await this.next('watch')
     for (const event of events) call.reader.event(event)
     return call

@@ -5,18 +5,24 @@ import { startRealNode } from './real-node.js'
 import { EventReader } from './server-events.js'
 
 interface Page {
-  readonly keys: ReadonlyArray<{ readonly key: string, readonly keyEncoding?: string }>
+  readonly keys: ReadonlyArray<{ readonly key: string; readonly keyEncoding?: string }>
   readonly cursor?: string
 }
 
-suite('the store\'s routes on a real node', ({ test, before, after }) => {
+suite("the store's routes on a real node", ({ test, before, after }) => {
   let node: RunningNode
-  before(async () => { node = await startRealNode('node1', '--partitions', '4') })
+  before(async () => {
+    node = await startRealNode('node1', '--partitions', '4')
+  })
   after(() => node.stop())
 
-  const ask = (method: string, path: string, body: string | null = null, headers = {}): Promise<Response> => fetch(`${node.http}/v1/${path}`, { method, body, headers })
-  const batch = (body: object): Promise<Response> => ask('POST', 'batch', JSON.stringify(body), { 'content-type': 'application/json' })
-  const nextChange = async (reader: EventReader): Promise<{ readonly id: string | undefined, readonly text: string }> => {
+  const ask = (method: string, path: string, body: string | null = null, headers = {}): Promise<Response> =>
+    fetch(`${node.http}/v1/${path}`, { method, body, headers })
+  const batch = (body: object): Promise<Response> =>
+    ask('POST', 'batch', JSON.stringify(body), { 'content-type': 'application/json' })
+  const nextChange = async (
+    reader: EventReader
+  ): Promise<{ readonly id: string | undefined; readonly text: string }> => {
     const event = (await reader.until('message')).at(-1)
     return { id: event?.id, text: JSON.stringify(event?.data) }
   }
@@ -34,23 +40,48 @@ suite('the store\'s routes on a real node', ({ test, before, after }) => {
 
   test('keys of any bytes are written anywhere by one batch, and come back in byte order, in pages and as a stream', async () => {
     const keys = Array.from({ length: 128 }, (_, index) => Buffer.from([0xff, index * 2]).toString('base64'))
-    expect.is((await batch({ atomic: false, operations: keys.map((key) => ({ op: 'set', key, keyEncoding: 'base64', value: '' })) })).status, 200)
+    expect.is(
+      (
+        await batch({
+          atomic: false,
+          operations: keys.map((key) => ({ op: 'set', key, keyEncoding: 'base64', value: '' }))
+        })
+      ).status,
+      200
+    )
     const paged: string[] = []
     for (let cursor: string | undefined = ''; cursor !== undefined;) {
-      const page = await (await ask('GET', `kv?prefix=%FF&limit=50&cursor=${cursor}`)).json() as Page
+      const page = (await (await ask('GET', `kv?prefix=%FF&limit=50&cursor=${cursor}`)).json()) as Page
       paged.push(...page.keys.map(({ key }) => key))
       cursor = page.cursor
     }
     expect.equal(paged, keys)
-    const lines = await (await ask('GET', 'kv?prefix=%FF&reverse=true', null, { accept: 'application/x-ndjson' })).text()
-    expect.equal(lines.trimEnd().split('\n').map((line) => (JSON.parse(line) as Page['keys'][number]).key), keys.toReversed())
+    const lines = await (
+      await ask('GET', 'kv?prefix=%FF&reverse=true', null, { accept: 'application/x-ndjson' })
+    ).text()
+    expect.equal(
+      lines
+        .trimEnd()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as Page['keys'][number]).key),
+      keys.toReversed()
+    )
     expect.is((await fetch(`${node.http}/get?key=%FF%00`)).status, 200)
   })
 
   test('what the node refuses has the status of the contract', async () => {
     await ask('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
     const table: Array<[Response, number, RegExp]> = [
-      [await batch({ operations: [{ op: 'get', key: 'a' }, { op: 'delete', key: 'b' }] }), 400, /"a" and "b".*\{tag\}.*database/],
+      [
+        await batch({
+          operations: [
+            { op: 'get', key: 'a' },
+            { op: 'delete', key: 'b' }
+          ]
+        }),
+        400,
+        /"a" and "b".*\{tag\}.*database/
+      ],
       [await batch({ operations: [{ op: 'add', key: 'text' }] }), 409, /not a signed 64-bit integer/],
       [await ask('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
       [await ask('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],
@@ -73,8 +104,12 @@ suite('the store\'s routes on a real node', ({ test, before, after }) => {
       for (const key of ['own/a', 'own/b']) await ask('PUT', `kv/${key}`, '')
       const { id = '' } = await nextChange(reader)
       await reader.close()
-      const { cursor = '' } = await (await ask('GET', 'kv?prefix=own/&limit=1')).json() as Page
-      const table = [[`kv?prefix=own/&cursor=${cursor}`, {}], [`watch?prefix=own/&since=${encodeURIComponent(id)}`, {}], ['watch?prefix=own/', { 'last-event-id': id }]] as const
+      const { cursor = '' } = (await (await ask('GET', 'kv?prefix=own/&limit=1')).json()) as Page
+      const table = [
+        [`kv?prefix=own/&cursor=${cursor}`, {}],
+        [`watch?prefix=own/&since=${encodeURIComponent(id)}`, {}],
+        ['watch?prefix=own/', { 'last-event-id': id }]
+      ] as const
       for (const [path, headers] of table) {
         const response = await fetch(`${other.http}/v1/${path}`, { headers })
         expect.is(response.status, 400, path)

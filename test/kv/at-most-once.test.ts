@@ -1,5 +1,12 @@
 import { Prng, toRevision } from '../../src/base/index.js'
-import { KvState, SESSION_LIMITS, decodeSession, encodeSession, type AppliedResult, type SessionLimits } from '../../src/kv/index.js'
+import {
+  KvState,
+  SESSION_LIMITS,
+  decodeSession,
+  encodeSession,
+  type AppliedResult,
+  type SessionLimits
+} from '../../src/kv/index.js'
 import type { Command, OriginCommands } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { TestPartition, bucketOf, del, from, peerId, set, stateOf } from './harness.js'
@@ -8,14 +15,19 @@ import { TestPartition, bucketOf, del, from, peerId, set, stateOf } from './harn
  * A group of commands from one gateway, which is a node that receives requests from clients. `generation` counts the starts of its process. Commands
  * with a sequence number below `floor` have expired.
  */
-interface Sent { readonly peer: number, readonly generation: number, readonly floor: number, readonly commands: Command[] }
+interface Sent {
+  readonly peer: number
+  readonly generation: number
+  readonly floor: number
+  readonly commands: Command[]
+}
 
 /**
  * Random log entries with the commands of four gateways. Groups of commands occur in any order, some of them late, and some two or three times. Each
  * group keeps its original floor, so the sequence number of a late command can be below the floor of a group that is earlier in the log.
  */
-function makeLog (random: Prng): OriginCommands[][] {
-  const sent: Array<{ readonly at: number, readonly group: Sent }> = []
+function makeLog(random: Prng): OriginCommands[][] {
+  const sent: Array<{ readonly at: number; readonly group: Sent }> = []
   for (let peer = 0; peer < 4; peer++) {
     let at = 0
     for (let generation = 1; generation <= 3; generation++) {
@@ -30,7 +42,8 @@ function makeLog (random: Prng): OriginCommands[][] {
         if (random.chance(1, 3)) floor = Math.max(floor, sequence - random.below(12))
         const group = { peer, generation, floor, commands: random.shuffle(commands) }
         at += 10
-        for (let copies = random.chance(1, 2) ? 1 : random.between(2, 3); copies > 0; copies--) sent.push({ at: at + random.below(random.chance(1, 4) ? 200 : 40), group })
+        for (let copies = random.chance(1, 2) ? 1 : random.between(2, 3); copies > 0; copies--)
+          sent.push({ at: at + random.below(random.chance(1, 4) ? 200 : 40), group })
       }
     }
   }
@@ -46,14 +59,19 @@ function makeLog (random: Prng): OriginCommands[][] {
 
 /** The rules of `src/kv/DESIGN.md`, "At most once", in the simplest form: nothing is forgotten except by these rules, and nothing is optimised. */
 class ReferenceModel {
-  readonly data = new Map<string, { value: string, revision: number }>()
-  readonly #sessions = new Map<string, { generation: number, floor: number, results: Map<number, AppliedResult> }>()
+  readonly data = new Map<string, { value: string; revision: number }>()
+  readonly #sessions = new Map<string, { generation: number; floor: number; results: Map<number, AppliedResult> }>()
   revision = 0
 
-  apply (origin: OriginCommands): AppliedResult[] {
-    const session = this.#sessions.get(origin.peer) ?? { generation: 0, floor: 0, results: new Map<number, AppliedResult>() }
+  apply(origin: OriginCommands): AppliedResult[] {
+    const session = this.#sessions.get(origin.peer) ?? {
+      generation: 0,
+      floor: 0,
+      results: new Map<number, AppliedResult>()
+    }
     this.#sessions.set(origin.peer, session)
-    if (origin.generation > session.generation) Object.assign(session, { generation: origin.generation, floor: origin.floor, results: new Map() })
+    if (origin.generation > session.generation)
+      Object.assign(session, { generation: origin.generation, floor: origin.floor, results: new Map() })
     if (origin.generation === session.generation) session.floor = Math.max(session.floor, origin.floor)
     return origin.commands.map(({ sequence, write }) => {
       if (origin.generation < session.generation || sequence < session.floor) return { kind: 'expired' }
@@ -76,19 +94,27 @@ class ReferenceModel {
     })
   }
 
-  get contents (): string {
-    return [...this.data].sort(([left], [right]) => left < right ? -1 : 1).map(([name, { value, revision }]) => `${name}=${value}@${revision}`).join(' ')
+  get contents(): string {
+    return [...this.data]
+      .sort(([left], [right]) => (left < right ? -1 : 1))
+      .map(([name, { value, revision }]) => `${name}=${value}@${revision}`)
+      .join(' ')
   }
 }
 
 /** The complete replicated state, as bytes. */
-const snapshot = (partition: TestPartition): string => [
-  partition.contents, partition.state.revision, partition.state.keyCount,
-  ...[...partition.state.sessions()].map((session) => `${session.peer} ${encodeSession(session).toString('hex')}`).sort()
-].join('\n')
+const snapshot = (partition: TestPartition): string =>
+  [
+    partition.contents,
+    partition.state.revision,
+    partition.state.keyCount,
+    ...[...partition.state.sessions()]
+      .map((session) => `${session.peer} ${encodeSession(session).toString('hex')}`)
+      .sort()
+  ].join('\n')
 
 /** Replaces the state by that of a new process, which has only the stored records. */
-function restart (partition: TestPartition, limits: SessionLimits): void {
+function restart(partition: TestPartition, limits: SessionLimits): void {
   const { revision, slice } = partition.state
   const sessions = [...partition.state.sessions()].map((session) => decodeSession(session.peer, encodeSession(session)))
   partition.state = new KvState({ revision, slice, sessions, bucketOf, limits })
@@ -106,7 +132,11 @@ suite('at most once', ({ test }) => {
       for (const entry of makeLog(new Prng(seed))) {
         const expected = entry.flatMap((origin) => model.apply(origin))
         const applied = partition.apply(...entry)
-        expect.equal(applied.results.map(({ result }) => result), expected, `seed ${seed}`)
+        expect.equal(
+          applied.results.map(({ result }) => result),
+          expected,
+          `seed ${seed}`
+        )
         expect.is(partition.contents, model.contents, `seed ${seed}`)
         expect.equal([applied.revision, applied.keyCount], [model.revision, model.data.size], `seed ${seed}`)
         repetitions += expected.length - applied.writes.length
@@ -125,7 +155,9 @@ suite('at most once', ({ test }) => {
         expect.is(writes.length, revision - before, `seed ${seed}`)
         let position = 0
         for (const { peer, generation, sequence, result } of results) {
-          const isEffect = (result.kind === 'set' || (result.kind === 'delete' && result.deleted)) && result.revision > before + position
+          const isEffect =
+            (result.kind === 'set' || (result.kind === 'delete' && result.deleted)) &&
+            result.revision > before + position
           if (!isEffect) continue
           position++
           const name = `${peer} ${generation} ${sequence}`
@@ -137,13 +169,19 @@ suite('at most once', ({ test }) => {
       const sessions = [...partition.state.sessions()]
       expect.ok(sessions.length <= SMALL.sessionsMax, `seed ${seed}`)
       expect.ok(sessions.filter(({ outcomes }) => outcomes.count > 0).length <= SMALL.activeSessionsMax, `seed ${seed}`)
-      expect.ok(sessions.every(({ outcomes }) => outcomes.count <= SMALL.resultsPerSessionMax), `seed ${seed}`)
+      expect.ok(
+        sessions.every(({ outcomes }) => outcomes.count <= SMALL.resultsPerSessionMax),
+        `seed ${seed}`
+      )
     }
   })
 })
 
 suite('replicas', ({ test }) => {
-  for (const [name, limits] of [['with ample limits', SESSION_LIMITS], ['with limits of a few', SMALL]] as const) {
+  for (const [name, limits] of [
+    ['with ample limits', SESSION_LIMITS],
+    ['with limits of a few', SMALL]
+  ] as const) {
     test(`are byte-equal, however they group entries and whenever they restart, ${name}`, () => {
       for (const seed of SEEDS) {
         const random = new Prng(`replicas ${seed}`)
@@ -177,7 +215,8 @@ suite('replicas', ({ test }) => {
           disk.set(peer, bytes)
         }
       }
-      for (const session of partition.state.sessions()) expect.is(disk.get(session.peer), encodeSession(session).toString('hex'), `seed ${seed}: ${session.peer}`)
+      for (const session of partition.state.sessions())
+        expect.is(disk.get(session.peer), encodeSession(session).toString('hex'), `seed ${seed}: ${session.peer}`)
     }
   })
 })

@@ -52,12 +52,15 @@ suite('overlay', ({ test }) => {
   test('accepts batches only in order', () => {
     const overlay = new ValueOverlay()
     putStored(overlay, key('a'), value('1'), 2)
-    expect.throws(() => { putStored(overlay, key('a'), value('1'), 1) }, /comes after/)
+    expect.throws(() => {
+      putStored(overlay, key('a'), value('1'), 1)
+    }, /comes after/)
   })
 
   test('keeps entries that are in no batch yet, and has one pending write for each key', () => {
     const overlay = new ValueOverlay()
-    const write = (text: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(3), key: key('a'), text: 'a', value: value(text) })
+    const write = (text: string): UnflushedWrite | undefined =>
+      overlay.put({ bucket: toBucket(3), key: key('a'), text: 'a', value: value(text) })
     const first = write('1')
     expect.is(write('2'), undefined, 'it replaced the first one')
     expect.equal([first?.bucket, first?.value?.value.toString()], [3, '2'])
@@ -84,7 +87,7 @@ suite('overlay', ({ test }) => {
     for (let seed = 0; seed < 200; seed++) {
       const random = new Prng(seed)
       const overlay = new ValueOverlay()
-      const model = new Map<string, { value: StoredValue | undefined, batch: number | undefined }>()
+      const model = new Map<string, { value: StoredValue | undefined; batch: number | undefined }>()
       let waiting: UnflushedWrite[] = []
       let newest = 1
       let released = 0
@@ -111,9 +114,14 @@ suite('overlay', ({ test }) => {
           if (unstored !== undefined) waiting.push(unstored)
           model.set(name, { value: written, batch: undefined })
         }
-        for (let at = 0; at < 8; at++) expect.equal(overlay.get(key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
+        for (let at = 0; at < 8; at++)
+          expect.equal(overlay.get(key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
         expect.is(overlay.count, model.size, `seed ${seed}`)
-        expect.is(overlay.sizeBytes, [...model].reduce((sum, [name, entry]) => sum + name.length + (entry.value?.value.length ?? 0), 0), `seed ${seed}`)
+        expect.is(
+          overlay.sizeBytes,
+          [...model].reduce((sum, [name, entry]) => sum + name.length + (entry.value?.value.length ?? 0), 0),
+          `seed ${seed}`
+        )
       }
     }
   })
@@ -129,7 +137,10 @@ suite('overlay', ({ test }) => {
       overlay.release(batch(round))
     }
     const cpuMs = process.cpuUsage(before).user / 1000
-    expect.ok(cpuMs < 1500 * slowness(), `${cpuMs} ms: a release that goes through all kept keys or batches needs 50,000 × 50,000 steps`)
+    expect.ok(
+      cpuMs < 1500 * slowness(),
+      `${cpuMs} ms: a release that goes through all kept keys or batches needs 50,000 × 50,000 steps`
+    )
     expect.equal([small.count, overlay.count], [0, 50_000])
   })
 })
@@ -138,13 +149,19 @@ suite('overlay, after a large batch has become durable', ({ test, beforeEach }) 
   const COUNT = 1000
   const LAST = String(COUNT - 1)
   let overlay: ValueOverlay
-  const write = (text: string, content: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(0), key: key(text), text, value: value(content) })
+  const write = (text: string, content: string): UnflushedWrite | undefined =>
+    overlay.put({ bucket: toBucket(0), key: key(text), text, value: value(content) })
   const read = (text: string): string | undefined => overlay.get(key(text))?.value?.value.toString()
-  const turns = (): void => { for (let turn = 0; turn < 10; turn++) overlay.releaseMore() }
+  const turns = (): void => {
+    for (let turn = 0; turn < 10; turn++) overlay.releaseMore()
+  }
   beforeEach(() => {
     overlay = new ValueOverlay(1024 * 1024)
     overlay.found(key(LAST), value('outdated'))
-    overlay.store(Array.from({ length: COUNT }, (_, number) => write(String(number), 'stored') as UnflushedWrite), batch(1))
+    overlay.store(
+      Array.from({ length: COUNT }, (_, number) => write(String(number), 'stored') as UnflushedWrite),
+      batch(1)
+    )
     overlay.release(batch(1))
   })
 
@@ -167,7 +184,11 @@ suite('overlay, after a large batch has become durable', ({ test, beforeEach }) 
   })
 
   test('takes several turns too if the batch has the writes of several partitions', () => {
-    for (const partition of ['a', 'b', 'c']) overlay.store(Array.from({ length: 300 }, (_, number) => write(partition + number, partition) as UnflushedWrite), batch(2))
+    for (const partition of ['a', 'b', 'c'])
+      overlay.store(
+        Array.from({ length: 300 }, (_, number) => write(partition + number, partition) as UnflushedWrite),
+        batch(2)
+      )
     overlay.release(batch(2))
     expect.ok(overlay.count > 600)
     turns()

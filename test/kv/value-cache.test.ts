@@ -76,7 +76,10 @@ suite('cache of values', ({ test }) => {
     const keys = Array.from({ length: 100_000 }, (_, i) => `key:${String(i).padStart(12, '0')}`)
     const stored = value('x'.repeat(100))
     for (const text of keys) cache.put(text, stored)
-    expect.ok(keys.filter((text) => cache.get(text) !== undefined).length > 95_000, 'a few are lost while the index grows')
+    expect.ok(
+      keys.filter((text) => cache.get(text) !== undefined).length > 95_000,
+      'a few are lost while the index grows'
+    )
   })
 
   test('returns revisions, expiries and bytes as they were, also after they have left it', () => {
@@ -90,7 +93,11 @@ suite('cache of values', ({ test }) => {
 
   test('tells keys apart whose hashes are equal', () => {
     const cache = new ValueCache(10_000)
-    for (const [first, second] of [['declinate', 'macallums'], ['costarring', 'liquid']] as const) { // both pairs collide in FNV-1a
+    for (const [first, second] of [
+      ['declinate', 'macallums'],
+      ['costarring', 'liquid']
+    ] as const) {
+      // both pairs collide in FNV-1a
       cache.put(first, value('1'))
       expect.is(cache.get(second), undefined)
     }

@@ -8,9 +8,13 @@ const NONE = { lost: 0, stale: 0, phantom: 0 }
 
 suite('the ledger of the lab', ({ test }) => {
   const rows = [
-    ['acknowledged', 'v', NONE], ['acknowledged', undefined, { ...NONE, lost: 1 }], ['acknowledged', 'other', { ...NONE, lost: 1 }],
-    ['refused', undefined, NONE], ['refused', 'v', { ...NONE, phantom: 1 }],
-    ['unknown', undefined, NONE], ['unknown', 'v', NONE]
+    ['acknowledged', 'v', NONE],
+    ['acknowledged', undefined, { ...NONE, lost: 1 }],
+    ['acknowledged', 'other', { ...NONE, lost: 1 }],
+    ['refused', undefined, NONE],
+    ['refused', 'v', { ...NONE, phantom: 1 }],
+    ['unknown', undefined, NONE],
+    ['unknown', 'v', NONE]
   ] as const
   for (const [outcome, found, violations] of rows) {
     test(`judges a write that was ${outcome} and is later found as ${found}`, () => {
@@ -22,7 +26,8 @@ suite('the ledger of the lab', ({ test }) => {
 
   test('counts every stale read, and keeps the first five as examples', () => {
     const ledger = new Ledger()
-    for (const found of ['v', undefined, 'old', ...Array.from({ length: 6 }, () => undefined)]) ledger.read({ key: 'k', value: 'v', node: 'a', outcome: 'acknowledged' }, 'b', found)
+    for (const found of ['v', undefined, 'old', ...Array.from({ length: 6 }, () => undefined)])
+      ledger.read({ key: 'k', value: 'v', node: 'a', outcome: 'acknowledged' }, 'b', found)
     const { reads, violations, examples } = ledger.counts()
     expect.equal([reads, violations, examples.length], [9, { ...NONE, stale: 8 }, 5])
     expect.is(examples[0], 'b answered that k is missing, after a had acknowledged its write')
@@ -34,14 +39,19 @@ class Stage {
   readonly cluster = new FakeCluster()
   readonly states: Record<string, LabNodeState> = { a: 'running', b: 'running', c: 'running' }
   longestMs = 0
-  readonly check = new Check({
-    ...this.clock,
-    client: this.cluster,
-    nodes: () => Object.entries(this.states).map(([name, state]) => ({ name, state })),
-    waited: (sinceMs) => { this.longestMs = Math.max(this.longestMs, this.clock.nowMs() - sinceMs) }
-  }, 'lab:')
+  readonly check = new Check(
+    {
+      ...this.clock,
+      client: this.cluster,
+      nodes: () => Object.entries(this.states).map(([name, state]) => ({ name, state })),
+      waited: (sinceMs) => {
+        this.longestMs = Math.max(this.longestMs, this.clock.nowMs() - sinceMs)
+      }
+    },
+    'lab:'
+  )
 
-  async finish (): Promise<ReturnType<Check['report']>> {
+  async finish(): Promise<ReturnType<Check['report']>> {
     this.check.finish()
     await this.clock.advance(FINISH_MS_MAX + 1000)
     expect.equal([this.check.report().state, this.clock.timers.size, this.cluster.isClosed], ['stopped', 0, true])
@@ -67,7 +77,10 @@ suite('the check of the lab', ({ test }) => {
     await stage.clock.advance(1000)
     expect.ok(stage.cluster.keys.delete('lab:{20}'))
     const { violations, examples } = await stage.finish()
-    expect.equal([violations, examples], [{ ...NONE, lost: 1 }, ['lab:{20} is missing, although c acknowledged its write']])
+    expect.equal(
+      [violations, examples],
+      [{ ...NONE, lost: 1 }, ['lab:{20} is missing, although c acknowledged its write']]
+    )
   })
 
   for (const state of ['cut', 'frozen'] as const) {
@@ -107,7 +120,7 @@ suite('the check of the lab', ({ test }) => {
   test('measures for how long one partition takes no writes, while the others do', async () => {
     const stage = new Stage()
     const { write } = stage.cluster
-    stage.cluster.write = (node, key, value) => /\{\d*0\}/.test(key) ? 'unknown' : write(node, key, value)
+    stage.cluster.write = (node, key, value) => (/\{\d*0\}/.test(key) ? 'unknown' : write(node, key, value))
     await stage.clock.advance(4000)
     stage.cluster.write = write
     await stage.clock.advance(1000)
@@ -121,7 +134,7 @@ suite('the check of the lab', ({ test }) => {
     stage.states['b'] = 'killed'
     await stage.clock.advance(1000)
     stage.states['b'] = 'running'
-    stage.cluster.write = (node, key, value) => node === 'b' ? 'unknown' : write(node, key, value)
+    stage.cluster.write = (node, key, value) => (node === 'b' ? 'unknown' : write(node, key, value))
     await stage.clock.advance(SETTLE_MS / 2)
     expect.equal([stage.longestMs, stage.check.report().unknown > 0], [0, true])
   })

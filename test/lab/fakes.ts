@@ -4,7 +4,7 @@ import type { WriteOutcome } from '../../src/lab/ledger.js'
 
 /** Time that passes only in `advance`. */
 export class FakeClock implements Clock {
-  readonly timers = new Set<{ readonly atMs: number, readonly body: () => void }>()
+  readonly timers = new Set<{ readonly atMs: number; readonly body: () => void }>()
   #nowMs = 1000
 
   readonly nowMs = (): number => this.#nowMs
@@ -12,11 +12,15 @@ export class FakeClock implements Clock {
   readonly after = (delayMs: number, body: () => void): Timer => {
     const timer = { atMs: this.#nowMs + delayMs, body }
     this.timers.add(timer)
-    return { cancel: () => { this.timers.delete(timer) } }
+    return {
+      cancel: () => {
+        this.timers.delete(timer)
+      }
+    }
   }
 
   /** Runs the timers in order, and after each the promises that it has resolved. */
-  async advance (ms: number): Promise<void> {
+  async advance(ms: number): Promise<void> {
     const endMs = this.#nowMs + ms
     for (;;) {
       await new Promise(setImmediate)
@@ -42,29 +46,32 @@ export class FakeCluster implements ClusterClient {
 
   read = (_node: string, key: string): Found => ({ value: this.keys.get(key) })
 
-  set (node: string, { key, value }: { readonly key: string, readonly value: string }): Promise<WriteOutcome> {
+  set(node: string, { key, value }: { readonly key: string; readonly value: string }): Promise<WriteOutcome> {
     this.writers.add(node)
     return Promise.resolve(this.write(node, key, value))
   }
 
-  get (node: string, key: string): Promise<Found> {
+  get(node: string, key: string): Promise<Found> {
     return Promise.resolve(this.read(node, key))
   }
 
-  getMany (node: string, keys: readonly string[]): Promise<readonly Found[]> {
+  getMany(node: string, keys: readonly string[]): Promise<readonly Found[]> {
     return Promise.resolve(keys.map((key) => this.read(node, key)))
   }
 
-  deleteMany (_node: string, keys: readonly string[]): Promise<void> {
+  deleteMany(_node: string, keys: readonly string[]): Promise<void> {
     for (const key of keys) this.keys.delete(key)
     return Promise.resolve()
   }
 
-  deletePrefix (node: string, prefix: string): Promise<void> {
-    return this.deleteMany(node, [...this.keys.keys()].filter((key) => key.startsWith(prefix)))
+  deletePrefix(node: string, prefix: string): Promise<void> {
+    return this.deleteMany(
+      node,
+      [...this.keys.keys()].filter((key) => key.startsWith(prefix))
+    )
   }
 
-  close (): void {
+  close(): void {
     this.isClosed = true
   }
 }

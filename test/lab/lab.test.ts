@@ -20,76 +20,111 @@ class Stage {
   #lastId = 0
   code: number | undefined
 
-  constructor (...names: string[]) {
+  constructor(...names: string[]) {
     const send = (name: string, message: ToNode): void => {
       if (message.lab === 'answer') this.#answer = structuredClone(message.answer)
       else if (message.lab === 'cut') this.#done.push(`${name} ${message.isCut ? 'cut' : 'reconnected'}`)
     }
-    this.supervisor = new Supervisor(names.map((name) => ({ name, dataDirectory: name, ip: '127.0.0.1', args: [] })), {
-      ...this.clock,
-      spawn: ({ name, args }, events) => {
-        this.#children.set(name, events)
-        this.#done.push([name, 'started', ...args].join(' '))
-        return { kill: (signal) => { this.#done.push(`${name} ${signal}`) }, freeze: (isFrozen) => { this.#done.push(`${name} ${isFrozen ? 'frozen' : 'thawed'}`) }, send: (message) => { send(name, message) } }
-      },
-      openLog: () => ({ append: () => {}, close: () => {} }),
-      say: () => {},
-      warn: (line) => { this.warned.push(line) }
-    })
+    this.supervisor = new Supervisor(
+      names.map((name) => ({ name, dataDirectory: name, ip: '127.0.0.1', args: [] })),
+      {
+        ...this.clock,
+        spawn: ({ name, args }, events) => {
+          this.#children.set(name, events)
+          this.#done.push([name, 'started', ...args].join(' '))
+          return {
+            kill: (signal) => {
+              this.#done.push(`${name} ${signal}`)
+            },
+            freeze: (isFrozen) => {
+              this.#done.push(`${name} ${isFrozen ? 'frozen' : 'thawed'}`)
+            },
+            send: (message) => {
+              send(name, message)
+            }
+          }
+        },
+        openLog: () => ({ append: () => {}, close: () => {} }),
+        say: () => {},
+        warn: (line) => {
+          this.warned.push(line)
+        }
+      }
+    )
     const layout = { names, partitions: 1, groups: [names], replicas: 3 }
-    this.lab = new Lab({ ...this.clock, layout, processes: this.supervisor, canFreeze: true, newClient: () => this.cluster, say: () => {} })
-    void this.supervisor.start().then((code) => { this.code = code })
+    this.lab = new Lab({
+      ...this.clock,
+      layout,
+      processes: this.supervisor,
+      canFreeze: true,
+      newClient: () => this.cluster,
+      say: () => {}
+    })
+    void this.supervisor.start().then((code) => {
+      this.code = code
+    })
     for (const name of names) this.ready(name)
     this.#done = []
   }
 
   /** What was done to the processes since the last call. */
-  done (): string[] {
+  done(): string[] {
     return this.#done.splice(0)
   }
 
-  ready (name: string): void {
+  ready(name: string): void {
     this.#children.get(name)?.onOutput(`ready ${name} http://127.0.0.1:4711`)
   }
 
-  exit (name: string): void {
+  exit(name: string): void {
     this.#children.get(name)?.onExit('SIGKILL')
     this.lab.exited(name)
   }
 
   /** Through the node `a`. */
-  call (call: LabCall): LabAnswer {
+  call(call: LabCall): LabAnswer {
     this.lab.receive('a', { lab: 'call', id: ++this.#lastId, call })
     return this.#answer as LabAnswer
   }
 
-  deliver (): void {
+  deliver(): void {
     this.lab.receive('a', { lab: 'delivered', id: this.#lastId })
   }
 
-  fault (kind: FaultKind, node: string, forMs?: number): LabAnswer {
+  fault(kind: FaultKind, node: string, forMs?: number): LabAnswer {
     return this.call({ do: 'fault', kind, node, forMs })
   }
 
-  report (): LabReport {
+  report(): LabReport {
     return (this.call({ do: 'report' }) as { report: LabReport }).report
   }
 
-  states (): string {
-    return this.report().nodes.map(({ state }) => state).join(' ')
+  states(): string {
+    return this.report()
+      .nodes.map(({ state }) => state)
+      .join(' ')
   }
 }
 
-const reasonOf = (answer: LabAnswer): string => answer.kind === 'failed' && 'reason' in answer.detail ? answer.detail.reason : 'accepted'
+const reasonOf = (answer: LabAnswer): string =>
+  answer.kind === 'failed' && 'reason' in answer.detail ? answer.detail.reason : 'accepted'
 
 suite('the lab', ({ test }) => {
   test('causes each fault, reports no accident, and heals all', () => {
     const stage = new Stage('a', 'b', 'c', 'd')
-    for (const [kind, node] of [['kill', 'b'], ['freeze', 'c'], ['cut', 'd']] as const) stage.fault(kind, node)
+    for (const [kind, node] of [
+      ['kill', 'b'],
+      ['freeze', 'c'],
+      ['cut', 'd']
+    ] as const)
+      stage.fault(kind, node)
     stage.exit('b')
     expect.equal([stage.done(), stage.states()], [['b SIGKILL', 'c frozen', 'd cut'], 'running killed frozen cut'])
     stage.call({ do: 'repair', node: undefined })
-    expect.equal([stage.done(), stage.states()], [['b started --port=4711', 'c thawed', 'd reconnected'], 'running starting running running'])
+    expect.equal(
+      [stage.done(), stage.states()],
+      [['b started --port=4711', 'c thawed', 'd reconnected'], 'running starting running running']
+    )
     expect.equal(stage.warned, [])
     stage.exit('b')
     expect.match(stage.warned.join(), 'b was killed')
@@ -158,7 +193,10 @@ suite('the lab', ({ test }) => {
     stage.fault('cut', 'c')
     stage.done()
     stage.lab.stop()
-    expect.equal([stage.done(), stage.fault('kill', 'b')], [['b thawed', 'c reconnected'], { kind: 'failed', detail: { code: 'stopping' } }])
+    expect.equal(
+      [stage.done(), stage.fault('kill', 'b')],
+      [['b thawed', 'c reconnected'], { kind: 'failed', detail: { code: 'stopping' } }]
+    )
     const alone = new Stage('a')
     alone.fault('kill', 'a')
     alone.deliver()
@@ -186,7 +224,10 @@ suite('the lab', ({ test }) => {
     }
     expect.equal([stage.report().faults.length, stage.report().faults[0]?.node], [FAULTS_MAX, 'c'])
     stage.call({ do: 'clear' })
-    expect.equal(stage.report().faults.map(({ node }) => node), ['c'])
+    expect.equal(
+      stage.report().faults.map(({ node }) => node),
+      ['c']
+    )
   })
 
   test('counts a pause for the fault that caused it, and stops a check that is not watched', async () => {
@@ -203,22 +244,39 @@ suite('the lab', ({ test }) => {
     await stage.clock.advance(2000)
     stage.cluster.write = write
     await stage.clock.advance(UNWATCHED_MS_MAX - 3000)
-    const { faults: [earlier, first, second], check } = stage.report()
-    expect.equal([earlier?.pauseMs, first?.pauseMs, Math.abs((second?.pauseMs ?? 0) - 2000) <= 100, check?.state], [null, 0, true, 'running'])
+    const {
+      faults: [earlier, first, second],
+      check
+    } = stage.report()
+    expect.equal(
+      [earlier?.pauseMs, first?.pauseMs, Math.abs((second?.pauseMs ?? 0) - 2000) <= 100, check?.state],
+      [null, 0, true, 'running']
+    )
     await stage.clock.advance(UNWATCHED_MS_MAX + 2000)
     expect.equal([stage.report().check?.state, stage.cluster.keys.size], ['stopped', 0])
   })
 })
 
 suite('the routes of the lab', ({ test }) => {
-  function relayTo (sent: unknown[], ...received: unknown[]): LabRelay {
-    return new LabRelay({ send: (message) => { sent.push(message) }, onMessage: (listener) => { setImmediate(() => { received.forEach(listener) }) } })
+  function relayTo(sent: unknown[], ...received: unknown[]): LabRelay {
+    return new LabRelay({
+      send: (message) => {
+        sent.push(message)
+      },
+      onMessage: (listener) => {
+        setImmediate(() => {
+          received.forEach(listener)
+        })
+      }
+    })
   }
 
   test('cause nothing without an ipc channel, or with that of another process manager', async () => {
     const sent: unknown[] = []
     const foreign = relayTo(sent, 'shutdown', null, { type: 'process:msg' }, { lab: 'cut', isCut: true })
-    foreign.onCut = (isCut) => { sent.push(isCut) }
+    foreign.onCut = (isCut) => {
+      sent.push(isCut)
+    }
     for (const lab of [undefined, foreign]) {
       await withFixture({ lab }, async ({ url }) => {
         const status = await fetch(`${url}/v1/lab`)
@@ -233,7 +291,13 @@ suite('the routes of the lab', ({ test }) => {
   test('refuse wrong parameters before they relay anything', async () => {
     const sent: unknown[] = []
     await withFixture({ lab: relayTo(sent, { lab: 'hello' }) }, async ({ url }) => {
-      for (const [query, field] of [['node=a', 'kind'], ['kind=burn&node=a', 'kind'], ['kind=cut', 'node'], ['kind=cut&node=a&seconds=0', 'seconds'], ['kind=cut&node=a&seconds=3601', 'seconds']]) {
+      for (const [query, field] of [
+        ['node=a', 'kind'],
+        ['kind=burn&node=a', 'kind'],
+        ['kind=cut', 'node'],
+        ['kind=cut&node=a&seconds=0', 'seconds'],
+        ['kind=cut&node=a&seconds=3601', 'seconds']
+      ]) {
         const refused = await fetch(`${url}/v1/lab/faults?${query}`, { method: 'POST' })
         expect.match(`${refused.status} ${await refused.text()}`, new RegExp(`^400 .*${field}`))
       }

@@ -10,13 +10,28 @@ import type { Node } from './world.js'
 
 suite('membership: defects of other implementations', ({ test }) => {
   test('[M11] given a stored generation that cannot be read, when the node starts, then it stops with advice instead of starting again at generation zero', () => {
-    const value = encodeNodeRecord({ name: toNodeName('node1'), peer: peerOf(1), generation: toGeneration(41), clusterId: undefined, memberId: undefined, configuration: '', promiseMs: 0, lineage: noLineage, unrecognisedSince: undefined, isNewcomer: false })
+    const value = encodeNodeRecord({
+      name: toNodeName('node1'),
+      peer: peerOf(1),
+      generation: toGeneration(41),
+      clusterId: undefined,
+      memberId: undefined,
+      configuration: '',
+      promiseMs: 0,
+      lineage: noLineage,
+      unrecognisedSince: undefined,
+      isNewcomer: false
+    })
     expect.is(loadBoot([{ key: nodeKey(), value }]).generation, 42)
     for (let place = 0; place < value.length; place++) {
       const damaged = Buffer.from(value)
       damaged[place] = (damaged[place] as number) ^ 0x10
-      expect.throws(() => loadBoot([{ key: nodeKey(), value: damaged }]), (error: unknown) =>
-        error instanceof DiskError && error.code === 'corrupt' && /joins as a new one/.test(error.message), `byte ${place}`)
+      expect.throws(
+        () => loadBoot([{ key: nodeKey(), value: damaged }]),
+        (error: unknown) =>
+          error instanceof DiskError && error.code === 'corrupt' && /joins as a new one/.test(error.message),
+        `byte ${place}`
+      )
     }
   })
 
@@ -24,7 +39,8 @@ suite('membership: defects of other implementations', ({ test }) => {
     const world = new World({ seed: 'mass restart' })
     const nodes = world.cluster(6)
     const b = nodes[5]!
-    for (const node of nodes) world.forgeGossip(node, node === nodes[0] ? nodes[1]! : nodes[0]!, record(6, 'suspect@1.99'))
+    for (const node of nodes)
+      world.forgeGossip(node, node === nodes[0] ? nodes[1]! : nodes[0]!, record(6, 'suspect@1.99'))
     world.runFor(2000)
     expect.is(nodes[0]!.stateOf(b), 'alive@1.100')
     world.crash(b)
@@ -65,16 +81,34 @@ suite('membership: defects of other implementations', ({ test }) => {
     const world = new World({ seed: 'unsendable' })
     const nodes = world.cluster(5)
     world.isLost = (_from, to) => to === nodes[4]
-    const tookMs = world.runUntil(() => nodes.slice(0, 4).every((node) => node.stateOf(nodes[4]!).startsWith('dead')), 60_000)
+    const tookMs = world.runUntil(
+      () => nodes.slice(0, 4).every((node) => node.stateOf(nodes[4]!).startsWith('dead')),
+      60_000
+    )
     expect.ok(tookMs < 20_000, `took ${tookMs} ms`)
   })
 
   test('[defect memberlist #357] given hostile frames, when they are decoded, then they are refused before any object is built from them', () => {
     const frames = ['0aff', '0a06320408011201', '0a082a060a04aaaaaaaa', `0a04${'ff'.repeat(4)}`]
-    for (const frame of frames) expect.throws(() => decodeMembershipFrame(Buffer.from(frame, 'hex')), (error: unknown) => error instanceof DecodeError, frame)
+    for (const frame of frames)
+      expect.throws(
+        () => decodeMembershipFrame(Buffer.from(frame, 'hex')),
+        (error: unknown) => error instanceof DecodeError,
+        frame
+      )
     const solo = new Solo(1)
-    solo.core.step(peerOf(2), { kind: 'digest', reply: true, listed: Array.from({ length: 5000 }, () => record(2, 'alive@1.0')), remembered: [] }, 0)
-    for (const { message } of solo.core.takeEffects().sends) if (message.kind === 'digest') expect.ok(message.listed.length <= 1024)
+    solo.core.step(
+      peerOf(2),
+      {
+        kind: 'digest',
+        reply: true,
+        listed: Array.from({ length: 5000 }, () => record(2, 'alive@1.0')),
+        remembered: []
+      },
+      0
+    )
+    for (const { message } of solo.core.takeEffects().sends)
+      if (message.kind === 'digest') expect.ok(message.listed.length <= 1024)
   })
 
   test('[defect serf #333] given a node that restarted while another member was dead, when that member returns at its old address, then the node finds it by itself', () => {
@@ -145,7 +179,8 @@ suite('membership: defects of other implementations', ({ test }) => {
             solo.sync(number, record(2, 'alive@1.0'))
           }
         }
-        if (solo.run(solo.nowMs + 100).some(({ events }) => events.some(({ kind }) => kind === 'died'))) return solo.nowMs
+        if (solo.run(solo.nowMs + 100).some(({ events }) => events.some(({ kind }) => kind === 'died')))
+          return solo.nowMs
       }
       return Infinity
     }
@@ -158,7 +193,10 @@ suite('membership: defects of other implementations', ({ test }) => {
     for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
     solo.run(3000)
     solo.sync(3, record(2, 'dead@1.0'))
-    const told = solo.run(5000).flatMap(({ sends }) => sends.flatMap(({ message }) => updatesOf(message))).filter(({ peer }) => peer === peerOf(2))
+    const told = solo
+      .run(5000)
+      .flatMap(({ sends }) => sends.flatMap(({ message }) => updatesOf(message)))
+      .filter(({ peer }) => peer === peerOf(2))
     expect.ok(told.length > 0 && told.every(({ health }) => health === 'suspect'))
   })
 })

@@ -16,7 +16,11 @@ suite('membership: dissemination', ({ test }) => {
     while (news.size > 0) {
       const updates = news.take(32, limit)
       expect.ok(updates.length <= 32)
-      expect.is(new Set(updates.map(({ peer }) => peer)).size, updates.length, 'each subject is at most once in a message')
+      expect.is(
+        new Set(updates.map(({ peer }) => peer)).size,
+        updates.length,
+        'each subject is at most once in a message'
+      )
       for (const { peer } of updates) sent.set(peer, (sent.get(peer) ?? 0) + 1)
       const counts = Array.from({ length: 500 }, (_, position) => sent.get(peerOf(position + 1)) ?? 0)
       expect.ok(Math.max(...counts) - Math.min(...counts) <= 1, 'no update is two transmissions ahead')
@@ -33,14 +37,21 @@ suite('membership: dissemination', ({ test }) => {
     news.add(record(200, 'alive@1.0'))
     expect.is(news.size, 101)
     expect.equal(news.take(2, 12), [record(200, 'alive@1.0'), record(7, 'alive@1.1')])
-    expect.equal(news.take(200, 12).filter(({ peer }) => peer === peerOf(7)), [record(7, 'alive@1.1')], 'the older one was replaced')
+    expect.equal(
+      news.take(200, 12).filter(({ peer }) => peer === peerOf(7)),
+      [record(7, 'alive@1.1')],
+      'the older one was replaced'
+    )
   })
 
   test('among updates that were sent equally often, the newest goes first', () => {
     const news = new Dissemination()
     for (const number of [1, 2, 3]) news.add(record(number, 'alive@1.0'))
     for (let sending = 0; sending < 4; sending++) {
-      expect.equal(news.take(3, 4).map(({ peer }) => peer), [3, 2, 1].map(peerOf))
+      expect.equal(
+        news.take(3, 4).map(({ peer }) => peer),
+        [3, 2, 1].map(peerOf)
+      )
     }
     expect.is(news.size, 0)
   })
@@ -78,7 +89,11 @@ suite('membership: dissemination', ({ test }) => {
     solo.hear(3, record(2, 'alive@1.3'), record(2, 'alive@1.2'), record(2, 'dead@1.2'))
     solo.sync(3, record(2, 'alive@1.3'), record(1, 'alive@1.0'))
     const sends = solo.run(15_000).flatMap((effects) => effects.sends)
-    expect.ok(sends.every(({ message }) => message.kind === 'sync' || message.kind === 'digest' || updatesOf(message).length === 0))
+    expect.ok(
+      sends.every(
+        ({ message }) => message.kind === 'sync' || message.kind === 'digest' || updatesOf(message).length === 0
+      )
+    )
   })
 
   test('a node without peers keeps its updates until there is one', () => {
@@ -87,7 +102,11 @@ suite('membership: dissemination', ({ test }) => {
     expect.ok(solo.run(10_000).length < 30)
     solo.hear(2, record(2, 'alive@1.0'))
     const sends = solo.run(10_300).flatMap((effects) => effects.sends)
-    expect.ok(sends.some(({ to, message }) => to === peerOf(2) && updatesOf(message).some(({ incarnation }) => incarnation === 1)))
+    expect.ok(
+      sends.some(
+        ({ to, message }) => to === peerOf(2) && updatesOf(message).some(({ incarnation }) => incarnation === 1)
+      )
+    )
   })
 
   test('[defect consul #18078] without updates there is no gossip, not even between two members', () => {
@@ -97,6 +116,10 @@ suite('membership: dissemination', ({ test }) => {
     const sends = solo.run(120_000).flatMap((effects) => effects.sends)
     expect.ok(sends.every(({ message }) => message.kind === 'ping' || message.kind === 'digest'))
     expect.ok(sends.length < 70)
-    expect.ok(sends.every(({ message }) => message.kind === 'sync' || message.kind === 'digest' || updatesOf(message).length === 0))
+    expect.ok(
+      sends.every(
+        ({ message }) => message.kind === 'sync' || message.kind === 'digest' || updatesOf(message).length === 0
+      )
+    )
   })
 })

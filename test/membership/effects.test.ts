@@ -30,13 +30,22 @@ suite('membership: effects', ({ test }) => {
       ['left@1.0', 'left@2.0', '']
     ] as const
     for (const [before, now, told] of table) {
-      expect.is(eventsOfChange(before === undefined ? undefined : record(2, before), record(2, now)).join(' '), told, `${before} to ${now}`)
+      expect.is(
+        eventsOfChange(before === undefined ? undefined : record(2, before), record(2, now)).join(' '),
+        told,
+        `${before} to ${now}`
+      )
     }
   })
 
   test('new addresses, a new name and a new HTTP address are each a change', () => {
     const before = record(2, 'alive@1.0')
-    for (const change of [{ multiaddrs: [] }, { multiaddrs: [addressOf(3)] }, { http: '' }, { name: record(3, 'alive@1.0').name }]) {
+    for (const change of [
+      { multiaddrs: [] },
+      { multiaddrs: [addressOf(3)] },
+      { http: '' },
+      { name: record(3, 'alive@1.0').name }
+    ]) {
       expect.equal(eventsOfChange(before, record(2, 'alive@1.1', change)), ['changed'])
     }
   })
@@ -55,7 +64,15 @@ suite('membership: effects', ({ test }) => {
     expect.equal(taken.remember, [record(2, 'dead@1.0'), record(4, 'alive@1.0')], 'a suspicion is not stored')
     expect.equal(taken.forget, [peerOf(3)])
     expect.is(taken.conflict?.kind, 'later-generation')
-    expect.equal(effects.take(), { sends: [], events: [], peerReports: [], remember: [], forget: [], reachedIndirectly: [], conflict: undefined })
+    expect.equal(effects.take(), {
+      sends: [],
+      events: [],
+      peerReports: [],
+      remember: [],
+      forget: [],
+      reachedIndirectly: [],
+      conflict: undefined
+    })
   })
 
   test('a suspicion and its refutation write only the new incarnation to the disk', () => {

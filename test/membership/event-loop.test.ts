@@ -13,7 +13,9 @@ import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
 class Live {
   readonly core: Membership
   readonly events: MembershipEvent[] = []
-  readonly scheduler = createScheduler(() => { this.#turn() })
+  readonly scheduler = createScheduler(() => {
+    this.#turn()
+  })
   pings = 0
   /**
    * The highest local health score so far (Lifeguard: 0 is healthy, higher is worse). A test could miss the peak in the current score, since the
@@ -24,26 +26,43 @@ class Live {
   onPing: () => void = () => {}
   #inputs: Array<() => void> = []
 
-  constructor () {
-    const options = { ...defaultMembershipOptions, probeIntervalMs: 100, probeTimeoutMs: 40, networkDelayMsMax: 5, gossipIntervalMs: 50 }
-    const self = { peer: peerOf(1), name: toNodeName('node1'), generation: toGeneration(1), multiaddrs: [addressOf(1)], http: '' }
+  constructor() {
+    const options = {
+      ...defaultMembershipOptions,
+      probeIntervalMs: 100,
+      probeTimeoutMs: 40,
+      networkDelayMsMax: 5,
+      gossipIntervalMs: 50
+    }
+    const self = {
+      peer: peerOf(1),
+      name: toNodeName('node1'),
+      generation: toGeneration(1),
+      multiaddrs: [addressOf(1)],
+      http: ''
+    }
     this.core = new Membership(self, options, new Prng('live'), nowMs(), signaturesOf(1))
-    this.input(() => { this.core.step(peerOf(2), probe('ack', 0, [record(2, 'alive@1.0'), record(3, 'alive@1.0')]), nowMs()) })
+    this.input(() => {
+      this.core.step(peerOf(2), probe('ack', 0, [record(2, 'alive@1.0'), record(3, 'alive@1.0')]), nowMs())
+    })
   }
 
-  input (input: () => void): void {
+  input(input: () => void): void {
     this.#inputs.push(input)
     this.scheduler.requestTurn()
   }
 
   /** Waits in real time until the condition holds, for at most a minute. */
-  async until (condition: () => boolean): Promise<void> {
+  async until(condition: () => boolean): Promise<void> {
     const endMs = nowMs() + 60_000
-    while (!condition() && nowMs() < endMs) await new Promise((resolve) => { setTimeout(resolve, 5) })
+    while (!condition() && nowMs() < endMs)
+      await new Promise((resolve) => {
+        setTimeout(resolve, 5)
+      })
     expect.ok(condition(), 'the condition held in time')
   }
 
-  #turn (): void {
+  #turn(): void {
     const inputs = this.#inputs
     this.#inputs = []
     for (const input of inputs) input()
@@ -56,30 +75,41 @@ class Live {
       if (message.kind !== 'ping') continue
       this.pings++
       this.onPing()
-      this.input(() => { this.core.step(to, probe('ack', message.sequence, []), nowMs()) })
+      this.input(() => {
+        this.core.step(to, probe('ack', message.sequence, []), nowMs())
+      })
     }
     this.scheduler.wakeAt(Math.ceil(this.core.nextDeadlineMs / 10) * 10)
   }
 }
 
-function block (forMs: number): void {
+function block(forMs: number): void {
   const endMs = nowMs() + forMs
-  while (nowMs() < endMs) { /* the event loop is busy */ }
+  while (nowMs() < endMs) {
+    /* the event loop is busy */
+  }
 }
 
 /** Two nodes of a cluster with one partition. */
-async function two (seed: string): Promise<World> {
+async function two(seed: string): Promise<World> {
   const world = new World({ seed })
   const origin: NodeOrigin = {
     kind: 'named',
-    peers: ['a', 'b'].map((name, i) => ({ name: toNodeName(name), multiaddr: `/ip4/10.0.0.${i + 1}/tcp/9080` as Multiaddr })),
+    peers: ['a', 'b'].map((name, i) => ({
+      name: toNodeName(name),
+      multiaddr: `/ip4/10.0.0.${i + 1}/tcp/9080` as Multiaddr
+    })),
     partitions: 1,
     groups: [{ master: toNodeName('a'), slaves: [toNodeName('b')] }],
-    replicas: 3, configuration: 'two'
+    replicas: 3,
+    configuration: 'two'
   }
   for (const name of ['a', 'b']) world.add(name, origin)
   for (const name of ['a', 'b']) world.start(name)
-  const isWhole = (): boolean => ['a', 'b'].every((name) => (world.node(name).driver?.members() ?? []).filter(({ health }) => health === 'alive').length === 2)
+  const isWhole = (): boolean =>
+    ['a', 'b'].every(
+      (name) => (world.node(name).driver?.members() ?? []).filter(({ health }) => health === 'alive').length === 2
+    )
   expect.ok(await world.until(isWhole, 20_000))
   await world.run(5000)
   return world
@@ -89,7 +119,10 @@ async function two (seed: string): Promise<World> {
  * Lets node `a` ping node `b`. The ack arrives about 40 ms after the probe's interval has ended. If `pausesFrom` is given, `a` pauses that many
  * ms after the ping, and resumes once the ack has arrived. Returns the health of `b` according to `a`, and the local health score of `a`.
  */
-async function answeredLate (seed: string, pausesFrom: number | undefined): Promise<{ health: string | undefined, localHealth: number | undefined }> {
+async function answeredLate(
+  seed: string,
+  pausesFrom: number | undefined
+): Promise<{ health: string | undefined; localHealth: number | undefined }> {
   const world = await two(seed)
   const [a, b] = [world.node('a'), world.node('b')]
   let sentUs = Infinity
@@ -110,7 +143,7 @@ async function answeredLate (seed: string, pausesFrom: number | undefined): Prom
 }
 
 suite('membership: the event loop', ({ test }) => {
-  test('given probes in flight, when the event loop is blocked beyond the stall limit, then the node\'s local health gets worse and it suspects no member', async () => {
+  test("given probes in flight, when the event loop is blocked beyond the stall limit, then the node's local health gets worse and it suspects no member", async () => {
     const live = new Live()
     try {
       await live.until(() => live.pings >= 3)
@@ -125,7 +158,10 @@ suite('membership: the event loop', ({ test }) => {
       await live.until(() => live.localHealthMax > 0)
       const { pings } = live
       await live.until(() => live.core.localHealth === 0 && live.pings > pings)
-      expect.equal(live.events.map(({ kind }) => kind), ['joined', 'joined'])
+      expect.equal(
+        live.events.map(({ kind }) => kind),
+        ['joined', 'joined']
+      )
     } finally {
       live.scheduler.stop()
     }
@@ -143,9 +179,13 @@ suite('membership: the event loop', ({ test }) => {
     expect.is(a.driver?.members()[0]?.localHealth, 0)
   })
 
-  test('an ack that is already waiting when the turn for the probe\'s deadline runs is delivered before the deadline is handled', async () => {
+  test("an ack that is already waiting when the turn for the probe's deadline runs is delivered before the deadline is handled", async () => {
     expect.equal(await answeredLate('late turn', 980), { health: 'alive', localHealth: 0 })
     const judged = await answeredLate('late turn', undefined)
-    expect.equal(judged, { health: 'suspect', localHealth: 1 }, 'without the pause the turn at the deadline runs before the ack arrives')
+    expect.equal(
+      judged,
+      { health: 'suspect', localHealth: 1 },
+      'without the pause the turn at the deadline runs before the ack arrives'
+    )
   })
 })

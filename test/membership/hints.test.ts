@@ -13,11 +13,16 @@ suite('membership: hints and stalls', ({ test }) => {
       for (const b of nodes) if (a !== b) world.close(a, b)
     }
     let pings = 0
-    world.onSend = (_from, _to, message) => { if (message.kind === 'ping') pings++ }
+    world.onSend = (_from, _to, message) => {
+      if (message.kind === 'ping') pings++
+    }
     world.runFor(100)
     expect.ok(pings >= 20, 'all members are probed out of turn')
     world.runFor(60_000)
-    expect.equal(nodes.flatMap(({ events }) => events), [])
+    expect.equal(
+      nodes.flatMap(({ events }) => events),
+      []
+    )
     for (const node of nodes) expect.is(node.stateOf(node), 'alive@1.0')
   })
 
@@ -26,7 +31,9 @@ suite('membership: hints and stalls', ({ test }) => {
     const nodes = world.cluster(5)
     const killedMs = world.nowMs
     world.crash(nodes[4]!, 'killed')
-    expect.ok(world.runUntil(() => world.running.every((node) => node.stateOf(nodes[4]!) === 'suspect@1.0'), 1000) < 1000)
+    expect.ok(
+      world.runUntil(() => world.running.every((node) => node.stateOf(nodes[4]!) === 'suspect@1.0'), 1000) < 1000
+    )
     world.runFor(60_000)
     for (const node of world.running) {
       const death = node.events.find(({ kind }) => kind === 'died')
@@ -42,8 +49,12 @@ suite('membership: hints and stalls', ({ test }) => {
     world.runFor(990)
     expect.not(nodes.slice(0, 4).some((node) => node.stateOf(nodes[4]!) !== 'alive@1.0'))
     world.runFor(100)
-    expect.ok(nodes.slice(0, 4).every((node) => node.stateOf(nodes[4]!) === 'suspect@1.0'), 'although the probe was out of turn')
-    const first = (): number => Math.min(...world.running.map((node) => node.events.find(({ kind }) => kind === 'died')?.atMs ?? Infinity))
+    expect.ok(
+      nodes.slice(0, 4).every((node) => node.stateOf(nodes[4]!) === 'suspect@1.0'),
+      'although the probe was out of turn'
+    )
+    const first = (): number =>
+      Math.min(...world.running.map((node) => node.events.find(({ kind }) => kind === 'died')?.atMs ?? Infinity))
     world.runFor(60_000)
     expect.ok(first() >= 8000 + 1000 + 4000)
   })
@@ -56,7 +67,10 @@ suite('membership: hints and stalls', ({ test }) => {
     world.close(a, b)
     world.close(b, a)
     world.runFor(30_000)
-    expect.equal(world.nodes.flatMap(({ events }) => events), [])
+    expect.equal(
+      world.nodes.flatMap(({ events }) => events),
+      []
+    )
   })
 
   test('[M23] close is only a hint: a new connection makes no dead member alive, and raises no incarnation', () => {
@@ -85,7 +99,10 @@ suite('membership: hints and stalls', ({ test }) => {
     let pings = 0
     for (let ms = 8000; ms < 11_000; ms += 10) {
       answered.core.connectionClosed(peerOf(2), ms)
-      pings += answered.run(ms).flatMap((effects) => effects.sends).filter(({ message }) => message.kind === 'ping').length
+      pings += answered
+        .run(ms)
+        .flatMap((effects) => effects.sends)
+        .filter(({ message }) => message.kind === 'ping').length
     }
     expect.ok(pings <= 3 + 3, `${pings} pings in 3 s, answered at once`)
   })
@@ -96,7 +113,8 @@ suite('membership: hints and stalls', ({ test }) => {
     solo.silentPeers.add(peerOf(2))
     solo.core.takeEffects()
     let ms = 0
-    const pingsTo2 = (): number[] => solo.core.takeEffects().sends.flatMap(({ message }) => message.kind === 'ping' ? [message.sequence] : [])
+    const pingsTo2 = (): number[] =>
+      solo.core.takeEffects().sends.flatMap(({ message }) => (message.kind === 'ping' ? [message.sequence] : []))
     let sequence: number | undefined
     while (sequence === undefined) {
       solo.core.tick(++ms)
@@ -108,7 +126,11 @@ suite('membership: hints and stalls', ({ test }) => {
       again.push(...pingsTo2())
     }
     expect.equal(again, [sequence, sequence, sequence])
-    solo.core.step(peerOf(2), { kind: 'ack', sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates: [] }, ++ms)
+    solo.core.step(
+      peerOf(2),
+      { kind: 'ack', sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates: [] },
+      ++ms
+    )
     const lastMs = ms + 900
     while (ms < lastMs) solo.core.tick(++ms)
     expect.is(solo.stateOf(2), 'alive@1.0')
@@ -121,7 +143,10 @@ suite('membership: hints and stalls', ({ test }) => {
       solo.silentPeers.add(peerOf(number))
     }
     solo.core.takeEffects()
-    const pings = (): string[] => solo.core.takeEffects().sends.flatMap(({ to, message }) => message.kind === 'ping' ? [`${to} ${message.sequence}`] : [])
+    const pings = (): string[] =>
+      solo.core
+        .takeEffects()
+        .sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [`${to} ${message.sequence}`] : []))
     for (const number of [2, 3, 4, 5]) solo.core.connectionClosed(peerOf(number), 0)
     const [toTwo] = pings()
     expect.ok(toTwo?.startsWith(peerOf(2)))
@@ -138,11 +163,17 @@ suite('membership: hints and stalls', ({ test }) => {
         solo.silentPeers.add(peerOf(number))
       }
       solo.core.takeEffects()
-      const pings = (): Array<{ to: string, sequence: number }> =>
-        solo.core.takeEffects().sends.flatMap(({ to, message }) => message.kind === 'ping' ? [{ to, sequence: message.sequence }] : [])
+      const pings = (): Array<{ to: string; sequence: number }> =>
+        solo.core
+          .takeEffects()
+          .sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [{ to, sequence: message.sequence }] : []))
       for (const number of [2, 3, 4, 5]) solo.core.connectionClosed(peerOf(number), 0)
       const begun = pings()
-      expect.equal(begun.map(({ to }) => to), [2, 3, 4].map(peerOf), `seed ${seed}`)
+      expect.equal(
+        begun.map(({ to }) => to),
+        [2, 3, 4].map(peerOf),
+        `seed ${seed}`
+      )
       let ring: ReturnType<typeof pings> = []
       let ms = 0
       while (ring.length === 0) {
@@ -162,7 +193,8 @@ suite('membership: hints and stalls', ({ test }) => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
-    const pinged = (): string[] => solo.core.takeEffects().sends.flatMap(({ to, message }) => message.kind === 'ping' ? [to] : [])
+    const pinged = (): string[] =>
+      solo.core.takeEffects().sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [to] : []))
     for (const number of [2, 3, 4, 5]) expect.ok(solo.core.probeNow(peerOf(number), 0))
     expect.equal(pinged(), [2, 3, 4, 5].map(peerOf))
   })
@@ -212,10 +244,15 @@ suite('membership: hints and stalls', ({ test }) => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
-    while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) { /* until one is probed */ }
+    while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
+      /* until one is probed */
+    }
     solo.silentPeers.clear()
     solo.nowMs += 30_000
-    expect.equal(solo.run(solo.nowMs).flatMap(({ events }) => events), [])
+    expect.equal(
+      solo.run(solo.nowMs).flatMap(({ events }) => events),
+      []
+    )
   })
 
   test('after an input and a tick the next deadline is in the future', () => {

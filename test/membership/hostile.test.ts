@@ -5,7 +5,11 @@ import { SYNC_RECORD_COUNT_MAX } from '../../protocols/membership/index.js'
 import { suite, expect } from '../harness.js'
 import { Solo, addressOf, peerOf, probe, record, updatesOf } from './records.js'
 
-const messagesTo = (solo: Solo, number: number) => solo.core.takeEffects().sends.filter(({ to }) => to === peerOf(number)).map(({ message }) => message)
+const messagesTo = (solo: Solo, number: number) =>
+  solo.core
+    .takeEffects()
+    .sends.filter(({ to }) => to === peerOf(number))
+    .map(({ message }) => message)
 
 suite('membership: limits and hostile peers', ({ test }) => {
   test('a record that exceeds a limit is ignored completely, whether it describes a new peer or a member, or comes from the disk', () => {
@@ -41,7 +45,10 @@ suite('membership: limits and hostile peers', ({ test }) => {
 
   test('[defect memberlist #357] a message with too many updates is read only up to the limit', () => {
     const solo = new Solo(1)
-    solo.hear(2, ...Array.from({ length: UPDATES_PER_MESSAGE_MAX + 10 }, (_, position) => record(position + 2, 'alive@1.0')))
+    solo.hear(
+      2,
+      ...Array.from({ length: UPDATES_PER_MESSAGE_MAX + 10 }, (_, position) => record(position + 2, 'alive@1.0'))
+    )
     expect.is(solo.core.members().length, UPDATES_PER_MESSAGE_MAX + 1)
     solo.sync(2, ...Array.from({ length: 1100 }, (_, position) => record(position + 2, 'dead@1.0')))
     expect.ok(solo.core.takeEffects().remember.length <= 1024)
@@ -60,17 +67,23 @@ suite('membership: limits and hostile peers', ({ test }) => {
     solo.hear(6, { ...record(6, 'alive@1.0'), signature: new Uint8Array(64) })
     expect.is(solo.stateOf(4), 'dead@1.0', 'no member is replaced because of a record with an invalid signature')
     solo.hear(6, record(6, 'alive@1.0'))
-    expect.equal([3, 4, 6].map((number) => solo.stateOf(number)), ['left@1.0', 'unknown', 'alive@1.0'])
+    expect.equal(
+      [3, 4, 6].map((number) => solo.stateOf(number)),
+      ['left@1.0', 'unknown', 'alive@1.0']
+    )
   })
 
-  test('even with the maximum number of members no sync or digest exceeds the protocol\'s limits', () => {
+  test("even with the maximum number of members no sync or digest exceeds the protocol's limits", () => {
     const solo = new Solo(1)
     for (let number = 2; number <= 1100; number++) solo.hear(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
     solo.core.step(peerOf(2), { kind: 'digest', reply: true, listed: [], remembered: [] }, 0)
     const [reply] = messagesTo(solo, 2)
     expect.is(reply?.kind === 'sync' && reply.records.length, SYNC_RECORD_COUNT_MAX)
-    const digest = solo.run(300_000).flatMap(({ sends }) => sends).find(({ message }) => message.kind === 'digest')?.message
+    const digest = solo
+      .run(300_000)
+      .flatMap(({ sends }) => sends)
+      .find(({ message }) => message.kind === 'digest')?.message
     expect.is(digest?.kind === 'digest' && digest.listed.length, SYNC_RECORD_COUNT_MAX)
   })
 
@@ -79,7 +92,10 @@ suite('membership: limits and hostile peers', ({ test }) => {
     solo.sync(9, ...[2, 3, 4, 5].map((number) => record(number, 'dead@1.0')))
     const { remember, forget } = solo.core.takeEffects()
     expect.equal(forget, [peerOf(2)])
-    expect.equal(remember.map(({ peer }) => peer), [3, 4, 5].map(peerOf))
+    expect.equal(
+      remember.map(({ peer }) => peer),
+      [3, 4, 5].map(peerOf)
+    )
     solo.sync(9, record(2, 'dead@1.0'))
     const next = solo.core.takeEffects()
     expect.equal([next.forget, next.remember.map(({ peer }) => peer)], [[peerOf(3)], [peerOf(2)]])
@@ -107,14 +123,20 @@ suite('membership: limits and hostile peers', ({ test }) => {
     const { updates, epoch, durableBatch } = probe('ping', 1, []) as Extract<ReturnType<typeof probe>, { kind: 'ping' }>
     const request = { kind: 'ping-request', updates, epoch, durableBatch, sequence: 70 } as const
     solo.core.step(peerOf(2), { ...request, target: peerOf(1) }, 0)
-    expect.equal(messagesTo(solo, 2).map((message) => message.kind), ['ack'])
+    expect.equal(
+      messagesTo(solo, 2).map((message) => message.kind),
+      ['ack']
+    )
     solo.core.step(peerOf(2), { ...request, target: peerOf(3) }, 0)
     const [ping] = messagesTo(solo, 3)
     const sequence = ping?.kind === 'ping' ? ping.sequence : 0
     solo.core.step(peerOf(4), probe('ack', sequence, []), 0)
     expect.equal(messagesTo(solo, 2), [])
     solo.core.step(peerOf(3), probe('ack', sequence, []), 0)
-    expect.equal(messagesTo(solo, 2).map((message) => [message.kind, message.kind === 'ack' && message.sequence]), [['ack', 70]])
+    expect.equal(
+      messagesTo(solo, 2).map((message) => [message.kind, message.kind === 'ack' && message.sequence]),
+      [['ack', 70]]
+    )
   })
 
   test('a new peer that never answers is sent a limited number of digests, and none once its connection is closed', () => {
@@ -129,7 +151,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
     }
   })
 
-  test('[defect foca #34] messages with the node\'s own identity are ignored, and a node never lists or probes itself', () => {
+  test("[defect foca #34] messages with the node's own identity are ignored, and a node never lists or probes itself", () => {
     const solo = new Solo(1)
     solo.core.connectionOpened(peerOf(1), 0)
     solo.core.step(peerOf(1), probe('ping', 5, [record(2, 'alive@1.0')]), 0)
@@ -147,7 +169,10 @@ suite('membership: limits and hostile peers', ({ test }) => {
     let sent = 0
     for (let i = 0; i < 1000; i++) {
       solo.hear(2, record(1, `dead@1.${i * 2}`))
-      sent += solo.run(solo.nowMs + 1).flatMap((effects) => effects.sends).filter(({ message }) => updatesOf(message).length > 0).length
+      sent += solo
+        .run(solo.nowMs + 1)
+        .flatMap((effects) => effects.sends)
+        .filter(({ message }) => updatesOf(message).length > 0).length
     }
     expect.ok(sent <= 7, `${sent} messages in 1 s`)
   })
@@ -155,7 +180,10 @@ suite('membership: limits and hostile peers', ({ test }) => {
   test('the facts that a peer reports about itself in its probe messages are passed on', () => {
     const solo = new Solo(1)
     solo.core.step(peerOf(2), { ...probe('ping', 1, []), epoch: 7, durableBatch: 9 } as ReturnType<typeof probe>, 0)
-    const { peerReports, sends: [first] } = solo.core.takeEffects()
+    const {
+      peerReports,
+      sends: [first]
+    } = solo.core.takeEffects()
     expect.equal(peerReports, [{ peer: peerOf(2), epoch: 7, durableBatch: 9 }])
     expect.equal([first?.message.kind, first?.message.kind === 'ack' && first.message.sequence], ['ack', 1])
   })

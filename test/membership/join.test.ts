@@ -26,7 +26,11 @@ suite('membership: joining and dying', ({ test }) => {
     for (let seed = 0; seed < 5; seed++) {
       const world = new World({ seed: `lossy join ${seed}`, lossPerMille: 100 })
       const nodes = world.add(17)
-      nodes.slice(1).forEach((node, position) => { world.at(position * 500, () => { world.connect(node, nodes[0]!) }) })
+      nodes.slice(1).forEach((node, position) => {
+        world.at(position * 500, () => {
+          world.connect(node, nodes[0]!)
+        })
+      })
       world.runFor(9000)
       expect.ok(world.runUntil(() => world.isOneView, 60_000) < Infinity, `seed ${seed}`)
     }
@@ -54,7 +58,8 @@ suite('membership: joining and dying', ({ test }) => {
   test('a living member that is reported dead to all others is only suspected, and refutes the suspicion', () => {
     const world = new World({ seed: 'wrong verdict' })
     const nodes = world.cluster(6)
-    for (const node of nodes.slice(0, 5)) world.forgeGossip(node, node === nodes[0] ? nodes[1]! : nodes[0]!, record(6, 'dead@1.0'))
+    for (const node of nodes.slice(0, 5))
+      world.forgeGossip(node, node === nodes[0] ? nodes[1]! : nodes[0]!, record(6, 'dead@1.0'))
     expect.is(nodes[0]!.stateOf(nodes[5]!), 'suspect@1.0')
     expect.ok(world.runUntil(() => world.isOneView, 3000) < Infinity)
     expect.is(nodes[0]!.stateOf(nodes[5]!), 'alive@1.1')
@@ -103,7 +108,10 @@ suite('membership: joining and dying', ({ test }) => {
     expect.is(solo.stateOf(2), 'alive@1.5')
     solo.hear(3, record(3, 'alive@1.1'))
     solo.run(3501)
-    const syncs = solo.run(123_000).flatMap((effects) => effects.sends).filter(({ message }) => message.kind === 'sync')
+    const syncs = solo
+      .run(123_000)
+      .flatMap((effects) => effects.sends)
+      .filter(({ message }) => message.kind === 'sync')
     expect.ok(syncs.length <= 5, 'once it is a member, it gets no more reconnect pings')
   })
 
@@ -112,7 +120,9 @@ suite('membership: joining and dying', ({ test }) => {
     const nodes = world.cluster(16)
     const [joiner] = world.add(1) as [Node]
     let syncs = 0
-    world.onSend = (_from, to, message) => { if (message.kind === 'sync' && to === joiner) syncs++ }
+    world.onSend = (_from, to, message) => {
+      if (message.kind === 'sync' && to === joiner) syncs++
+    }
     world.connect(joiner, nodes[0]!)
     world.runFor(12)
     for (const node of nodes.slice(1)) world.connect(joiner, node)
@@ -128,7 +138,11 @@ suite('membership: joining and dying', ({ test }) => {
       solo.run(100)
       solo.core.step(peerOf(9), probe('ping', 7, []), 100)
       if (isIntroduced) solo.hear(3, record(9, 'alive@1.0'))
-      const kinds = solo.run(1200).flatMap((effects) => effects.sends).filter(({ to }) => to === peerOf(9)).map(({ message }) => message.kind)
+      const kinds = solo
+        .run(1200)
+        .flatMap((effects) => effects.sends)
+        .filter(({ to }) => to === peerOf(9))
+        .map(({ message }) => message.kind)
       expect.equal([kinds[0], kinds.includes('sync')], ['ack', !isIntroduced])
     }
   })
@@ -142,7 +156,8 @@ suite('membership: joining and dying', ({ test }) => {
     const asked: number[] = []
     const pair = [left[2]!, right[2]!] as const
     world.onSend = (from, to, message) => {
-      if (message.kind === 'digest' && !message.reply && pair.includes(from) && pair.includes(to)) asked.push(message.listed.length)
+      if (message.kind === 'digest' && !message.reply && pair.includes(from) && pair.includes(to))
+        asked.push(message.listed.length)
     }
     world.connect(...pair)
     expect.ok(world.runUntil(() => world.isOneView, 10_000) <= 5000)

@@ -8,9 +8,12 @@ const COUNT = 300
 
 /** Runs until all other running nodes see `subject` as `health`. Returns how long that took, in ms, or Infinity after `limitMs`. */
 const untilAllHold = (world: World, subject: Node, health: string, limitMs: number): number =>
-  world.runUntil(() => world.running.every((node) => node === subject || node.stateOf(subject).startsWith(health)), limitMs)
+  world.runUntil(
+    () => world.running.every((node) => node === subject || node.stateOf(subject).startsWith(health)),
+    limitMs
+  )
 
-function pingTimes (sent: readonly Sent[], by: (each: Sent) => string): Map<string, number[]> {
+function pingTimes(sent: readonly Sent[], by: (each: Sent) => string): Map<string, number[]> {
   const times = new Map<string, number[]>()
   for (const each of sent) {
     if (each.message.kind !== 'ping') continue
@@ -28,7 +31,9 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
   let world: World
   let sent: Sent[] = []
 
-  before(() => { world = acquainted(COUNT, 'overlay 300') })
+  before(() => {
+    world = acquainted(COUNT, 'overlay 300')
+  })
 
   test('in two quiet minutes there is no suspicion, only neighbours are probed, and no node sends to more than 30 members a minute', () => {
     sent = listen(world)
@@ -42,17 +47,27 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
       const counts = [...partners.values()].map(({ size }) => size)
       expect.is(counts.length, COUNT)
       expect.ok(Math.max(...counts) <= 30, `one node sent to ${Math.max(...counts)} members in a minute`)
-      expect.ok(counts.reduce((sum, count) => sum + count) / COUNT > 15, 'members have too few neighbours that watch them')
+      expect.ok(
+        counts.reduce((sum, count) => sum + count) / COUNT > 15,
+        'members have too few neighbours that watch them'
+      )
     }
     for (const { from, to, message } of sent) {
-      if (message.kind === 'ping') expect.ok(from.running.isNeighbour(to.peer), `${from.number} pings ${to.number}, which is no neighbour`)
+      if (message.kind === 'ping')
+        expect.ok(from.running.isNeighbour(to.peer), `${from.number} pings ${to.number}, which is no neighbour`)
     }
-    expect.equal(world.nodes.flatMap(({ events }) => events), [])
+    expect.equal(
+      world.nodes.flatMap(({ events }) => events),
+      []
+    )
   })
 
   test('[M1] each neighbour is probed in each round, with gaps of less than two rounds; a member is probed about once per period', () => {
     const byPair = pingTimes(sent, ({ from, to }) => `${from.number} ${to.number}`)
-    expect.is(byPair.size, world.nodes.reduce((sum, { running }) => sum + running.neighbours().length, 0))
+    expect.is(
+      byPair.size,
+      world.nodes.reduce((sum, { running }) => sum + running.neighbours().length, 0)
+    )
     const gapMs = Math.max(...[...byPair.values()].flatMap(gapsOf))
     expect.ok(gapMs <= (2 * NEIGHBOURS_MAX - 1) * 1000, `a gap of ${gapMs} ms`)
     // [W5] (src/membership/DESIGN.md, "Figures") the mean time from a random moment to the next probe of a member. In a full mesh, where every
@@ -72,8 +87,16 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
       return { victim, crashedMs: world.nowMs }
     })
     world.runFor(5000)
-    const suspectedMs = crashes.map(({ victim, crashedMs }) => Math.min(...world.running.flatMap(({ events }) =>
-      events.filter(({ kind, record }) => kind === 'suspected' && record.peer === victim.peer).map(({ atMs }) => atMs))) - crashedMs)
+    const suspectedMs = crashes.map(
+      ({ victim, crashedMs }) =>
+        Math.min(
+          ...world.running.flatMap(({ events }) =>
+            events
+              .filter(({ kind, record }) => kind === 'suspected' && record.peer === victim.peer)
+              .map(({ atMs }) => atMs)
+          )
+        ) - crashedMs
+    )
     const mean = suspectedMs.reduce((sum, ms) => sum + ms) / suspectedMs.length
     // [W5] on average, one interval of 1 s passes until a probe of the crashed host begins, and another one until that probe has failed
     expect.ok(mean > 1300 && mean < 2700, `suspected after ${mean} ms on average: ${suspectedMs.join(' ')}`)
@@ -81,8 +104,17 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     for (const { victim } of crashes) untilAllHold(world, victim, 'dead', 20_000)
     const deadMs = world.nowMs - crashes.at(-1)!.crashedMs
     expect.ok(deadMs < 16_000, `the last one is dead for all members only after ${deadMs} ms`)
-    for (const { victim } of crashes) expect.ok(world.running.every((node) => node.stateOf(victim) === 'dead@1.0'), `some members do not see node ${victim.number} as dead`)
-    const wrong = world.running.flatMap((node) => node.events.filter(({ kind, record }) => kind === 'died' && world.nodes.some(({ core, peer }) => peer === record.peer && core !== undefined)))
+    for (const { victim } of crashes)
+      expect.ok(
+        world.running.every((node) => node.stateOf(victim) === 'dead@1.0'),
+        `some members do not see node ${victim.number} as dead`
+      )
+    const wrong = world.running.flatMap((node) =>
+      node.events.filter(
+        ({ kind, record }) =>
+          kind === 'died' && world.nodes.some(({ core, peer }) => peer === record.peer && core !== undefined)
+      )
+    )
     expect.equal(wrong, [])
   })
 
@@ -93,7 +125,9 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     expect.ok(knownMs < 5000, `known to all after ${knownMs} ms`)
     world.runFor(2000)
     expect.ok(joiner!.running.usesOverlay)
-    const watchers = world.running.filter((node) => node !== joiner && node.running.isNeighbour(joiner!.peer)).map(({ peer }) => peer)
+    const watchers = world.running
+      .filter((node) => node !== joiner && node.running.isNeighbour(joiner!.peer))
+      .map(({ peer }) => peer)
     expect.equal(watchers.sort(), [...joiner!.running.neighbours()].sort())
   })
 })
@@ -118,9 +152,17 @@ suite('membership: between mesh and overlay', ({ test }) => {
     const sent = listen(world)
     world.runFor(120_000)
     const requests = sent.filter(({ message }) => message.kind === 'ping-request').length
-    const strangers = sent.filter(({ message, from, to }) => message.kind === 'ping' && !from.running.isNeighbour(to.peer)).length
-    expect.ok(requests > 100 && strangers > 0 && strangers <= requests, `${strangers} pings to other members than neighbours for ${requests} requests`)
-    expect.equal(world.nodes.flatMap(({ events }) => events.filter(({ kind }) => kind === 'died')), [])
+    const strangers = sent.filter(
+      ({ message, from, to }) => message.kind === 'ping' && !from.running.isNeighbour(to.peer)
+    ).length
+    expect.ok(
+      requests > 100 && strangers > 0 && strangers <= requests,
+      `${strangers} pings to other members than neighbours for ${requests} requests`
+    )
+    expect.equal(
+      world.nodes.flatMap(({ events }) => events.filter(({ kind }) => kind === 'died')),
+      []
+    )
   })
 
   test('two halves that saw each other as dead have one view soon after the cut heals', () => {
@@ -145,11 +187,18 @@ suite('membership: between mesh and overlay', ({ test }) => {
     expect.ok(world.runUntil(() => world.isOneView, 20_000) < 10_000, 'sixty members have no common view')
     expect.ok(world.nodes.every(({ running }) => running.usesOverlay))
     for (const node of world.nodes.slice(0, 30)) {
-      world.act(node, (core) => { core.leave(world.nowMs) })
+      world.act(node, (core) => {
+        core.leave(world.nowMs)
+      })
       world.runFor(200)
       world.crash(node, 'exited')
     }
     expect.ok(world.runUntil(() => world.isOneView, 20_000) < 10_000, 'thirty members have no common view')
-    expect.ok(world.running.every(({ running, events }) => !running.usesOverlay && running.neighbours().length === 29 && events.every(({ kind }) => kind !== 'died')))
+    expect.ok(
+      world.running.every(
+        ({ running, events }) =>
+          !running.usesOverlay && running.neighbours().length === 29 && events.every(({ kind }) => kind !== 'died')
+      )
+    )
   })
 })

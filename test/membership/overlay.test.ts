@@ -11,7 +11,7 @@ import { Solo, peerOf, record } from './records.js'
 
 const peersOf = (count: number, from = 1): PeerId[] => Array.from({ length: count }, (_, i) => peerOf(from + i))
 
-function ringsOf (own: PeerId, others: Iterable<PeerId>): Rings {
+function ringsOf(own: PeerId, others: Iterable<PeerId>): Rings {
   const rings = new Rings(own)
   for (const peer of others) if (peer !== own) rings.insert(peer)
   return rings
@@ -25,13 +25,13 @@ class Kept {
   readonly overlay: Overlay
   readonly present = new Set<PeerId>()
 
-  constructor (own: PeerId, meshMembersMax: number) {
+  constructor(own: PeerId, meshMembersMax: number) {
     const random = new Prng('kept')
     this.members = new ProbeRing(random)
     this.overlay = new Overlay({ own, random, meshMembersMax, members: this.members })
   }
 
-  toggle (peer: PeerId): void {
+  toggle(peer: PeerId): void {
     if (this.present.delete(peer)) {
       this.members.remove(peer)
       this.overlay.removed(peer)
@@ -44,7 +44,7 @@ class Kept {
 }
 
 /** The membership state machine of member 1, run on its own, after it has heard of members 2 … count. */
-function soloAmong (count: number, meshMembersMax: number): Solo {
+function soloAmong(count: number, meshMembersMax: number): Solo {
   const solo = new Solo(1, { options: { meshMembersMax } })
   for (let number = 2; number <= count; number++) solo.hear(2, record(number, 'alive@1.0'))
   return solo
@@ -52,7 +52,7 @@ function soloAmong (count: number, meshMembersMax: number): Solo {
 
 const numberOf = new Map(peersOf(400).map((peer, i) => [peer, i + 1]))
 
-suite('membership: the overlay\'s rings', ({ test }) => {
+suite("membership: the overlay's rings", ({ test }) => {
   test('neighbours are the next and previous peers on ten sorted rings: always mutual, and at most twenty, with 201 to 1000 members', () => {
     for (const count of [201, 300, 512, 1000]) {
       const peers = peersOf(count, 7 * count)
@@ -63,7 +63,8 @@ suite('membership: the overlay\'s rings', ({ test }) => {
         expect.ok(neighbours.size <= NEIGHBOURS_MAX && neighbours.size > OVERLAY_RINGS, `${neighbours.size} neighbours`)
         expect.not.ok(neighbours.has(own))
       }
-      for (const [peer, neighbours] of expected) for (const other of neighbours) expect.ok(expected.get(other)!.has(peer))
+      for (const [peer, neighbours] of expected)
+        for (const other of neighbours) expect.ok(expected.get(other)!.has(peer))
     }
   })
 
@@ -74,7 +75,11 @@ suite('membership: the overlay\'s rings', ({ test }) => {
       const neighbours = neighboursBySorting(peers)
       expect.is(reachable(neighbours), peers.length, `seed ${number}`)
       const crashed = new Set(peers.slice(0, Math.floor(peers.length / 10)))
-      const left = new Map([...neighbours].filter(([peer]) => !crashed.has(peer)).map(([peer, all]) => [peer, new Set([...all].filter((other) => !crashed.has(other)))]))
+      const left = new Map(
+        [...neighbours]
+          .filter(([peer]) => !crashed.has(peer))
+          .map(([peer, all]) => [peer, new Set([...all].filter((other) => !crashed.has(other)))])
+      )
       expect.is(reachable(left), left.size, `seed ${number}, a tenth of them crashed`)
     }
   })
@@ -96,8 +101,16 @@ suite('membership: the overlay\'s rings', ({ test }) => {
       const peers = [...pair, ...peersOf(60, 80_000)]
       const expected = neighboursBySorting(peers)
       for (const own of peers) {
-        expect.equal(sorted(ringsOf(own, peers).neighbours()), sorted(expected.get(own)!), `${own} among ${pair.join(' ')}`)
-        expect.equal(sorted(ringsOf(own, peers.toReversed()).neighbours()), sorted(expected.get(own)!), `${own} among ${pair.join(' ')}, in reverse order`)
+        expect.equal(
+          sorted(ringsOf(own, peers).neighbours()),
+          sorted(expected.get(own)!),
+          `${own} among ${pair.join(' ')}`
+        )
+        expect.equal(
+          sorted(ringsOf(own, peers.toReversed()).neighbours()),
+          sorted(expected.get(own)!),
+          `${own} among ${pair.join(' ')}, in reverse order`
+        )
       }
     }
   })
@@ -107,20 +120,23 @@ suite('membership: mesh or overlay', ({ test }) => {
   test('after any joins and leaves the overlay is the same as a newly built one: on above the limit, off below nine tenths of it', () => {
     const own = peerOf(1)
     const others = peersOf(60, 2)
-    fc.assert(fc.property(fc.array(fc.nat(others.length - 1), { minLength: 40, maxLength: 160 }), (choices) => {
-      const kept = new Kept(own, 30)
-      let isOn = false
-      for (const choice of choices) {
-        kept.toggle(others[choice]!)
-        const count = kept.present.size + 1
-        isOn = isOn ? count >= 27 : count > 30
-        expect.is(kept.overlay.isOn, isOn, `${count} members`)
-        expect.is(kept.overlay.isSparse, isOn && count > 30)
-        const expected = isOn ? sorted(neighboursBySorting([own, ...kept.present]).get(own)!) : sorted(kept.present)
-        expect.equal(sorted(kept.overlay.watched.peers), expected)
-        for (const peer of others) expect.is(kept.overlay.isNeighbour(peer), isOn && expected.includes(peer))
-      }
-    }), { numRuns: 100, seed: 20_240 })
+    fc.assert(
+      fc.property(fc.array(fc.nat(others.length - 1), { minLength: 40, maxLength: 160 }), (choices) => {
+        const kept = new Kept(own, 30)
+        let isOn = false
+        for (const choice of choices) {
+          kept.toggle(others[choice]!)
+          const count = kept.present.size + 1
+          isOn = isOn ? count >= 27 : count > 30
+          expect.is(kept.overlay.isOn, isOn, `${count} members`)
+          expect.is(kept.overlay.isSparse, isOn && count > 30)
+          const expected = isOn ? sorted(neighboursBySorting([own, ...kept.present]).get(own)!) : sorted(kept.present)
+          expect.equal(sorted(kept.overlay.watched.peers), expected)
+          for (const peer of others) expect.is(kept.overlay.isNeighbour(peer), isOn && expected.includes(peer))
+        }
+      }),
+      { numRuns: 100, seed: 20_240 }
+    )
   })
 
   test('a node with 200 members watches all of them; with 201 only its neighbours, each once per round', () => {
@@ -131,12 +147,17 @@ suite('membership: mesh or overlay', ({ test }) => {
     expect.ok(solo.core.usesOverlay)
     const expected = sorted(neighboursBySorting(peersOf(201)).get(peerOf(1))!)
     expect.equal(sorted(solo.core.neighbours()), expected)
-    const pinged = solo.run(100_000).flatMap(({ sends }) => sends).filter(({ message }) => message.kind === 'ping').map(({ to }) => to)
+    const pinged = solo
+      .run(100_000)
+      .flatMap(({ sends }) => sends)
+      .filter(({ message }) => message.kind === 'ping')
+      .map(({ to }) => to)
     expect.ok(pinged.length >= 99, `${pinged.length} probes`)
-    for (let i = 0; i + expected.length <= pinged.length; i += expected.length) expect.equal(sorted(pinged.slice(i, i + expected.length)), expected)
+    for (let i = 0; i + expected.length <= pinged.length; i += expected.length)
+      expect.equal(sorted(pinged.slice(i, i + expected.length)), expected)
   })
 
-  test('a closed connection causes a probe if it was a neighbour\'s, otherwise not; a refused one always causes a suspicion', () => {
+  test("a closed connection causes a probe if it was a neighbour's, otherwise not; a refused one always causes a suspicion", () => {
     const solo = soloAmong(300, 200)
     solo.run(3000)
     const [neighbour] = solo.core.neighbours()
@@ -145,7 +166,10 @@ suite('membership: mesh or overlay', ({ test }) => {
     solo.core.connectionClosed(stranger, solo.nowMs)
     expect.equal(solo.core.takeEffects().sends, [])
     solo.core.connectionClosed(neighbour!, solo.nowMs)
-    expect.equal(solo.core.takeEffects().sends.map(({ to, message }) => [to, message.kind]), [[neighbour, 'ping']])
+    expect.equal(
+      solo.core.takeEffects().sends.map(({ to, message }) => [to, message.kind]),
+      [[neighbour, 'ping']]
+    )
     solo.core.connectionRefused(stranger, solo.nowMs)
     expect.is(solo.stateOf(numberOf.get(stranger)!), 'suspect@1.0')
   })
@@ -163,9 +187,15 @@ suite('membership: mesh or overlay', ({ test }) => {
     const sends = solo.run(66_000).flatMap((effects) => effects.sends)
     const asked = sends.filter(({ message }) => message.kind === 'ping-request').map(({ to }) => to)
     expect.ok(asked.length >= 6, `${asked.length} requests`)
-    expect.ok(asked.every((peer) => isAlive.has(peer)), 'a helper is suspected, or is no neighbour')
+    expect.ok(
+      asked.every((peer) => isAlive.has(peer)),
+      'a helper is suspected, or is no neighbour'
+    )
     const told = sends.filter(({ message }) => message.kind === 'ack').map(({ to }) => to)
-    expect.ok(told.length >= 6 && told.every((peer) => neighbours.includes(peer)), `${told.length} got gossip, not neighbours: ${told.filter((peer) => !neighbours.includes(peer)).join(' ')}`)
+    expect.ok(
+      told.length >= 6 && told.every((peer) => neighbours.includes(peer)),
+      `${told.length} got gossip, not neighbours: ${told.filter((peer) => !neighbours.includes(peer)).join(' ')}`
+    )
   })
 
   test('a member that leaves tells its neighbours, which are connected', () => {

@@ -12,7 +12,9 @@ suite('membership: probing', ({ test }) => {
     const world = new World({ seed: 'round robin' })
     const nodes = world.cluster(20)
     const pinged = new Map<Node, Node[]>(nodes.map((node) => [node, []]))
-    world.onSend = (from, to, message) => { if (message.kind === 'ping') pinged.get(from)!.push(to) }
+    world.onSend = (from, to, message) => {
+      if (message.kind === 'ping') pinged.get(from)!.push(to)
+    }
     world.runFor(10 * 20 * 1000)
     for (const [node, targets] of pinged) {
       expect.ok(targets.length >= 199 && targets.length <= 201, `${targets.length} probes in 200 periods`)
@@ -28,7 +30,11 @@ suite('membership: probing', ({ test }) => {
       })
       expect.ok(offset !== undefined, `node ${node.number} does not probe in passes`)
       expect.is(last.size, 19)
-      const passOf = (number: number): string => targets.slice(offset + 19 * number, offset + 19 * (number + 1)).map((target) => target.number).join()
+      const passOf = (number: number): string =>
+        targets
+          .slice(offset + 19 * number, offset + 19 * (number + 1))
+          .map((target) => target.number)
+          .join()
       expect.is.not(passOf(0), passOf(1), 'each pass has another order')
     }
   })
@@ -56,7 +62,9 @@ suite('membership: probing', ({ test }) => {
       const ring = new ProbeRing(random)
       for (let number = 2; number <= 11; number++) ring.insert(peerOf(number))
       ring.next()
-      while (ring.next() !== ring.peers.at(-1)) { /* to the end of a pass */ }
+      while (ring.next() !== ring.peers.at(-1)) {
+        /* to the end of a pass */
+      }
       const probed: PeerId[] = []
       const before = random.between(1, 9)
       for (let i = 0; i < before; i++) probed.push(ring.next()!)
@@ -64,7 +72,8 @@ suite('membership: probing', ({ test }) => {
       else ring.remove(peerOf(11))
       while (probed.length === 0 || ring.peers.at(-1) !== probed.at(-1)) probed.push(ring.next()!)
       expect.is(new Set(probed).size, probed.length, `seed ${seed}`)
-      for (let number = 2; number <= 10; number++) expect.ok(probed.includes(peerOf(number)), `seed ${seed}: ${number} was skipped`)
+      for (let number = 2; number <= 10; number++)
+        expect.ok(probed.includes(peerOf(number)), `seed ${seed}: ${number} was skipped`)
     }
   })
 
@@ -77,13 +86,16 @@ suite('membership: probing', ({ test }) => {
     world.onSend = (from, to, message) => {
       if (message.kind !== 'ping-request' || from !== a) return
       if (!asked.has(message.sequence)) helpers.push([])
-      asked.set(message.sequence, [...asked.get(message.sequence) ?? [], to])
+      asked.set(message.sequence, [...(asked.get(message.sequence) ?? []), to])
       helpers.at(-1)!.push(to)
       expect.is(message.target, b.peer)
     }
     for (const node of world.nodes) node.events.length = 0
     world.runFor(60_000)
-    expect.equal(world.nodes.flatMap(({ events }) => events), [])
+    expect.equal(
+      world.nodes.flatMap(({ events }) => events),
+      []
+    )
     expect.ok(helpers.length >= 10, `${helpers.length} rounds of helpers`)
     for (const round of helpers) {
       expect.is(new Set(round).size, 3)
@@ -96,13 +108,20 @@ suite('membership: probing', ({ test }) => {
       const ring = new ProbeRing(new Prng(`helper ${seed}`))
       ring.insert(peerOf(2))
       ring.insert(peerOf(3))
-      expect.equal(ring.pick(3, (peer) => peer !== peerOf(2)), [peerOf(3)], `seed ${seed}`)
+      expect.equal(
+        ring.pick(3, (peer) => peer !== peerOf(2)),
+        [peerOf(3)],
+        `seed ${seed}`
+      )
     }
     for (let seed = 0; seed < 100; seed++) {
       const solo = new Solo(1, { seed: `three ${seed}` })
       for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
       solo.silentPeers.add(peerOf(2))
-      const sends = solo.run(3000).flatMap((effects) => effects.sends).filter(({ message }) => message.kind === 'ping-request')
+      const sends = solo
+        .run(3000)
+        .flatMap((effects) => effects.sends)
+        .filter(({ message }) => message.kind === 'ping-request')
       expect.ok(sends.length > 0 && sends.every(({ to }) => to === peerOf(3)), `seed ${seed}`)
     }
   })
@@ -112,7 +131,10 @@ suite('membership: probing', ({ test }) => {
     for (let number = 2; number <= 6; number++) ring.insert(peerOf(number))
     const counts = new Map<string, number>()
     for (let draw = 0; draw < 10_000; draw++) {
-      const pair = ring.pick(2, () => true).sort().join()
+      const pair = ring
+        .pick(2, () => true)
+        .sort()
+        .join()
       counts.set(pair, (counts.get(pair) ?? 0) + 1)
     }
     const chiSquare = [...counts.values()].reduce((sum, count) => sum + (count - 1000) ** 2 / 1000, 0)
@@ -130,7 +152,8 @@ suite('membership: probing', ({ test }) => {
     world.onSend = (from, to, message) => {
       if (from !== a || to !== b || message.kind !== 'ping') return
       pingedMs = Math.min(pingedMs, world.nowMs)
-      if (pingedMs === world.nowMs) expect.ok(message.updates.some((update) => statementOf(update) === 'suspect@1.0' && update.peer === b.peer))
+      if (pingedMs === world.nowMs)
+        expect.ok(message.updates.some((update) => statementOf(update) === 'suspect@1.0' && update.peer === b.peer))
     }
     world.isCut = (from, to) => (from === b) !== (to === b) && from !== a && to !== a
     world.runUntil(() => pingedMs < Infinity, 5000, 1)
@@ -139,12 +162,16 @@ suite('membership: probing', ({ test }) => {
   })
 
   test('[M13] given a suspect, when a helper pings it for the suspecting member, then request and ping carry the suspicion and the answer carries the refutation', () => {
-    const isDoubt = (update: MemberRecord): boolean => update.peer === peerOf(2) && statementOf(update) === 'suspect@1.0'
+    const isDoubt = (update: MemberRecord): boolean =>
+      update.peer === peerOf(2) && statementOf(update) === 'suspect@1.0'
     const prober = new Solo(1)
     for (const number of [2, 3]) prober.hear(number, record(number, 'alive@1.0'))
     prober.silentPeers.add(peerOf(2))
     prober.core.connectionRefused(peerOf(2), 0)
-    const request = prober.run(3500).flatMap((effects) => effects.sends).find(({ message }) => message.kind === 'ping-request')
+    const request = prober
+      .run(3500)
+      .flatMap((effects) => effects.sends)
+      .find(({ message }) => message.kind === 'ping-request')
     expect.is(request?.to, peerOf(3))
     expect.ok(updatesOf(request!.message).some(isDoubt))
 
@@ -163,31 +190,40 @@ suite('membership: probing', ({ test }) => {
     helper.core.step(peerOf(2), suspect.core.takeEffects().sends[0]!.message, 0)
     const [answer] = helper.core.takeEffects().sends
     prober.core.step(peerOf(3), answer!.message, 3500)
-    expect.is(prober.stateOf(2), 'alive@1.1', 'the helper\'s answer carries the refutation')
+    expect.is(prober.stateOf(2), 'alive@1.1', "the helper's answer carries the refutation")
   })
 
   // The 900 ms case uses a longer network delay (`delayMs`) than usual. With the usual 1–5 ms, every ack would still arrive within the probe
   // interval, and the test would check nothing.
-  for (const [inboundDelayMs, delayMs] of [[900, [55, 65]], [1100, [1, 5]]] as const) test(`[M14] given inbound messages ${inboundDelayMs} ms late for a minute at one node, when it probes, then its local health rises, it probes less often and declares no member dead`, () => {
-    const world = new World({ seed: 'slow', delayMs })
-    const [a] = world.cluster(8) as [Node]
-    a.inboundDelayMs = inboundDelayMs
-    let healthMax = 0
-    let probes = 0
-    world.onSend = (from, _to, message) => { if (from === a && message.kind === 'ping') probes++ }
-    for (let second = 0; second < 60; second++) {
-      world.runFor(1000)
-      healthMax = Math.max(healthMax, a.running.localHealth)
-    }
-    expect.ok(healthMax > 0 && healthMax <= 8, `local health rose to ${healthMax}`)
-    expect.ok(probes < 60, `${probes} probes in 60 s`)
-    a.inboundDelayMs = 0
-    const before = probes
-    expect.ok(world.runUntil(() => a.running.localHealth === 0, 120_000) < Infinity)
-    expect.ok(probes - before <= 20, `healthy again after ${probes - before} probes`)
-    expect.equal(world.nodes.flatMap(({ events }) => events).filter(({ kind }) => kind === 'died'), [])
-    expect.ok(world.isOneView)
-  })
+  for (const [inboundDelayMs, delayMs] of [
+    [900, [55, 65]],
+    [1100, [1, 5]]
+  ] as const)
+    test(`[M14] given inbound messages ${inboundDelayMs} ms late for a minute at one node, when it probes, then its local health rises, it probes less often and declares no member dead`, () => {
+      const world = new World({ seed: 'slow', delayMs })
+      const [a] = world.cluster(8) as [Node]
+      a.inboundDelayMs = inboundDelayMs
+      let healthMax = 0
+      let probes = 0
+      world.onSend = (from, _to, message) => {
+        if (from === a && message.kind === 'ping') probes++
+      }
+      for (let second = 0; second < 60; second++) {
+        world.runFor(1000)
+        healthMax = Math.max(healthMax, a.running.localHealth)
+      }
+      expect.ok(healthMax > 0 && healthMax <= 8, `local health rose to ${healthMax}`)
+      expect.ok(probes < 60, `${probes} probes in 60 s`)
+      a.inboundDelayMs = 0
+      const before = probes
+      expect.ok(world.runUntil(() => a.running.localHealth === 0, 120_000) < Infinity)
+      expect.ok(probes - before <= 20, `healthy again after ${probes - before} probes`)
+      expect.equal(
+        world.nodes.flatMap(({ events }) => events).filter(({ kind }) => kind === 'died'),
+        []
+      )
+      expect.ok(world.isOneView)
+    })
 
   test('[defect memberlist #45] a node that receives nothing accuses others without effect: only the node itself is declared dead, and remains so', () => {
     const world = new World({ seed: 'deaf' })
@@ -196,29 +232,35 @@ suite('membership: probing', ({ test }) => {
     world.isCut = (_from, to) => to === deaf
     world.runFor(180_000)
     for (const node of nodes.slice(1)) {
-      expect.equal(node.events.filter(({ kind }) => kind === 'died').map(({ record: { peer } }) => peer), [deaf.peer])
+      expect.equal(
+        node.events.filter(({ kind }) => kind === 'died').map(({ record: { peer } }) => peer),
+        [deaf.peer]
+      )
       expect.is(node.running.aliveCount, 7)
     }
     world.isCut = () => false
     expect.ok(world.runUntil(() => world.isOneView, 20_000) < Infinity)
   })
 
-  test('[M15] given a dead member and healthy helpers, when it is probed, then all nacks arrive before the interval ends, and the prober\'s local health rises by one only', () => {
+  test("[M15] given a dead member and healthy helpers, when it is probed, then all nacks arrive before the interval ends, and the prober's local health rises by one only", () => {
     for (let seed = 0; seed < 10; seed++) {
       const world = new World({ seed: `nacks ${seed}` })
       const nodes = world.cluster(5)
       const dead = nodes[4]!
       world.crash(dead, 'host down')
       const nacks = new Map<Node, number>()
-      world.onSend = (_from, to, message) => { if (message.kind === 'nack') nacks.set(to, (nacks.get(to) ?? 0) + 1) }
-      const suspecter = (): Node | undefined => nodes.find((node) => node !== dead && node.stateOf(dead) === 'suspect@1.0')
+      world.onSend = (_from, to, message) => {
+        if (message.kind === 'nack') nacks.set(to, (nacks.get(to) ?? 0) + 1)
+      }
+      const suspecter = (): Node | undefined =>
+        nodes.find((node) => node !== dead && node.stateOf(dead) === 'suspect@1.0')
       world.runUntil(() => suspecter() !== undefined, 10_000, 1)
       expect.is(nacks.get(suspecter()!), 3, `seed ${seed}`)
       expect.is(suspecter()!.running.localHealth, 1, `seed ${seed}`)
     }
   })
 
-  test('a missing nack raises the prober\'s local health by one more', () => {
+  test("a missing nack raises the prober's local health by one more", () => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
@@ -226,11 +268,13 @@ suite('membership: probing', ({ test }) => {
     expect.is(solo.core.localHealth, 2)
   })
 
-  test('a process\'s missing ack says nothing about the process that replaced it', () => {
+  test("a process's missing ack says nothing about the process that replaced it", () => {
     const solo = new Solo(1)
     solo.hear(2, record(2, 'alive@1.0'))
     solo.silentPeers.add(peerOf(2))
-    while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) { /* until it is probed */ }
+    while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
+      /* until it is probed */
+    }
     solo.hear(2, record(2, 'alive@2.0'))
     solo.silentPeers.clear()
     solo.run(solo.nowMs + 1500)
@@ -241,7 +285,7 @@ suite('membership: probing', ({ test }) => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
-    let pinged: { to: PeerId, sequence: number } | undefined
+    let pinged: { to: PeerId; sequence: number } | undefined
     while (pinged === undefined) {
       for (const { to, message } of solo.run(solo.nowMs + 10).flatMap((effects) => effects.sends)) {
         if (message.kind === 'ping') pinged = { to, sequence: message.sequence }
@@ -261,8 +305,14 @@ suite('membership: probing', ({ test }) => {
     solo.hear(2, record(2, 'alive@1.0'))
     solo.run(10_000)
     const latestMs = solo.core.nextDeadlineMs
-    expect.equal([latestMs - 401, latestMs - 400].map((atMs) => solo.core.isDue(atMs)), [false, true])
-    const pings = solo.run(110_000).flatMap((effects) => effects.sends).filter(({ message }) => message.kind === 'ping')
+    expect.equal(
+      [latestMs - 401, latestMs - 400].map((atMs) => solo.core.isDue(atMs)),
+      [false, true]
+    )
+    const pings = solo
+      .run(110_000)
+      .flatMap((effects) => effects.sends)
+      .filter(({ message }) => message.kind === 'ping')
     expect.is(pings.length, 100)
   })
 })

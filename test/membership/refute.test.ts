@@ -9,7 +9,10 @@ suite('membership: refuting and restarting', ({ test }) => {
   test('[M7] a member alive at 1.3 that is suspected at 1.7 is alive at 1.8 for all, never dead, and its local health value rises by one', () => {
     const world = new World({ seed: 'refute' })
     const [a, b, c] = world.cluster(5) as [Node, Node, Node]
-    for (const port of [1, 2, 3]) world.act(b, (core) => { core.updateSelf({ multiaddrs: [addressOf(2, port)] }, world.nowMs) })
+    for (const port of [1, 2, 3])
+      world.act(b, (core) => {
+        core.updateSelf({ multiaddrs: [addressOf(2, port)] }, world.nowMs)
+      })
     world.runFor(3000)
     expect.is(a.stateOf(b), 'alive@1.3')
     world.forgeGossip(a, c, record(2, 'suspect@1.7'))
@@ -30,7 +33,9 @@ suite('membership: refuting and restarting', ({ test }) => {
     world.forgeGossip(a, c, record(2, 'alive@9.0'))
     world.runFor(3000)
     expect.equal([a.stateOf(b), b.conflict?.kind], ['alive@9.0', 'later-generation'])
-    world.act(b, (core) => { core.supersede(toGeneration(10), world.nowMs) })
+    world.act(b, (core) => {
+      core.supersede(toGeneration(10), world.nowMs)
+    })
     world.runFor(2000)
     for (const node of world.nodes) expect.is(node.stateOf(b), 'alive@10.0')
   })
@@ -43,8 +48,15 @@ suite('membership: refuting and restarting', ({ test }) => {
     solo.run(30_000)
     solo.hear(2, record(1, 'dead@1.3'))
     expect.is(solo.stateOf(1), 'alive@1.5')
-    const told = solo.run(30_300).flatMap((effects) => effects.sends).filter(({ to }) => to === peerOf(2))
-    expect.ok(told.some(({ message }) => updatesOf(message).some((update) => update.peer === peerOf(1) && statementOf(update) === 'alive@1.5')))
+    const told = solo
+      .run(30_300)
+      .flatMap((effects) => effects.sends)
+      .filter(({ to }) => to === peerOf(2))
+    expect.ok(
+      told.some(({ message }) =>
+        updatesOf(message).some((update) => update.peer === peerOf(1) && statementOf(update) === 'alive@1.5')
+      )
+    )
   })
 
   test('a refutation goes to the accuser and by gossip to the others', () => {
@@ -52,8 +64,12 @@ suite('membership: refuting and restarting', ({ test }) => {
     for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
     solo.run(5000)
     solo.hear(2, record(1, 'suspect@1.0'))
-    const told = solo.run(5700).flatMap((effects) => effects.sends)
-      .filter(({ message }) => updatesOf(message).some((update) => update.peer === peerOf(1) && statementOf(update) === 'alive@1.1'))
+    const told = solo
+      .run(5700)
+      .flatMap((effects) => effects.sends)
+      .filter(({ message }) =>
+        updatesOf(message).some((update) => update.peer === peerOf(1) && statementOf(update) === 'alive@1.1')
+      )
     expect.ok(told.some(({ to }) => to === peerOf(2)))
     expect.ok(new Set(told.map(({ to }) => to)).size >= 3)
   })
@@ -66,8 +82,15 @@ suite('membership: refuting and restarting', ({ test }) => {
       else solo.core.remember([record(2, 'dead@1.100')], 0)
       solo.run(solo.nowMs + 1000)
       solo.hear(2, record(2, 'alive@1.1'))
-      const sends = solo.run(solo.nowMs + 300).flatMap((effects) => effects.sends).filter(({ to, message }) => to === peerOf(2) && message.kind === 'ack')
-      expect.ok(sends.some(({ message }) => updatesOf(message).some((update) => update.peer === peerOf(2) && statementOf(update) === 'dead@1.100')))
+      const sends = solo
+        .run(solo.nowMs + 300)
+        .flatMap((effects) => effects.sends)
+        .filter(({ to, message }) => to === peerOf(2) && message.kind === 'ack')
+      expect.ok(
+        sends.some(({ message }) =>
+          updatesOf(message).some((update) => update.peer === peerOf(2) && statementOf(update) === 'dead@1.100')
+        )
+      )
     }
   })
 
@@ -79,7 +102,9 @@ suite('membership: refuting and restarting', ({ test }) => {
     world.runFor(2000)
     expect.is(nodes[0]!.stateOf(b), 'alive@1.100')
     world.crash(b, 'host down')
-    expect.ok(world.runUntil(() => nodes.slice(0, 5).every((node) => node.stateOf(b) === 'dead@1.100'), 60_000) < Infinity)
+    expect.ok(
+      world.runUntil(() => nodes.slice(0, 5).every((node) => node.stateOf(b) === 'dead@1.100'), 60_000) < Infinity
+    )
     const [ignorant] = world.add(1) as [Node]
     world.connect(ignorant, nodes[0]!)
     world.runFor(3000)
@@ -120,7 +145,8 @@ suite('membership: refuting and restarting', ({ test }) => {
     const nodes = world.cluster(5)
     const b = nodes[4]!
     world.crash(b, 'host down')
-    for (const node of nodes.slice(0, 4)) world.forgeGossip(node, nodes[0] === node ? nodes[1]! : nodes[0]!, record(5, 'dead@1.100'))
+    for (const node of nodes.slice(0, 4))
+      world.forgeGossip(node, nodes[0] === node ? nodes[1]! : nodes[0]!, record(5, 'dead@1.100'))
     world.runFor(6000)
     expect.is(nodes[0]!.stateOf(b), 'dead@1.100')
     b.generation = 0
@@ -134,12 +160,15 @@ suite('membership: refuting and restarting', ({ test }) => {
   test('another process with the same identity and generation is a conflict', () => {
     const solo = new Solo(1)
     solo.hear(2, record(1, 'alive@1.0'))
-    expect.is(solo.core.takeEffects().conflict, undefined, 'this is the same as the node\'s own announcement')
+    expect.is(solo.core.takeEffects().conflict, undefined, "this is the same as the node's own announcement")
     solo.hear(2, record(1, 'alive@1.0', { multiaddrs: [addressOf(77)] }))
     expect.is(solo.core.takeEffects().conflict?.kind, 'same-generation')
     solo.hear(2, record(1, 'alive@1.1'))
     const { conflict } = solo.core.takeEffects()
-    expect.equal([conflict?.kind, conflict?.from, statementOf(conflict?.record)], ['same-generation', peerOf(2), 'alive@1.1'])
+    expect.equal(
+      [conflict?.kind, conflict?.from, statementOf(conflict?.record)],
+      ['same-generation', peerOf(2), 'alive@1.1']
+    )
     expect.is(solo.stateOf(1), 'alive@1.0')
   })
 
@@ -176,8 +205,12 @@ suite('membership: refuting and restarting', ({ test }) => {
     const world = new World({ seed: 'address' })
     const nodes = world.cluster(5)
     const b = nodes[4]!
-    world.act(b, (core) => { core.updateSelf({ multiaddrs: [addressOf(5, 7777)], http: 'http://10.0.0.5:9999' }, world.nowMs) })
-    world.act(b, (core) => { core.updateSelf({ multiaddrs: [addressOf(5, 7777)] }, world.nowMs) })
+    world.act(b, (core) => {
+      core.updateSelf({ multiaddrs: [addressOf(5, 7777)], http: 'http://10.0.0.5:9999' }, world.nowMs)
+    })
+    world.act(b, (core) => {
+      core.updateSelf({ multiaddrs: [addressOf(5, 7777)] }, world.nowMs)
+    })
     world.runFor(3000)
     for (const node of nodes.slice(0, 4)) {
       expect.is(node.stateOf(b), 'alive@1.1')

@@ -4,9 +4,12 @@ import { World } from './world.js'
 import type { Node } from './world.js'
 
 /** Lets the core ping its only other member, which answers after `delayMs`. */
-function answerAfter (solo: Solo, delayMs: number): void {
+function answerAfter(solo: Solo, delayMs: number): void {
   for (;;) {
-    const ping = solo.run(solo.nowMs + 1).flatMap(({ sends }) => sends).find(({ to, message }) => to === peerOf(2) && message.kind === 'ping')
+    const ping = solo
+      .run(solo.nowMs + 1)
+      .flatMap(({ sends }) => sends)
+      .find(({ to, message }) => to === peerOf(2) && message.kind === 'ping')
     if (ping?.message.kind !== 'ping') continue
     solo.nowMs += delayMs
     solo.core.step(peerOf(2), probe('ack', ping.message.sequence, []), solo.nowMs)
@@ -14,7 +17,7 @@ function answerAfter (solo: Solo, delayMs: number): void {
   }
 }
 
-function pair (): Solo {
+function pair(): Solo {
   const solo = new Solo(1)
   solo.hear(2, record(2, 'alive@1.0'))
   solo.silentPeers.add(peerOf(2))
@@ -45,7 +48,10 @@ suite('membership: round-trip times and views', ({ test }) => {
     expect.is(a.stateOf(b), 'alive@1.0')
     expect.is(a.running.get(b.peer)?.rttMs, undefined)
     const others = world.nodes.slice(2).map((node) => a.running.get(node.peer)?.rttMs ?? 0)
-    expect.ok(others.every((rttMs) => rttMs >= 2 && rttMs <= 10), others.join())
+    expect.ok(
+      others.every((rttMs) => rttMs >= 2 && rttMs <= 10),
+      others.join()
+    )
   })
 
   test('an ack for a ping that was sent twice measures nothing, since it may answer either', () => {
@@ -53,12 +59,21 @@ suite('membership: round-trip times and views', ({ test }) => {
     answerAfter(solo, 80)
     let ping: number | undefined
     while (ping === undefined) {
-      const sent = solo.run(solo.nowMs + 1).flatMap(({ sends }) => sends).find(({ to, message }) => to === peerOf(2) && message.kind === 'ping')
+      const sent = solo
+        .run(solo.nowMs + 1)
+        .flatMap(({ sends }) => sends)
+        .find(({ to, message }) => to === peerOf(2) && message.kind === 'ping')
       if (sent?.message.kind === 'ping') ping = sent.message.sequence
     }
     solo.nowMs += 70
     solo.core.connectionClosed(peerOf(2), solo.nowMs)
-    expect.is(solo.run(solo.nowMs).flatMap(({ sends }) => sends).filter(({ message }) => message.kind === 'ping').length, 1)
+    expect.is(
+      solo
+        .run(solo.nowMs)
+        .flatMap(({ sends }) => sends)
+        .filter(({ message }) => message.kind === 'ping').length,
+      1
+    )
     solo.nowMs += 2
     solo.core.step(peerOf(2), probe('ack', ping, []), solo.nowMs)
     expect.is(rttOf(solo), 80)
@@ -76,12 +91,15 @@ suite('membership: round-trip times and views', ({ test }) => {
     expect.is(rttOf(solo), undefined)
   })
 
-  test('a node\'s view shows the local health of the node itself, and of no other', () => {
+  test("a node's view shows the local health of the node itself, and of no other", () => {
     const solo = pair()
     solo.hear(3, record(3, 'alive@1.0'))
     solo.run(5000)
     expect.ok(solo.core.localHealth > 0)
-    expect.equal(solo.core.members().map(({ localHealth }) => localHealth), [solo.core.localHealth, undefined, undefined])
+    expect.equal(
+      solo.core.members().map(({ localHealth }) => localHealth),
+      [solo.core.localHealth, undefined, undefined]
+    )
     expect.is(solo.core.get(peerOf(1))?.localHealth, solo.core.localHealth)
   })
 })

@@ -7,7 +7,7 @@ import { Solo, addressOf, peerOf, record, resigned, signaturesOf, statementOf, u
 import { World } from './world.js'
 
 /** The signing and verifying functions of member `number`. `verified` counts how often each statement was verified. */
-function counting (number: number): Signatures & { readonly verified: Map<string, number> } {
+function counting(number: number): Signatures & { readonly verified: Map<string, number> } {
   const own = signaturesOf(number)
   const verified = new Map<string, number>()
   return {
@@ -22,10 +22,11 @@ function counting (number: number): Signatures & { readonly verified: Map<string
 }
 
 /** A record about member `number`, signed by member 9 instead. */
-const forged = (number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord => resigned(record(number, statement, change), 9)
+const forged = (number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord =>
+  resigned(record(number, statement, change), 9)
 
 /** The membership state machine of member 1, after it has learned of members 2 to 4 and has finished gossiping about them. */
-function acquainted (signatures?: Signatures): Solo {
+function acquainted(signatures?: Signatures): Solo {
   const solo = new Solo(1, signatures === undefined ? {} : { signatures })
   for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.3'))
   solo.run(10_000)
@@ -35,11 +36,20 @@ function acquainted (signatures?: Signatures): Solo {
 suite('membership: signatures', ({ test }) => {
   test('if others send statements that a member never made, nothing changes, and each statement is counted', () => {
     for (const forgery of [
-      forged(2, 'alive@1.4'), forged(2, 'alive@2.0'), forged(2, 'suspect@1.4'), forged(2, 'dead@1.9'), forged(2, 'left@1.3'), forged(2, 'left@1.4'),
-      { ...record(2, 'alive@1.4'), multiaddrs: [addressOf(66)] }, { ...record(2, 'alive@1.4'), http: 'http://elsewhere:1' },
-      { ...record(2, 'dead@1.4'), multiaddrs: [addressOf(66)] }, { ...record(2, 'alive@1.3'), incarnation: record(2, 'alive@1.4').incarnation },
-      { ...record(2, 'alive@1.4'), signature: new Uint8Array(0) }, { ...record(2, 'alive@1.4'), signature: new Uint8Array(63) },
-      { ...record(2, 'left@1.3'), signature: record(2, 'alive@1.3').signature }, { ...record(2, 'alive@1.4'), signature: record(2, 'left@1.4').signature }
+      forged(2, 'alive@1.4'),
+      forged(2, 'alive@2.0'),
+      forged(2, 'suspect@1.4'),
+      forged(2, 'dead@1.9'),
+      forged(2, 'left@1.3'),
+      forged(2, 'left@1.4'),
+      { ...record(2, 'alive@1.4'), multiaddrs: [addressOf(66)] },
+      { ...record(2, 'alive@1.4'), http: 'http://elsewhere:1' },
+      { ...record(2, 'dead@1.4'), multiaddrs: [addressOf(66)] },
+      { ...record(2, 'alive@1.3'), incarnation: record(2, 'alive@1.4').incarnation },
+      { ...record(2, 'alive@1.4'), signature: new Uint8Array(0) },
+      { ...record(2, 'alive@1.4'), signature: new Uint8Array(63) },
+      { ...record(2, 'left@1.3'), signature: record(2, 'alive@1.3').signature },
+      { ...record(2, 'alive@1.4'), signature: record(2, 'left@1.4').signature }
     ]) {
       for (const channel of ['hear', 'sync'] as const) {
         const solo = acquainted()
@@ -48,7 +58,10 @@ suite('membership: signatures', ({ test }) => {
         expect.is(solo.stateOf(2), 'alive@1.3', name)
         expect.is(solo.core.unsignedCount, 1, name)
         const sends = solo.run(20_000).flatMap((effects) => effects.sends)
-        expect.not(sends.some(({ message }) => updatesOf(message).some(({ peer }) => peer === peerOf(2))), name)
+        expect.not(
+          sends.some(({ message }) => updatesOf(message).some(({ peer }) => peer === peerOf(2))),
+          name
+        )
       }
     }
   })
@@ -61,7 +74,10 @@ suite('membership: signatures', ({ test }) => {
       const effects = solo.run(60_000)
       expect.is(solo.core.unsignedCount, 2)
       expect.is(solo.stateOf(7), 'unknown')
-      expect.equal(effects.flatMap(({ remember }) => remember), [])
+      expect.equal(
+        effects.flatMap(({ remember }) => remember),
+        []
+      )
       expect.not(effects.some(({ sends }) => sends.some(({ to }) => to === peerOf(7))))
     }
   })
@@ -79,11 +95,14 @@ suite('membership: signatures', ({ test }) => {
     expect.equal([cost(), solo.core.unsignedCount], [before, 0])
     solo.core.takeEffects()
     solo.core.step(peerOf(9), { kind: 'digest', reply: true, listed: [], remembered: [] }, solo.nowMs)
-    const told = solo.core.takeEffects().sends.flatMap(({ message }) => updatesOf(message)).find(({ peer }) => peer === peerOf(2))
+    const told = solo.core
+      .takeEffects()
+      .sends.flatMap(({ message }) => updatesOf(message))
+      .find(({ peer }) => peer === peerOf(2))
     expect.equal(told, record(2, 'suspect@1.3'), 'it is passed on with the known signature')
   })
 
-  test('an opinion about an unknown announcement contains that announcement\'s signature', () => {
+  test("an opinion about an unknown announcement contains that announcement's signature", () => {
     const solo = acquainted()
     solo.hear(3, record(2, 'suspect@1.4', { multiaddrs: [addressOf(77)] }))
     expect.is(solo.stateOf(2), 'suspect@1.4')
@@ -96,15 +115,21 @@ suite('membership: signatures', ({ test }) => {
   test('given 200 members, when a joiner receives their records from many members, then it verifies each announcement once', () => {
     const signatures = counting(1)
     const solo = new Solo(1, { signatures })
-    const records = Array.from({ length: 200 }, (_, position) => record(position + 2, position % 5 === 4 ? 'dead@1.0' : 'alive@1.0'))
+    const records = Array.from({ length: 200 }, (_, position) =>
+      record(position + 2, position % 5 === 4 ? 'dead@1.0' : 'alive@1.0')
+    )
     for (const from of [2, 3, 4]) {
       solo.sync(from, ...records)
       for (const each of records) solo.hear(from, each)
     }
     solo.core.remember(records, 0)
     expect.is(signatures.verified.size, 200)
-    expect.ok([...signatures.verified.values()].every((count) => count === 1), 'none is verified twice')
-    for (const each of records.filter(({ health }) => health === 'alive').slice(0, 50)) solo.hear(2, { ...each, health: 'suspect' })
+    expect.ok(
+      [...signatures.verified.values()].every((count) => count === 1),
+      'none is verified twice'
+    )
+    for (const each of records.filter(({ health }) => health === 'alive').slice(0, 50))
+      solo.hear(2, { ...each, health: 'suspect' })
     expect.is(signatures.verified.size, 200)
   })
 
@@ -118,7 +143,7 @@ suite('membership: signatures', ({ test }) => {
     expect.is(solo.stateOf(50), 'alive@1.0')
   })
 
-  test('only a node\'s own key can cause a conflict about its identity or raise its incarnation', () => {
+  test("only a node's own key can cause a conflict about its identity or raise its incarnation", () => {
     for (const statement of ['alive@2.0', 'alive@1.1', 'suspect@1.1', 'dead@1.7', 'left@1.0', 'dead@3.0']) {
       const solo = acquainted()
       solo.core.takeEffects()
@@ -141,10 +166,30 @@ suite('membership: signatures', ({ test }) => {
     }
     const steps: Array<[string, () => void]> = [
       ['alive@1.0', () => {}],
-      ['alive@1.1', () => { solo.core.updateSelf({ http: 'http://10.0.0.1:1' }, solo.nowMs) }],
-      ['alive@1.2', () => { solo.hear(2, { ...solo.core.members()[0]!.record, health: 'suspect' }) }],
-      ['left@1.2', () => { solo.core.leave(solo.nowMs) }],
-      ['left@1.10', () => { solo.hear(2, record(1, 'dead@1.9')) }]
+      [
+        'alive@1.1',
+        () => {
+          solo.core.updateSelf({ http: 'http://10.0.0.1:1' }, solo.nowMs)
+        }
+      ],
+      [
+        'alive@1.2',
+        () => {
+          solo.hear(2, { ...solo.core.members()[0]!.record, health: 'suspect' })
+        }
+      ],
+      [
+        'left@1.2',
+        () => {
+          solo.core.leave(solo.nowMs)
+        }
+      ],
+      [
+        'left@1.10',
+        () => {
+          solo.hear(2, record(1, 'dead@1.9'))
+        }
+      ]
     ]
     for (const [statement, step] of steps) {
       step()
@@ -153,13 +198,21 @@ suite('membership: signatures', ({ test }) => {
   })
 
   test('the signed statement of a leave differs from that of an announcement, and signed statements contain no opinions', () => {
-    const bytes = (statement: string, change: Partial<MemberRecord> = {}): string => Buffer.from(encodeSelfStatement(record(2, statement, change))).toString('hex')
+    const bytes = (statement: string, change: Partial<MemberRecord> = {}): string =>
+      Buffer.from(encodeSelfStatement(record(2, statement, change))).toString('hex')
     expect.is(bytes('alive@1.3'), bytes('suspect@1.3'))
     expect.is(bytes('alive@1.3'), bytes('dead@1.3'))
     const different = [
-      bytes('alive@1.3'), bytes('left@1.3'), bytes('alive@1.4'), bytes('alive@2.3'), bytes('alive@1.3', { http: '' }), bytes('alive@1.3', { multiaddrs: [] }),
-      bytes('alive@1.3', { multiaddrs: [addressOf(2), addressOf(3)] }), bytes('alive@1.3', { multiaddrs: [addressOf(3), addressOf(2)] }),
-      bytes('alive@1.3', { peer: peerOf(3) }), bytes('alive@1.3', { name: record(3, 'alive@1.0').name })
+      bytes('alive@1.3'),
+      bytes('left@1.3'),
+      bytes('alive@1.4'),
+      bytes('alive@2.3'),
+      bytes('alive@1.3', { http: '' }),
+      bytes('alive@1.3', { multiaddrs: [] }),
+      bytes('alive@1.3', { multiaddrs: [addressOf(2), addressOf(3)] }),
+      bytes('alive@1.3', { multiaddrs: [addressOf(3), addressOf(2)] }),
+      bytes('alive@1.3', { peer: peerOf(3) }),
+      bytes('alive@1.3', { name: record(3, 'alive@1.0').name })
     ]
     expect.is(new Set(different).size, different.length)
   })
@@ -190,7 +243,10 @@ suite('membership: signatures', ({ test }) => {
       world.runFor(1000)
     }
     world.runFor(30_000)
-    expect.equal(nodes.flatMap(({ events }) => events), [])
+    expect.equal(
+      nodes.flatMap(({ events }) => events),
+      []
+    )
     expect.ok(nodes.slice(0, 9).every((node) => node.conflict === undefined && node.running.unsignedCount === 20))
   })
 })

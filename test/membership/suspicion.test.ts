@@ -10,7 +10,7 @@ const terms = { minMs: 2000, maxMs: 30_000, confirmations: 3 }
 const accused = (by: number): MemberRecord => ({ ...record(2, 'suspect@1.0'), accuser: peerOf(by) })
 
 /** The time at which a single `Membership` state machine (`Solo`) declares member 2 dead, if `confirmers` confirm the suspicion. */
-function deathMs (confirmers: readonly number[]): number {
+function deathMs(confirmers: readonly number[]): number {
   const options = { probeIntervalMs: 400, probeTimeoutMs: 150, suspicionMultiplier: 5, suspicionMaxMultiplier: 15 }
   const solo = new Solo(1, { options })
   for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
@@ -37,7 +37,11 @@ suite('membership: suspicion', ({ test }) => {
       suspicion.confirm(peerOf(number))
       deadlines.push(suspicion.deadlineMs)
     }
-    expect.equal(deadlines, [30_000, 16_000, 16_000, 16_000, 7811, 7811, 2000, 2000], 'a duplicate, the originator and a fourth change nothing')
+    expect.equal(
+      deadlines,
+      [30_000, 16_000, 16_000, 16_000, 7811, 7811, 2000, 2000],
+      'a duplicate, the originator and a fourth change nothing'
+    )
   })
 
   test('[M5] given the same parameters, when a core receives the confirmations, then it declares the member dead at those times', () => {
@@ -53,7 +57,10 @@ suite('membership: suspicion', ({ test }) => {
     solo.hear(4, accused(4))
     expect.ok(solo.core.nextDeadlineMs <= solo.nowMs)
     const events = solo.run(solo.nowMs).flatMap((effects) => effects.events)
-    expect.equal(events.map(({ kind }) => kind), ['died'])
+    expect.equal(
+      events.map(({ kind }) => kind),
+      ['died']
+    )
     solo.hear(5, accused(5), record(2, 'dead@1.0'))
     expect.is(solo.run(30_000).flatMap((effects) => effects.events).length, 0)
   })
@@ -74,7 +81,10 @@ suite('membership: suspicion', ({ test }) => {
     solo.hear(3, accused(3))
     solo.run(5000)
     solo.hear(5, accused(2), accused(4))
-    const told = solo.run(5200).flatMap(({ sends }) => sends).flatMap(({ message }) => 'updates' in message ? message.updates : [])
+    const told = solo
+      .run(5200)
+      .flatMap(({ sends }) => sends)
+      .flatMap(({ message }) => ('updates' in message ? message.updates : []))
     expect.ok(told.some(({ peer, accuser }) => peer === peerOf(2) && accuser === peerOf(4)))
     solo.run(11_300) // the suspicion lasts 11.38 s with one confirmation, and 4 s with two
     expect.is(solo.stateOf(2), 'suspect@1.0', 'one of two required confirmations')
@@ -83,7 +93,10 @@ suite('membership: suspicion', ({ test }) => {
   test('timeouts follow Lifeguard’s formula for 128 members', () => {
     const curve = (multiplier: number): number[] => {
       const each = suspicionLimits({ ...defaultMembershipOptions, suspicionMultiplier: multiplier }, 128)
-      return Array.from({ length: each.confirmations + 1 }, (_, confirmed) => Math.round(suspicionTimeoutMs(each, confirmed) / 10) / 100)
+      return Array.from(
+        { length: each.confirmations + 1 },
+        (_, confirmed) => Math.round(suspicionTimeoutMs(each, confirmed) / 10) / 100
+      )
     }
     expect.equal(curve(5), [63.22, 36.88, 21.47, 10.54])
     expect.equal(curve(4), [50.57, 23.98, 8.43])
@@ -106,6 +119,9 @@ suite('membership: suspicion', ({ test }) => {
     solo.run(3000)
     solo.hear(3, record(2, 'alive@1.1'))
     const events = solo.run(60_000).flatMap((effects) => effects.events)
-    expect.equal(events.map(({ kind, record: { incarnation } }) => `${kind} ${incarnation}`), ['recovered 1'])
+    expect.equal(
+      events.map(({ kind, record: { incarnation } }) => `${kind} ${incarnation}`),
+      ['recovered 1']
+    )
   })
 })

@@ -16,7 +16,8 @@ suite('membership: healing and forgetting', ({ test }) => {
       world.runFor(60_000)
       for (const a of left) {
         // Skips the two members that restarted during the cut: they know the other side only from their disks.
-        for (const b of right) if (a !== left[3] && b !== right[3]) expect.equal([a.stateOf(b), b.stateOf(a)], ['dead@1.0', 'dead@1.0'])
+        for (const b of right)
+          if (a !== left[3] && b !== right[3]) expect.equal([a.stateOf(b), b.stateOf(a)], ['dead@1.0', 'dead@1.0'])
         expect.is(a.running.aliveCount, 8)
       }
       world.cut()
@@ -25,7 +26,11 @@ suite('membership: healing and forgetting', ({ test }) => {
       expect.ok(tookMs <= 20_000, `seed ${seed}: took ${tookMs} ms`)
       world.runFor(60_000)
       expect.ok(world.isOneView, `seed ${seed}`)
-      expect.equal(nodes.flatMap(({ events }) => events).filter(({ kind }) => kind === 'died'), [], `seed ${seed}`)
+      expect.equal(
+        nodes.flatMap(({ events }) => events).filter(({ kind }) => kind === 'died'),
+        [],
+        `seed ${seed}`
+      )
     }
   })
 
@@ -33,9 +38,12 @@ suite('membership: healing and forgetting', ({ test }) => {
     const world = new World({ seed: 'three sides' })
     const nodes = world.cluster(9)
     world.isCut = (from, to) => sideOf(from) !== sideOf(to)
-    const sideOf = (node: Node): number => node === nodes[0] ? 0 : node.number % 2 + 1
+    const sideOf = (node: Node): number => (node === nodes[0] ? 0 : (node.number % 2) + 1)
     world.runFor(90_000)
-    expect.equal(nodes.map((node) => node.running.aliveCount), [1, 4, 4, 4, 4, 4, 4, 4, 4])
+    expect.equal(
+      nodes.map((node) => node.running.aliveCount),
+      [1, 4, 4, 4, 4, 4, 4, 4, 4]
+    )
     world.cut()
     const tookMs = world.runUntil(() => world.isOneView, 60_000)
     expect.ok(tookMs <= 20_000, `took ${tookMs} ms`)
@@ -57,7 +65,8 @@ suite('membership: healing and forgetting', ({ test }) => {
     const nodes = world.cluster(6)
     world.cut(new Set([nodes[0]!]))
     world.runFor(180_000)
-    for (const other of nodes.slice(1)) expect.equal([nodes[0]!.stateOf(other), other.stateOf(nodes[0]!)], ['dead@1.0', 'dead@1.0'])
+    for (const other of nodes.slice(1))
+      expect.equal([nodes[0]!.stateOf(other), other.stateOf(nodes[0]!)], ['dead@1.0', 'dead@1.0'])
     world.cut()
     const tookMs = world.runUntil(() => world.isOneView, 60_000)
     expect.ok(tookMs <= 10_000, `took ${tookMs} ms`)
@@ -77,7 +86,11 @@ suite('membership: healing and forgetting', ({ test }) => {
     late.declareDead(1, record(2, 'dead@1.0'))
     const [earlyMs, lateMs] = [early, late].map((solo) => solo.core.get(peerOf(2))!.sinceMs) as [number, number]
     const exchange = (): void => {
-      for (const [from, to] of [[early, late], [late, early], [early, late]] as const) {
+      for (const [from, to] of [
+        [early, late],
+        [late, early],
+        [early, late]
+      ] as const) {
         to.sync(from === early ? 1 : 3, ...from.core.members().map((view) => view.record))
         to.hear(from === early ? 1 : 3, ...from.core.members().map((view) => view.record))
       }
@@ -88,17 +101,23 @@ suite('membership: healing and forgetting', ({ test }) => {
       exchange()
       late.hear(4, record(2, 'alive@1.0'))
       early.sync(4, record(2, 'alive@1.0'))
-      for (const [solo, diedMs] of [[early, earlyMs], [late, lateMs]] as const) {
+      for (const [solo, diedMs] of [
+        [early, earlyMs],
+        [late, lateMs]
+      ] as const) {
         const view = solo.core.get(peerOf(2))
         const isForgotten = minute * 60_000 >= diedMs + hourMs + 10_000
         if (isForgotten) expect.is(view, undefined, `minute ${minute}`)
-        else if (view !== undefined) expect.equal([view.record.health, view.sinceMs], ['dead', diedMs], `minute ${minute}`)
+        else if (view !== undefined)
+          expect.equal([view.record.health, view.sinceMs], ['dead', diedMs], `minute ${minute}`)
       }
     }
     expect.equal([early.stateOf(2), late.stateOf(2)], ['unknown', 'unknown'])
     for (const solo of [early, late]) {
       const sends = solo.run(130 * 60_000).flatMap((effects) => effects.sends)
-      const news = sends.filter(({ to, message }) => message.kind === 'ping' && to !== peerOf(2) && message.updates.length > 0)
+      const news = sends.filter(
+        ({ to, message }) => message.kind === 'ping' && to !== peerOf(2) && message.updates.length > 0
+      )
       expect.ok(sends.length > 0)
       expect.equal(news.slice(50), [], 'the backlog of updates empties')
     }
@@ -141,7 +160,9 @@ suite('membership: healing and forgetting', ({ test }) => {
     world.crash(nodes[11]!, 'host down')
     world.runFor(60_000)
     let pings = 0
-    world.onSend = (_from, to, message) => { if (to === nodes[11] && message.kind === 'ping') pings++ }
+    world.onSend = (_from, to, message) => {
+      if (to === nodes[11] && message.kind === 'ping') pings++
+    }
     world.runFor(400_000)
     expect.ok(pings >= 15 && pings <= 90, `${pings} reconnect pings in 40 intervals`)
   })

@@ -33,30 +33,34 @@ export class Node {
   paused: Array<() => void> | undefined
   wakeAtMs = Infinity
 
-  constructor (number: number) {
+  constructor(number: number) {
     this.number = number
     this.peer = peerOf(number)
   }
 
   /** The `Membership` instance (the core) of the running process. */
-  get running (): Membership {
+  get running(): Membership {
     if (this.core === undefined) throw new Error(`node ${this.number} is not running`)
     return this.core
   }
 
-  stateOf (other: Node): string {
+  stateOf(other: Node): string {
     return statementOf(this.running.get(other.peer)?.record)
   }
 
   /** The `kind` of all events about a member, in order. */
-  told (subject: Node): string[] {
+  told(subject: Node): string[] {
     return this.events.filter(({ record }) => record.peer === subject.peer).map(({ kind }) => kind)
   }
 
   /** The members that this node sees as alive or suspect, as one string for comparison with other nodes' views. */
-  view (): string {
-    return this.running.members().filter(({ record }) => record.health === 'alive' || record.health === 'suspect')
-      .map(({ record }) => `${record.peer} ${statementOf(record)} ${record.multiaddrs.join(',')}`).sort().join('\n')
+  view(): string {
+    return this.running
+      .members()
+      .filter(({ record }) => record.health === 'alive' || record.health === 'suspect')
+      .map(({ record }) => `${record.peer} ${statementOf(record)} ${record.multiaddrs.join(',')}`)
+      .sort()
+      .join('\n')
   }
 }
 
@@ -80,17 +84,17 @@ export class World {
   /** Messages sent so far. */
   sentCount = 0
 
-  constructor (settings: WorldSettings) {
+  constructor(settings: WorldSettings) {
     this.#settings = settings
     this.random = new Prng(settings.seed)
   }
 
-  get nowMs (): number {
+  get nowMs(): number {
     return this.#time.now
   }
 
   /** Adds `count` started nodes, which are not connected yet. */
-  add (count: number): Node[] {
+  add(count: number): Node[] {
     return Array.from({ length: count }, () => {
       const node = new Node(this.nodes.length + 1)
       this.nodes.push(node)
@@ -100,12 +104,12 @@ export class World {
     })
   }
 
-  get running (): Node[] {
+  get running(): Node[] {
     return this.nodes.filter(({ core }) => core !== undefined)
   }
 
   /** A cluster in which all nodes have joined through the first. */
-  cluster (count: number): Node[] {
+  cluster(count: number): Node[] {
     const nodes = this.add(count)
     for (const node of nodes.slice(1)) this.connect(node, nodes[0] as Node)
     this.runFor(8000)
@@ -113,17 +117,23 @@ export class World {
   }
 
   /** Starts a process with the next generation and the data on its disk. */
-  start (node: Node): void {
+  start(node: Node): void {
     node.generation++
     node.isHostUp = true
     const random = new Prng(`${this.#settings.seed} ${node.number} ${node.generation}`)
-    node.core = new Membership({
-      peer: node.peer,
-      name: toNodeName(`node${node.number}`),
-      generation: toGeneration(node.generation),
-      multiaddrs: [addressOf(node.number, node.port)],
-      http: `http://10.0.0.${node.number}:8080`
-    }, { ...defaultMembershipOptions, ...this.#settings.options }, random, this.nowMs, signaturesOf(node.number))
+    node.core = new Membership(
+      {
+        peer: node.peer,
+        name: toNodeName(`node${node.number}`),
+        generation: toGeneration(node.generation),
+        multiaddrs: [addressOf(node.number, node.port)],
+        http: `http://10.0.0.${node.number}:8080`
+      },
+      { ...defaultMembershipOptions, ...this.#settings.options },
+      random,
+      this.nowMs,
+      signaturesOf(node.number)
+    )
     node.core.setReportedState({ epoch: toEpoch(1), durableBatch: toBatchNumber(node.number) })
     node.core.remember([...node.disk.values()], this.nowMs)
     this.#settle(node)
@@ -133,7 +143,7 @@ export class World {
    * Ends a process. `killed`: its connections close, and its host refuses new ones. `exited`: the same, but messages that it has sent still arrive.
    * `host down`: peers are not notified, and no connection closes.
    */
-  crash (node: Node, manner: 'killed' | 'exited' | 'host down' = 'killed'): void {
+  crash(node: Node, manner: 'killed' | 'exited' | 'host down' = 'killed'): void {
     if (manner === 'exited' && node.core !== undefined) this.#exited.add(node.core)
     node.core = undefined
     node.paused = undefined
@@ -144,18 +154,18 @@ export class World {
     }
   }
 
-  restart (node: Node, port = node.port): void {
+  restart(node: Node, port = node.port): void {
     if (node.core !== undefined) this.crash(node)
     node.port = port
     this.start(node)
   }
 
   /** Suspends the process and its timers, while messages queue up, until `resume`. */
-  pause (node: Node): void {
+  pause(node: Node): void {
     node.paused = []
   }
 
-  resume (node: Node): void {
+  resume(node: Node): void {
     const backlog = node.paused ?? []
     node.paused = undefined
     for (const input of backlog) input()
@@ -164,14 +174,21 @@ export class World {
   }
 
   /** Tells a node that its connection to another one has closed. */
-  close (node: Node, other: Node): void {
+  close(node: Node, other: Node): void {
     this.#connected.delete(pairOf(node, other))
-    this.#input(node, () => { node.core?.connectionClosed(other.peer, this.nowMs) }, this.#delayMs())
+    this.#input(
+      node,
+      () => {
+        node.core?.connectionClosed(other.peer, this.nowMs)
+      },
+      this.#delayMs()
+    )
   }
 
   /** Connects two nodes, both of which accept the handshake. */
-  connect (node: Node, other: Node): void {
-    if (node.core === undefined || other.core === undefined || this.isCut(node, other) || this.isCut(other, node)) return
+  connect(node: Node, other: Node): void {
+    if (node.core === undefined || other.core === undefined || this.isCut(node, other) || this.isCut(other, node))
+      return
     this.#connected.add(pairOf(node, other))
     node.core.connectionOpened(other.peer, this.nowMs)
     other.core.connectionOpened(node.peer, this.nowMs)
@@ -180,7 +197,7 @@ export class World {
   }
 
   /** Separates the given nodes from all others, so that connections between the two sides are lost. Without an argument, heals the network. */
-  cut (side?: ReadonlySet<Node>): void {
+  cut(side?: ReadonlySet<Node>): void {
     this.isCut = side === undefined ? () => false : (from, to) => side.has(from) !== side.has(to)
     for (const a of this.nodes) {
       for (const b of this.nodes) {
@@ -190,27 +207,29 @@ export class World {
   }
 
   /** Gives a node an input and carries out the effects. */
-  act (node: Node, input: (core: Membership) => void): void {
+  act(node: Node, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)
   }
 
   /** Passes gossip to `node` as if `from` had sent it. */
-  forgeGossip (node: Node, from: Node, ...updates: MemberRecord[]): void {
-    this.act(node, (core) => { core.step(from.peer, probe('ack', 0, updates), this.nowMs) })
+  forgeGossip(node: Node, from: Node, ...updates: MemberRecord[]): void {
+    this.act(node, (core) => {
+      core.step(from.peer, probe('ack', 0, updates), this.nowMs)
+    })
   }
 
-  at (delayMs: number, run: () => void): void {
+  at(delayMs: number, run: () => void): void {
     this.#time.at(this.nowMs + delayMs, run)
   }
 
-  runFor (durationMs: number): void {
+  runFor(durationMs: number): void {
     const untilMs = this.nowMs + durationMs
     while (this.#time.step(untilMs));
   }
 
   /** Runs until the condition holds. Returns how many ms it took, or Infinity if the condition never held. */
-  runUntil (condition: () => boolean, limitMs: number, stepMs = 50): number {
+  runUntil(condition: () => boolean, limitMs: number, stepMs = 50): number {
     const startMs = this.nowMs
     while (!condition()) {
       if (this.nowMs - startMs >= limitMs) return Infinity
@@ -220,19 +239,21 @@ export class World {
   }
 
   /** Whether all running nodes have the same view, in which exactly the running nodes are alive. */
-  get isOneView (): boolean {
+  get isOneView(): boolean {
     const { running } = this
     const view = running[0]?.view()
-    return running.every((node) => node.running.aliveCount === running.length && node.view() === view) &&
+    return (
+      running.every((node) => node.running.aliveCount === running.length && node.view() === view) &&
       running.every((node) => running.every((other) => node.stateOf(other).startsWith('alive')))
+    )
   }
 
-  #delayMs (): number {
+  #delayMs(): number {
     const [from, to] = this.#settings.delayMs ?? [1, 5]
     return this.random.between(from, to)
   }
 
-  #input (node: Node, input: () => void, delayMs: number): void {
+  #input(node: Node, input: () => void, delayMs: number): void {
     this.at(delayMs, () => {
       if (node.core === undefined) return
       if (node.paused !== undefined) {
@@ -244,7 +265,7 @@ export class World {
     })
   }
 
-  #settle (node: Node): void {
+  #settle(node: Node): void {
     const { core } = node
     if (core === undefined || node.paused !== undefined) return
     const effects = core.takeEffects()
@@ -260,38 +281,59 @@ export class World {
     const wakeAtMs = Math.max(this.nowMs, core.nextDeadlineMs)
     if (wakeAtMs < node.wakeAtMs) {
       node.wakeAtMs = wakeAtMs
-      this.at(wakeAtMs - this.nowMs, () => { this.#wake(node, core, wakeAtMs) })
+      this.at(wakeAtMs - this.nowMs, () => {
+        this.#wake(node, core, wakeAtMs)
+      })
     }
   }
 
-  #wake (node: Node, core: Membership, wakeAtMs: number): void {
+  #wake(node: Node, core: Membership, wakeAtMs: number): void {
     if (node.core !== core || node.wakeAtMs !== wakeAtMs) return
     node.wakeAtMs = Infinity
     if (node.paused !== undefined) return
     if (core.nextDeadlineMs <= this.nowMs) core.tick(this.nowMs)
-    if (core.nextDeadlineMs <= this.nowMs) throw new Error(`node ${node.number} is due again right after a tick at ${this.nowMs}`)
+    if (core.nextDeadlineMs <= this.nowMs)
+      throw new Error(`node ${node.number} is due again right after a tick at ${this.nowMs}`)
     this.#settle(node)
   }
 
-  #send (from: Node, to: Node, message: MembershipMessage): void {
+  #send(from: Node, to: Node, message: MembershipMessage): void {
     this.sentCount++
     this.onSend(from, to, message)
-    if (this.isCut(from, to) || this.isLost(from, to, message) || this.random.chance(this.#settings.lossPerMille ?? 0, 1000)) return
+    if (
+      this.isCut(from, to) ||
+      this.isLost(from, to, message) ||
+      this.random.chance(this.#settings.lossPerMille ?? 0, 1000)
+    )
+      return
     const session = from.core
     const way = `${from.number}>${to.number}`
     const arrivalMs = Math.max(this.nowMs + this.#delayMs() + to.inboundDelayMs, this.#arrivalMs.get(way) ?? 0)
     this.#arrivalMs.set(way, arrivalMs)
     if (to.core === undefined) {
-      if (to.isHostUp) this.#input(from, () => { from.core?.connectionRefused(to.peer, this.nowMs) }, this.#delayMs())
+      if (to.isHostUp)
+        this.#input(
+          from,
+          () => {
+            from.core?.connectionRefused(to.peer, this.nowMs)
+          },
+          this.#delayMs()
+        )
       return
     }
     const receiver = to.core
-    this.#input(to, () => {
-      if (to.core !== receiver || session === undefined || (from.core !== session && !this.#exited.has(session))) return
-      if (from.core === session && !this.#connected.has(pairOf(from, to))) this.connect(from, to)
-      receiver.step(from.peer, message, this.nowMs)
-    }, arrivalMs - this.nowMs)
+    this.#input(
+      to,
+      () => {
+        if (to.core !== receiver || session === undefined || (from.core !== session && !this.#exited.has(session)))
+          return
+        if (from.core === session && !this.#connected.has(pairOf(from, to))) this.connect(from, to)
+        receiver.step(from.peer, message, this.nowMs)
+      },
+      arrivalMs - this.nowMs
+    )
   }
 }
 
-const pairOf = (a: Node, b: Node): string => a.number < b.number ? `${a.number}-${b.number}` : `${b.number}-${a.number}`
+const pairOf = (a: Node, b: Node): string =>
+  a.number < b.number ? `${a.number}-${b.number}` : `${b.number}-${a.number}`

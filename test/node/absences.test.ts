@@ -10,12 +10,23 @@ const first = toGeneration(1)
 
 suite('members that disappear and return again and again', ({ test }) => {
   /** Member `one` is alternately absent and present, absent first. `spells` are the durations, in ms. Member `other` is always present. */
-  const live = (spells: readonly number[]): { absences: Absences, nowMs: number } => {
+  const live = (spells: readonly number[]): { absences: Absences; nowMs: number } => {
     const absences = new Absences(10_000)
     let nowMs = 0
-    absences.update([one, other], () => true, () => first, nowMs)
+    absences.update(
+      [one, other],
+      () => true,
+      () => first,
+      nowMs
+    )
     spells.forEach((spellMs, place) => {
-      for (const endMs = nowMs + spellMs; nowMs < endMs;) absences.update([one, other], (member) => member === other || place % 2 === 1, () => first, nowMs += 500)
+      for (const endMs = nowMs + spellMs; nowMs < endMs;)
+        absences.update(
+          [one, other],
+          (member) => member === other || place % 2 === 1,
+          () => first,
+          (nowMs += 500)
+        )
     })
     return { absences, nowMs }
   }
@@ -39,7 +50,12 @@ suite('members that disappear and return again and again', ({ test }) => {
   test('no absent time is counted while the node cannot tell which members are absent', () => {
     const { absences, nowMs } = live([4000, 1000, 4000, 1000, 500])
     absences.pause()
-    absences.update([one, other], (member) => member === other, () => first, nowMs + 60_000)
+    absences.update(
+      [one, other],
+      (member) => member === other,
+      () => first,
+      nowMs + 60_000
+    )
     expect.is(absences.owedMs(one), 7500)
   })
 
@@ -47,7 +63,13 @@ suite('members that disappear and return again and again', ({ test }) => {
     const absences = new Absences(60_000)
     /** The member is restarted every `everyMs`. */
     const owedAfter = (fromMs: number, everyMs: number, untilMs: number): number => {
-      for (let nowMs = fromMs; nowMs < untilMs; nowMs += 500) absences.update([one], () => true, () => toGeneration(1 + Math.floor(nowMs / everyMs)), nowMs)
+      for (let nowMs = fromMs; nowMs < untilMs; nowMs += 500)
+        absences.update(
+          [one],
+          () => true,
+          () => toGeneration(1 + Math.floor(nowMs / everyMs)),
+          nowMs
+        )
       return absences.owedMs(one)
     }
     expect.is(owedAfter(0, 4000, 12_000), 0, 'started twice')
@@ -58,7 +80,13 @@ suite('members that disappear and return again and again', ({ test }) => {
   test('a member that is absent at every check, but was restarted in between, counts as repeatedly absent', () => {
     const owedAfter = (everyMs: number): number => {
       const absences = new Absences(60_000)
-      for (let nowMs = 0; nowMs <= 20_000; nowMs += 2000) absences.update([one], () => nowMs === 0, () => toGeneration(1 + Math.floor(nowMs / everyMs)), nowMs)
+      for (let nowMs = 0; nowMs <= 20_000; nowMs += 2000)
+        absences.update(
+          [one],
+          () => nowMs === 0,
+          () => toGeneration(1 + Math.floor(nowMs / everyMs)),
+          nowMs
+        )
       return absences.owedMs(one)
     }
     expect.equal([owedAfter(2000), owedAfter(1e9)], [20_000, 0])
@@ -66,16 +94,32 @@ suite('members that disappear and return again and again', ({ test }) => {
 
   test('a member that was removed is forgotten', () => {
     const { absences, nowMs } = live([4000, 1000, 4000, 1000, 4000])
-    absences.update([other], () => true, () => first, nowMs)
+    absences.update(
+      [other],
+      () => true,
+      () => first,
+      nowMs
+    )
     expect.is(absences.owedMs(one), 0)
   })
 })
 
 suite('a member that has been absent for a moment', ({ test }) => {
   test('is waited for, unless it is leaving or was declared lost', () => {
-    const attendance = new Attendance({ goneSinceMs: () => 0, generationOf: () => first, isSuspect: () => false }, 10_000)
-    const map = { members: [{ id: one, leaving: false }, { id: other, leaving: true }] } as unknown as ClusterMap
+    const attendance = new Attendance(
+      { goneSinceMs: () => 0, generationOf: () => first, isSuspect: () => false },
+      10_000
+    )
+    const map = {
+      members: [
+        { id: one, leaving: false },
+        { id: other, leaving: true }
+      ]
+    } as unknown as ClusterMap
     attendance.watch([one, other], 0)
-    expect.equal([one, other].map((member) => attendance.isAwaited(map, member, 1000)), [true, false])
+    expect.equal(
+      [one, other].map((member) => attendance.isAwaited(map, member, 1000)),
+      [true, false]
+    )
   })
 })

@@ -28,7 +28,10 @@ suite('broken links between members', ({ test }) => {
       nowMs += 5 * MINUTE_MS // a master (Raft leader) reports a member only after it has been silent for this long
       links.tick(nowMs)
     }
-    expect.equal(heldMs, [1, 2, 4, 8, 16, 32, 60, 60].map((minutes) => minutes * MINUTE_MS))
+    expect.equal(
+      heldMs,
+      [1, 2, 4, 8, 16, 32, 60, 60].map((minutes) => minutes * MINUTE_MS)
+    )
     links.tick(nowMs + 60 * MINUTE_MS)
     links.report(A, B, nowMs + 60 * MINUTE_MS)
     links.tick(nowMs + 61 * MINUTE_MS)

@@ -2,7 +2,17 @@ import { randomBytes } from 'node:crypto'
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { emptySlice, toBucket, toPartitionId } from '../../src/base/index.js'
-import { ALL_FRONT, batchKey, dataKey, dataRange, draftKey, encodeBatchNumber, metaRange, recordRanges, sidesKey } from '../../src/disk-format/index.js'
+import {
+  ALL_FRONT,
+  batchKey,
+  dataKey,
+  dataRange,
+  draftKey,
+  encodeBatchNumber,
+  metaRange,
+  recordRanges,
+  sidesKey
+} from '../../src/disk-format/index.js'
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/index.js'
 import type { Disk } from '../../src/ports/index.js'
@@ -33,57 +43,86 @@ class Store {
   readonly #commit: GroupCommit
   #isKilled = false
 
-  constructor (disk: LevelDisk, boot: BootState) {
+  constructor(disk: LevelDisk, boot: BootState) {
     this.disk = disk
     const effects = diskEffects(disk, {
-      flushed: (error) => { this.#turn(() => { this.#commit.complete(error) }) },
-      completed: (done) => { this.#turn(() => { if (done.kind === 'draft-range-cleared') this.sides.rangeCleared(done.partition, done.at) }) }
+      flushed: (error) => {
+        this.#turn(() => {
+          this.#commit.complete(error)
+        })
+      },
+      completed: (done) => {
+        this.#turn(() => {
+          if (done.kind === 'draft-range-cleared') this.sides.rangeCleared(done.partition, done.at)
+        })
+      }
     })
-    this.#commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), 0)
+    this.#commit = new GroupCommit(
+      disk,
+      effects,
+      boot.durableBatch,
+      (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }),
+      0
+    )
     this.sides = new BucketSides({ commit: this.#commit, effects }, boot)
     disk.reclaim(() => {
       const slice = { ...emptySlice(RANGE), keyCounts: BUCKETS.map(() => 1) }
-      return [...recordRanges().map((range) => ({ ...range, neededBytes: Infinity })), ...this.sides.usesOf(slice, BUCKETS.length * MEBIBYTE), ...this.sides.drafts]
+      return [
+        ...recordRanges().map((range) => ({ ...range, neededBytes: Infinity })),
+        ...this.sides.usesOf(slice, BUCKETS.length * MEBIBYTE),
+        ...this.sides.drafts
+      ]
     })
   }
 
-  static async open (directory: string): Promise<Store> {
+  static async open(directory: string): Promise<Store> {
     const disk = await openLevelDisk(directory, { reclaimIntervalMs: 20 })
     return new Store(disk, loadBoot(await disk.scan(metaRange())))
   }
 
-  #turn (work: () => void): void {
+  #turn(work: () => void): void {
     if (this.#isKilled) return
     work()
     this.#commit.flush(0)
   }
 
-  async write (values: Values, isDraft: boolean): Promise<void> {
+  async write(values: Values, isDraft: boolean): Promise<void> {
     for (const [index, value] of values.entries()) {
       this.#commit.put(this.sides.keyOf(dataKey(BUCKETS[index] ?? RANGE.first, KEY), isDraft), value)
-      await new Promise<void>((resolve) => { this.#turn(() => { this.#commit.afterUrgentFlush(resolve) }) })
+      await new Promise<void>((resolve) => {
+        this.#turn(() => {
+          this.#commit.afterUrgentFlush(resolve)
+        })
+      })
     }
   }
 
   /** Replaces the data by the draft. @param isKilled whether the process ends as soon as the replacement is on the disk */
-  replace (isKilled: boolean): void {
-    this.#turn(() => { this.sides.replace(PARTITION, RANGE, []) })
+  replace(isKilled: boolean): void {
+    this.#turn(() => {
+      this.sides.replace(PARTITION, RANGE, [])
+    })
     this.#isKilled = isKilled
   }
 
   /** Simulates killing the process, whatever it is doing. */
-  async kill (): Promise<void> {
+  async kill(): Promise<void> {
     this.#isKilled = true
     await this.disk.close()
   }
 
-  has (values: Values): boolean {
-    return BUCKETS.every((bucket, index) => values[index]?.equals(this.disk.get(this.sides.dataKey(bucket, KEY)) ?? KEY) === true)
+  has(values: Values): boolean {
+    return BUCKETS.every(
+      (bucket, index) => values[index]?.equals(this.disk.get(this.sides.dataKey(bucket, KEY)) ?? KEY) === true
+    )
   }
 
   /** Waits until each bucket has data only on its active side. @returns the number of values on the front and on the back sides */
-  async settled (): Promise<readonly number[]> {
-    if (!this.sides.isFree(RANGE)) await new Promise<void>((resolve) => { this.sides.afterNextDeletion(resolve) })
+  async settled(): Promise<readonly number[]> {
+    if (!this.sides.isFree(RANGE))
+      await new Promise<void>((resolve) => {
+        this.sides.afterNextDeletion(resolve)
+      })
     await eventually('the draft has no record any more', () => this.disk.get(draftKey(PARTITION)) === undefined)
     return Promise.all([false, true].map(async (isBack) => (await this.disk.scan(dataRange(RANGE, isBack))).length))
   }
@@ -92,8 +131,15 @@ class Store {
 suite('the deletion of a draft', ({ test }) => {
   test('is only urgent while the next snapshot waits for it', () => {
     const clears: Array<(() => boolean) | undefined> = []
-    const disk = { clear: (_range: unknown, _done: unknown, isAwaited?: () => boolean) => { clears.push(isAwaited) } } as unknown as Disk
-    const sides = new BucketSides({ effects: diskEffects(disk), commit: undefined as unknown as GroupCommit }, { sides: ALL_FRONT, drafts: new Map([[PARTITION, RANGE]]) })
+    const disk = {
+      clear: (_range: unknown, _done: unknown, isAwaited?: () => boolean) => {
+        clears.push(isAwaited)
+      }
+    } as unknown as Disk
+    const sides = new BucketSides(
+      { effects: diskEffects(disk), commit: undefined as unknown as GroupCommit },
+      { sides: ALL_FRONT, drafts: new Map([[PARTITION, RANGE]]) }
+    )
     const isAwaited = (): boolean | undefined => clears[0]?.()
     expect.is(isAwaited(), false)
     sides.afterNextDeletion(() => {})
@@ -131,8 +177,15 @@ suite('a state that a snapshot replaces in LevelDB', ({ test }) => {
     expect.ok(store.has(third), 'at once')
     expect.equal(await store.settled(), [BUCKETS.length, 0])
     expect.is(store.disk.get(sidesKey()), undefined)
-    const takenBytes = (): number => readdirSync(join(directory, 'db')).reduce((sum, file) => sum + (statSync(join(directory, 'db', file), { throwIfNoEntry: false })?.size ?? 0), 0)
-    await eventually('the database is hardly larger than one state', () => takenBytes() < 1.5 * BUCKETS.length * MEBIBYTE)
+    const takenBytes = (): number =>
+      readdirSync(join(directory, 'db')).reduce(
+        (sum, file) => sum + (statSync(join(directory, 'db', file), { throwIfNoEntry: false })?.size ?? 0),
+        0
+      )
+    await eventually(
+      'the database is hardly larger than one state',
+      () => takenBytes() < 1.5 * BUCKETS.length * MEBIBYTE
+    )
     expect.ok(store.has(third))
     await store.disk.close()
     rmSync(directory, { recursive: true })

@@ -9,11 +9,16 @@ import { expect, suite } from '../harness.js'
 
 const COUNT = 4
 
-const founded = (): ClusterMap => foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: Array.from({ length: COUNT }, (_, i) => nodeName(i + 1)),
-  bound: new Map(Array.from({ length: COUNT }, (_, i): [NodeName, PeerId] => [nodeName(i + 1), peerOf(i + 1)])),
-  partitionCount: 2, replicaSets: undefined, replicaCount: 3
-})
+const founded = (): ClusterMap =>
+  foundMap({
+    clusterId: clusterIdOf(1),
+    clusterName: 'test',
+    names: Array.from({ length: COUNT }, (_, i) => nodeName(i + 1)),
+    bound: new Map(Array.from({ length: COUNT }, (_, i): [NodeName, PeerId] => [nodeName(i + 1), peerOf(i + 1)])),
+    partitionCount: 2,
+    replicaSets: undefined,
+    replicaCount: 3
+  })
 
 /** Nodes 1 … 4. At most one is the coordinator, which decides on changes of the cluster map. Messages arrive when `deliver` is called. */
 class Nodes {
@@ -25,42 +30,69 @@ class Nodes {
   isOpen = false
   isMapOutdated = false
   readonly proposed: MapCommand[] = []
-  readonly sent: Array<{ from: number, to: PeerId, message: ClusterMessage }> = []
+  readonly sent: Array<{ from: number; to: PeerId; message: ClusterMessage }> = []
   readonly #changes = new Map<number, Changes>()
 
-  at (number: number): Changes {
+  at(number: number): Changes {
     const known = this.#changes.get(number)
     return known ?? this.restart(number)
   }
 
-  restart (number: number): Changes {
+  restart(number: number): Changes {
     const send = (peers: readonly PeerId[], message: ForwardableMessage): boolean => {
       if (this.isAlone) return false
       for (const to of peers) this.sent.push({ from: number, to, message })
       return true
     }
-    const coordinatorMap = (): ClusterMap | undefined => this.coordinator === number ? this.map : undefined
+    const coordinatorMap = (): ClusterMap | undefined => (this.coordinator === number ? this.map : undefined)
     const isMapOutdated = (): boolean => this.isMapOutdated
-    const absentMapVoters = (): readonly string[] => this.isUndecidable ? ['some'] : []
-    const changes = new Changes({
-      cluster: this,
-      system: {
-        get coordinatorMap () { return coordinatorMap() },
-        isMapChanging: false,
-        get isMapOutdated () { return isMapOutdated() },
-        proposeMap: (command) => { this.proposed.push(command); return true },
-        recoverMap: () => {}
+    const absentMapVoters = (): readonly string[] => (this.isUndecidable ? ['some'] : [])
+    const changes = new Changes(
+      {
+        cluster: this,
+        system: {
+          get coordinatorMap() {
+            return coordinatorMap()
+          },
+          isMapChanging: false,
+          get isMapOutdated() {
+            return isMapOutdated()
+          },
+          proposeMap: (command) => {
+            this.proposed.push(command)
+            return true
+          },
+          recoverMap: () => {}
+        },
+        relay: {
+          send,
+          sendToVoters: (message) =>
+            send(
+              this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []),
+              message
+            )
+        },
+        health: {
+          get absentMapVoters() {
+            return absentMapVoters()
+          }
+        },
+        review: {
+          isOpen: () => this.isOpen,
+          recoverMap: () => undefined,
+          objection: () => this.objection,
+          complete: (_map, command) => command,
+          recorded() {}
+        },
+        self: nodeName(number)
       },
-      relay: { send, sendToVoters: (message) => send(this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []), message) },
-      health: { get absentMapVoters () { return absentMapVoters() } },
-      review: { isOpen: () => this.isOpen, recoverMap: () => undefined, objection: () => this.objection, complete: (_map, command) => command, recorded () {} },
-      self: nodeName(number)
-    }, new Prng(`${number} ${this.#changes.size} ${this.sent.length}`))
+      new Prng(`${number} ${this.#changes.size} ${this.sent.length}`)
+    )
     this.#changes.set(number, changes)
     return changes
   }
 
-  deliver (nowMs: number): void {
+  deliver(nowMs: number): void {
     for (const { from, to, message } of this.sent.splice(0)) {
       const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to) as number)
       if (message.kind === 'change-request') target.request(peerOf(from), message, nowMs)
@@ -68,13 +100,15 @@ class Nodes {
     }
   }
 
-  commit (): void {
+  commit(): void {
     for (const command of this.proposed.splice(0)) this.map = applyMapCommand(this.map, command).map
   }
 
-  ask (at: number, member: number, timeoutMs = 5000): { readonly answers: ChangeAnswer[] } {
+  ask(at: number, member: number, timeoutMs = 5000): { readonly answers: ChangeAnswer[] } {
     const answers: ChangeAnswer[] = []
-    this.at(at).ask({ kind: 'leave', member: toMemberId(member) }, { timeoutMs }, 0, (answer) => { answers.push(answer) })
+    this.at(at).ask({ kind: 'leave', member: toMemberId(member) }, { timeoutMs }, 0, (answer) => {
+      answers.push(answer)
+    })
     this.at(at).tick(0)
     return { answers }
   }
@@ -123,7 +157,7 @@ suite('map changes that clients request', ({ test }) => {
     }
   })
 
-  test('from the coordinator\'s own clients need no message', () => {
+  test("from the coordinator's own clients need no message", () => {
     const nodes = new Nodes()
     const { answers } = nodes.ask(1, 2)
     nodes.commit()
@@ -139,7 +173,9 @@ suite('map changes that clients request', ({ test }) => {
     expect.equal(answers, [{ kind: 'refused', code: 'placement_impossible', reason: 'too few are there' }])
     nodes.objection = undefined
     expect.is(nodes.ask(1, 9).answers[0]?.kind, 'refused')
-    nodes.at(1).request(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
+    nodes
+      .at(1)
+      .request(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
     expect.match(JSON.stringify(nodes.sent), /clients may not ask for \\"remove\\"/)
     expect.is(nodes.proposed.length, 0)
   })
@@ -148,7 +184,9 @@ suite('map changes that clients request', ({ test }) => {
     const nodes = new Nodes()
     const answers: ChangeAnswer[] = []
     nodes.isMapOutdated = true // the previous coordinator has committed a `leave` for member 2
-    nodes.at(1).ask({ kind: 'stay', member: toMemberId(2) }, { timeoutMs: 5000 }, 0, (answer) => { answers.push(answer) })
+    nodes.at(1).ask({ kind: 'stay', member: toMemberId(2) }, { timeoutMs: 5000 }, 0, (answer) => {
+      answers.push(answer)
+    })
     nodes.at(1).tick(0)
     expect.equal(answers, [])
     nodes.map = applyMapCommand(nodes.map, { kind: 'leave', member: toMemberId(2) }).map
@@ -200,7 +238,10 @@ suite('map changes that clients request', ({ test }) => {
     expect.equal(answers, [{ kind: 'timeout', unchanged: false }])
     expect.is(nodes.at(4).nextDeadlineMs, Infinity)
     const many = Array.from({ length: 65 }, () => nodes.ask(4, 2).answers)
-    expect.equal(many.map((each) => each.length), [...Array<number>(64).fill(0), 1])
+    expect.equal(
+      many.map((each) => each.length),
+      [...Array<number>(64).fill(0), 1]
+    )
     expect.match(JSON.stringify(many[64]), /64 changes of the cluster are waiting already/)
   })
 

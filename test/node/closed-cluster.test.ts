@@ -30,17 +30,24 @@ suite('a closed cluster', ({ test }) => {
     await filled(world, 1)
     const given = await invite(world, 'a', 'one')
     await world.run(100)
-    expect.is(await intrude(world, 'c', { epoch: NEWER, invite: proofFor(world, given, peerOf('other')) }), 'not_invited; kept')
+    expect.is(
+      await intrude(world, 'c', { epoch: NEWER, invite: proofFor(world, given, peerOf('other')) }),
+      'not_invited; kept'
+    )
     world.crash('c')
     const later = await invite(world, 'a', 'two')
     for (const name of 'ab') world.crash(name)
     world.start('c')
     await world.run(90_000)
     const altered = { ...later, certificate: { ...later.certificate, key: peerOf('own') } }
-    const ofOutsider = { ...later.certificate, issuer: THIEF, signature: world.signaturesOfPeer(THIEF).sign(certificateStatement(later.clusterId, later.certificate)) }
+    const ofOutsider = {
+      ...later.certificate,
+      issuer: THIEF,
+      signature: world.signaturesOfPeer(THIEF).sign(certificateStatement(later.clusterId, later.certificate))
+    }
     const answerTo = async (name: string, sign: (peer: PeerId) => InviteProof): Promise<string> => {
       const { heard } = await connect(world, 'c', peerOf(name), { epoch: NEWER, invite: sign(peerOf(name)) })
-      return heard.flatMap(({ kind }) => kind === 'refuse' || kind === 'welcome' ? kind : []).join()
+      return heard.flatMap(({ kind }) => (kind === 'refuse' || kind === 'welcome' ? kind : [])).join()
     }
     expect.is(await answerTo('copied', () => proofFor(world, later, THIEF)), 'refuse')
     expect.is(await answerTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
@@ -72,7 +79,10 @@ suite('a closed cluster', ({ test }) => {
     await world.run(20_000)
     world.node('a').driver?.recover(['b', 'c'], { timeoutMs: 10_000 }, () => {})
     expect.ok(await world.until(() => members(world) === 'a', 10_000))
-    expect.is(await intrude(world, 'a', { durableBatch: toBatchNumber(1e9) }, world.node('b').peer), 'not_invited; kept')
+    expect.is(
+      await intrude(world, 'a', { durableBatch: toBatchNumber(1e9) }, world.node('b').peer),
+      'not_invited; kept'
+    )
     world.start('c')
     await endsWith(world, 'c', /no longer a member/)
   })
@@ -91,7 +101,10 @@ suite('a closed cluster', ({ test }) => {
     await isReady(world, 'd')
     const second = await lose()
     expect.match(await revoke(world, 'a', 'd'), /several nodes have had the name d/)
-    expect.equal([await revoke(world, 'a', first), await revoke(world, 'a', 'd'), await revoke(world, 'a', 'd')], ['done', 'done', 'done'])
+    expect.equal(
+      [await revoke(world, 'a', first), await revoke(world, 'a', 'd'), await revoke(world, 'a', 'd')],
+      ['done', 'done', 'done']
+    )
     expect.equal(world.node('a').driver?.accessList()?.admission?.revoked, [first, second])
   })
 
@@ -99,7 +112,10 @@ suite('a closed cluster', ({ test }) => {
     const world = await grown('one copy', 'ab', 2, { replicas: 1 })
     expect.ok(await world.until(() => placedOn(world, 'a') === 'ab', 60_000))
     await world.run(5000)
-    expect.match(await revoke(world, 'a', 'b'), 'First move its copies to other nodes: gokeydb leave HOST:PORT -node=b.')
+    expect.match(
+      await revoke(world, 'a', 'b'),
+      'First move its copies to other nodes: gokeydb leave HOST:PORT -node=b.'
+    )
     world.node('a').driver?.changeMember('b', 'leave', { timeoutMs: 5000 }, () => {})
     expect.ok(await world.until(() => members(world) === 'a', 60_000))
     expect.is(await revoke(world, 'a', 'b'), 'done')
@@ -107,15 +123,30 @@ suite('a closed cluster', ({ test }) => {
 
   test('does not log a line for each identity of an outsider', async () => {
     const lines: string[] = []
-    const world = await grown('log', 'a', 1, { log: () => ({ ...silentLogger, warn: (message) => { lines.push(message) } }) })
+    const world = await grown('log', 'a', 1, {
+      log: () => ({
+        ...silentLogger,
+        warn: (message) => {
+          lines.push(message)
+        }
+      })
+    })
     await invite(world, 'a', 'closes')
-    for (let count = 0; count < 130; count++) (await connect(world, 'a', peerOf(`n${String(count).replaceAll('0', 'o')}n`), {})).leave()
+    for (let count = 0; count < 130; count++)
+      (await connect(world, 'a', peerOf(`n${String(count).replaceAll('0', 'o')}n`), {})).leave()
     expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
   })
 
   test('does not log a line for each version that an outsider claims', async () => {
     const lines: string[] = []
-    const world = await grown('versions', 'a', 1, { log: () => ({ ...silentLogger, warn: (message) => { lines.push(message) } }) })
+    const world = await grown('versions', 'a', 1, {
+      log: () => ({
+        ...silentLogger,
+        warn: (message) => {
+          lines.push(message)
+        }
+      })
+    })
     await invite(world, 'a', 'closes')
     const thief = await connect(world, 'a', THIEF, { version: 100 })
     for (let version = 101; version < 230; version++) thief.greet({ version })
@@ -128,7 +159,9 @@ suite('a closed cluster', ({ test }) => {
     await filled(world, 1)
     await invite(world, 'a', 'closes')
     const holding = async (label: string, ttlMs: number): Promise<() => boolean> => {
-      const { heard } = await connect(world, 'a', peerOf(label), { invite: proofFor(world, await invite(world, 'a', label, ttlMs), peerOf(label)) })
+      const { heard } = await connect(world, 'a', peerOf(label), {
+        invite: proofFor(world, await invite(world, 'a', label, ttlMs), peerOf(label))
+      })
       expect.ok(heard.some(({ kind }) => kind === 'welcome'))
       return () => heard.some(({ kind }) => kind === 'refuse')
     }
@@ -148,8 +181,15 @@ suite('a closed cluster', ({ test }) => {
     expect.is(await revoke(world, 'a', 'b', true), 'done')
     await world.run(90_000)
     const said = { key: peerOf('own'), expiresAtMs: 2 ** 45, epoch: NEWER }
-    const certificate = { ...said, issuer: world.node('b').peer, signature: world.signaturesOf('b').sign(certificateStatement(given.clusterId, said)) }
-    const { heard } = await connect(world, 'a', THIEF, { epoch: NEWER, invite: proofFor(world, { ...given, certificate }, THIEF) })
+    const certificate = {
+      ...said,
+      issuer: world.node('b').peer,
+      signature: world.signaturesOf('b').sign(certificateStatement(given.clusterId, said))
+    }
+    const { heard } = await connect(world, 'a', THIEF, {
+      epoch: NEWER,
+      invite: proofFor(world, { ...given, certificate }, THIEF)
+    })
     expect.equal([members(world), heard.some(({ kind }) => kind === 'welcome')], ['abc', false])
   })
 })

@@ -12,41 +12,49 @@ import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
 import { mapOn } from './scaling-world.js'
 
-export async function invite (world: World, at: string, label: string, ttlMs = 600_000): Promise<SimulatedInvite> {
+export async function invite(world: World, at: string, label: string, ttlMs = 600_000): Promise<SimulatedInvite> {
   let answer: SimulatedInvite | KvErrorDetail | undefined
-  askForInvite(world, at, label, ttlMs, (given) => { answer = given })
+  askForInvite(world, at, label, ttlMs, (given) => {
+    answer = given
+  })
   await world.until(() => answer !== undefined, 10_000)
   expect.ok(answer !== undefined && !('code' in answer), JSON.stringify(answer))
   return answer
 }
 
 /** @returns `done`, or the error's code and reason */
-export async function change (world: World, at: string, what: AdmissionChange): Promise<string> {
+export async function change(world: World, at: string, what: AdmissionChange): Promise<string> {
   let outcome: string | undefined
-  world.node(at).driver?.changeAdmission(what, { timeoutMs: 5000 }, (failure) => { outcome = failure === undefined ? 'done' : Object.values(failure).join(' ') })
+  world.node(at).driver?.changeAdmission(what, { timeoutMs: 5000 }, (failure) => {
+    outcome = failure === undefined ? 'done' : Object.values(failure).join(' ')
+  })
   await world.until(() => outcome !== undefined, 15_000)
   return outcome ?? 'no answer'
 }
 
-export const revoke = (world: World, at: string, node: string, force = false): Promise<string> => change(world, at, { kind: 'revoke-node', node, force })
+export const revoke = (world: World, at: string, node: string, force = false): Promise<string> =>
+  change(world, at, { kind: 'revoke-node', node, force })
 
-export function join (world: World, name: string, given?: SimulatedInvite): void {
+export function join(world: World, name: string, given?: SimulatedInvite): void {
   const node = world.add(name, { kind: 'joiner' }, [world.node('a').address])
   if (given !== undefined) giveInvite(world, node, given)
   world.start(name)
 }
 
-export async function endsWith (world: World, name: string, reason: RegExp): Promise<void> {
+export async function endsWith(world: World, name: string, reason: RegExp): Promise<void> {
   await world.until(() => world.node(name).fatal !== undefined, 20_000)
   expect.match(world.node(name).fatal ?? 'it still runs', reason)
 }
 
-export const members = (world: World, at = 'a'): string => mapOn(world, at).members.map(({ name }) => name).join('')
+export const members = (world: World, at = 'a'): string =>
+  mapOn(world, at)
+    .members.map(({ name }) => name)
+    .join('')
 
 let strangerCount = 0
 
 /** Connects a peer that knows the secret, and sends its handshake. */
-export async function connect (world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<Stranger> {
+export async function connect(world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<Stranger> {
   const stranger = new Stranger(world, at, { peer, address: strangerAddressAt(++strangerCount) })
   await world.until(() => stranger.hello !== undefined, 2000)
   stranger.greet(hello)
@@ -55,13 +63,40 @@ export async function connect (world: World, at: string, peer: PeerId, hello: Pa
 }
 
 /** A peer that knows the secret and the cluster's id asks for everything. @returns the kinds of messages that it gets, and whether `key 0` is left */
-export async function intrude (world: World, at: string, hello: Partial<Hello> = {}, peer = peerOf('intruder')): Promise<string> {
+export async function intrude(
+  world: World,
+  at: string,
+  hello: Partial<Hello> = {},
+  peer = peerOf('intruder')
+): Promise<string> {
   const stranger = await connect(world, at, peer, hello)
-  stranger.say({ kind: 'map-request', epoch: undefined, changesOnly: false }, { kind: 'change-request', id: 1, command: { kind: 'cancel-invites', epoch: toEpoch(1e6), reopens: true } })
-  const write = { id: 1, partition: toPartitionId(0), epoch: mapOn(world, at).epoch, timeoutMs: 1000, op: 'write' as const, origin: peer, generation: toGeneration(1), floor: 1 }
-  for (const frame of encodeKvFrames([{ kind: 'request', request: { ...write, command: { sequence: 1, write: { op: 'delete', key: Buffer.from('key 0') } } } }])) stranger.send('kv', frame)
+  stranger.say(
+    { kind: 'map-request', epoch: undefined, changesOnly: false },
+    { kind: 'change-request', id: 1, command: { kind: 'cancel-invites', epoch: toEpoch(1e6), reopens: true } }
+  )
+  const write = {
+    id: 1,
+    partition: toPartitionId(0),
+    epoch: mapOn(world, at).epoch,
+    timeoutMs: 1000,
+    op: 'write' as const,
+    origin: peer,
+    generation: toGeneration(1),
+    floor: 1
+  }
+  for (const frame of encodeKvFrames([
+    {
+      kind: 'request',
+      request: { ...write, command: { sequence: 1, write: { op: 'delete', key: Buffer.from('key 0') } } }
+    }
+  ]))
+    stranger.send('kv', frame)
   await world.run(1500)
   stranger.leave()
-  const heard = new Set(stranger.heard.flatMap((message) => message.kind === 'refuse' ? message.code : ['hello', 'mark', 'welcome'].includes(message.kind) ? [] : message.kind))
+  const heard = new Set(
+    stranger.heard.flatMap((message) =>
+      message.kind === 'refuse' ? message.code : ['hello', 'mark', 'welcome'].includes(message.kind) ? [] : message.kind
+    )
+  )
   return `${[...heard].join()}; ${(await world.get(at, 'key 0')).kind === 'value' ? 'kept' : 'deleted'}`
 }

@@ -14,7 +14,7 @@ const HOUR_MS = 3_600_000
 const timeAt = (world: World, name: string): TimeReport | undefined => world.node(name).driver?.status().time
 
 /** How far a node's estimate was ahead of the true time in its last turn, in ms. Undefined while the node does not know the time. */
-function errorAt (world: World, name: string): number | undefined {
+function errorAt(world: World, name: string): number | undefined {
   const { clock, driver } = world.node(name)
   const time = timeAt(world, name)
   if (driver === undefined || time === undefined || time.source === 'guess') return undefined
@@ -22,10 +22,11 @@ function errorAt (world: World, name: string): number | undefined {
 }
 
 /** Runs the world, and fails if a node that claims to know the time is more than 10 ms off. */
-async function staysRight (world: World, ms: number, names = world.running().map(({ name }) => name)): Promise<void> {
+async function staysRight(world: World, ms: number, names = world.running().map(({ name }) => name)): Promise<void> {
   for (let leftMs = ms; leftMs > 0; leftMs -= 50) {
     await world.run(50)
-    for (const name of names) expect.ok(Math.abs(errorAt(world, name) ?? 0) <= 10, `${name} is ${errorAt(world, name)} ms off`)
+    for (const name of names)
+      expect.ok(Math.abs(errorAt(world, name) ?? 0) <= 10, `${name} is ${errorAt(world, name)} ms off`)
   }
 }
 
@@ -34,11 +35,21 @@ const allKnow = (world: World): boolean => world.running().every(({ name }) => e
 suite('the median of some of the clocks', ({ test }) => {
   test('is trusted only if no minority of all clocks can have decided it', () => {
     const table: ReadonlyArray<readonly [readonly number[], number, number | undefined]> = [
-      [[], 3, undefined], [[7], 3, undefined], [[0, 500], 3, 250], [[0, 501], 3, undefined], [[9000, 0, -9000], 3, 0],
-      [[0, 1], 4, undefined], [[0, 9000, 5000], 4, 5000], [[9000, 9000], 5, undefined], [[9000, 9000, 0], 5, undefined],
-      [[9000, 9000, 0, 0], 5, undefined], [[9000, 4, 0, 2], 5, 3], [[9000, 9000, 0, 0, 0], 5, 0]
+      [[], 3, undefined],
+      [[7], 3, undefined],
+      [[0, 500], 3, 250],
+      [[0, 501], 3, undefined],
+      [[9000, 0, -9000], 3, 0],
+      [[0, 1], 4, undefined],
+      [[0, 9000, 5000], 4, 5000],
+      [[9000, 9000], 5, undefined],
+      [[9000, 9000, 0], 5, undefined],
+      [[9000, 9000, 0, 0], 5, undefined],
+      [[9000, 4, 0, 2], 5, 3],
+      [[9000, 9000, 0, 0, 0], 5, 0]
     ]
-    for (const [offsets, memberCount, median] of table) expect.is(trustedMedian(offsets, memberCount), median, `${offsets.join()} of ${memberCount}`)
+    for (const [offsets, memberCount, median] of table)
+      expect.is(trustedMedian(offsets, memberCount), median, `${offsets.join()} of ${memberCount}`)
   })
 })
 
@@ -47,7 +58,13 @@ suite('the estimate of the time', ({ test }) => {
     const world = await grown('two', 'ab', 1)
     world.node('b').clock.wallErrorMs = HOUR_MS
     await world.run(2000)
-    expect.equal(['a', 'b'].map((name) => [timeAt(world, name)?.source, Math.round((errorAt(world, name) ?? NaN) / 1000) + 0]), [['own', 0], ['own', 3600]])
+    expect.equal(
+      ['a', 'b'].map((name) => [timeAt(world, name)?.source, Math.round((errorAt(world, name) ?? NaN) / 1000) + 0]),
+      [
+        ['own', 0],
+        ['own', 3600]
+      ]
+    )
     world.add('c', { kind: 'joiner' }, [world.node('a').address])
     world.start('c')
     await isReady(world, 'c')
@@ -57,7 +74,12 @@ suite('the estimate of the time', ({ test }) => {
 
   test('is not moved by a minority of clocks that jump, whose nodes warn until they are set right', async () => {
     const warned: string[] = []
-    const log = (node: string): Logger => ({ ...silentLogger, warn: (message) => { if (message.includes('clock')) warned.push(node) } })
+    const log = (node: string): Logger => ({
+      ...silentLogger,
+      warn: (message) => {
+        if (message.includes('clock')) warned.push(node)
+      }
+    })
     const world = await grown('jumps', 'abcde', 1, { log })
     for (const errorMs of [HOUR_MS, -HOUR_MS, 1e14]) {
       for (const name of 'ab') world.node(name).clock.wallErrorMs = errorMs
@@ -74,7 +96,12 @@ suite('the estimate of the time', ({ test }) => {
   test('follows when most clocks are set back', async () => {
     const world = await grown('corrected', 'abc', 1)
     for (const name of 'ab') world.node(name).clock.wallErrorMs = -HOUR_MS
-    expect.ok(await world.until(() => ['a', 'b', 'c'].every((name) => Math.abs((errorAt(world, name) ?? 0) + HOUR_MS) < 10), 10_000))
+    expect.ok(
+      await world.until(
+        () => ['a', 'b', 'c'].every((name) => Math.abs((errorAt(world, name) ?? 0) + HOUR_MS) < 10),
+        10_000
+      )
+    )
   })
 
   test('is unknown after a start until a wrong clock is outvoted, and known from the first handshakes otherwise', async () => {
@@ -83,7 +110,10 @@ suite('the estimate of the time', ({ test }) => {
     world.node('a').clock.wallErrorMs = HOUR_MS
     for (const name of 'ab') world.start(name)
     await staysRight(world, 15_000, ['a', 'b'])
-    expect.equal([timeAt(world, 'a')?.source, timeAt(world, 'b')?.source, timeAt(world, 'b')?.clocks], ['guess', 'guess', 2])
+    expect.equal(
+      [timeAt(world, 'a')?.source, timeAt(world, 'b')?.source, timeAt(world, 'b')?.clocks],
+      ['guess', 'guess', 2]
+    )
     world.start('c')
     await isReady(world, 'c')
     await staysRight(world, 100)

@@ -7,19 +7,22 @@ const DELAY_MS_MAX = 4
 
 class Log {
   isMaster = true
-  readonly group: { commitIndex: LogIndex, lastIndex: LogIndex } = { commitIndex: toLogIndex(5), lastIndex: toLogIndex(5) }
+  readonly group: { commitIndex: LogIndex; lastIndex: LogIndex } = {
+    commitIndex: toLogIndex(5),
+    lastIndex: toLogIndex(5)
+  }
 
-  append (): void {
+  append(): void {
     this.group.lastIndex = toLogIndex(this.group.lastIndex + 1)
   }
 
-  commit (): void {
+  commit(): void {
     this.group.commitIndex = this.group.lastIndex
   }
 }
 
 /** Begins a batch of `writes` writes. It is appended to each of `logs`, but not committed yet. */
-function begun (writes: number, logs: readonly Log[] = [new Log()]): { delay: CommitDelay, log: Log } {
+function begun(writes: number, logs: readonly Log[] = [new Log()]): { delay: CommitDelay; log: Log } {
   const delay = new CommitDelay(DELAY_MS_MAX)
   expect.not(delay.holds(writes, Infinity, 0))
   delay.begin(writes)

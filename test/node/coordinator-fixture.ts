@@ -36,50 +36,58 @@ export class CoordinatorFixture {
   #proposed: MapCommand[] = []
   #index = 1
 
-  constructor (members: number, partitions: number, { placed = false, copies = 3 } = {}) {
+  constructor(members: number, partitions: number, { placed = false, copies = 3 } = {}) {
     const numbers = Array.from({ length: members }, (_, i) => i + 1)
     this.map = foundMap({
-      clusterId: clusterIdOf(1), clusterName: 'test', names: numbers.map(nodeName), bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
-      partitionCount: partitions, replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined, replicaCount: copies
+      clusterId: clusterIdOf(1),
+      clusterName: 'test',
+      names: numbers.map(nodeName),
+      bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
+      partitionCount: partitions,
+      replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined,
+      replicaCount: copies
     })
-    this.coordinator = new Coordinator({ system: this, cluster: this, health: this }, { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 })
+    this.coordinator = new Coordinator(
+      { system: this, cluster: this, health: this },
+      { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 }
+    )
   }
 
-  get coordinatorMap (): ClusterMap | undefined {
+  get coordinatorMap(): ClusterMap | undefined {
     return this.isCoordinator ? this.map : undefined
   }
 
-  proposeMap (command: MapCommand): boolean {
+  proposeMap(command: MapCommand): boolean {
     this.#proposed.push(command)
     return true
   }
 
-  recoverMap (): void {}
+  recoverMap(): void {}
 
-  goneSinceMs (member: MemberId): number | undefined {
+  goneSinceMs(member: MemberId): number | undefined {
     return this.goneSince.get(member)
   }
 
-  generationOf (member: MemberId): Generation {
+  generationOf(member: MemberId): Generation {
     return toGeneration(this.generations.get(member) ?? 1)
   }
 
-  hasEnded (): boolean {
+  hasEnded(): boolean {
     return false
   }
 
-  isSuspect (member: MemberId): boolean {
+  isSuspect(member: MemberId): boolean {
     return this.suspect.has(member)
   }
 
-  isRunning (member: MemberId): boolean {
+  isRunning(member: MemberId): boolean {
     return !this.goneSince.has(member)
   }
 
-  isConnected (): undefined {}
+  isConnected(): undefined {}
 
   /** Lets the coordinator run once and applies the commands that it proposes. */
-  commands (nowMs: number): MapCommand[] {
+  commands(nowMs: number): MapCommand[] {
     this.coordinator.tick(nowMs)
     const commands = this.#proposed
     this.#proposed = []
@@ -88,29 +96,54 @@ export class CoordinatorFixture {
   }
 
   /** Tells the coordinator that all replicas are where the cluster map places them. Partitions in `except` send no report. */
-  report (except: readonly number[] = [], master = 1): void {
+  report(except: readonly number[] = [], master = 1): void {
     const groups = [
-      ...this.map.partitions.map(({ id, range, replicas }) => ({ partition: id, ...rolesOf(replicas), slice: { range, keyCount: this.keyCount, sizeBytes: this.sizesBytes.get(id) ?? this.partitionBytes, seal: undefined } })),
+      ...this.map.partitions.map(({ id, range, replicas }) => ({
+        partition: id,
+        ...rolesOf(replicas),
+        slice: {
+          range,
+          keyCount: this.keyCount,
+          sizeBytes: this.sizesBytes.get(id) ?? this.partitionBytes,
+          seal: undefined
+        }
+      })),
       { partition: SYSTEM_PARTITION, ...rolesOf(this.map.systemVoters), slice: undefined }
     ]
-    this.coordinator.report(groups.filter(({ partition }) => !except.includes(partition)).map((group) => ({ ...group, full: [...group.voters, ...group.learners].filter((id) => this.full.has(id)), silent: [...group.voters, ...group.learners].filter((id) => this.silent.has(id)), term: toTerm(1), index: toLogIndex(this.#index++), mapEpoch: this.map.epoch })), toMemberId(master))
+    this.coordinator.report(
+      groups
+        .filter(({ partition }) => !except.includes(partition))
+        .map((group) => ({
+          ...group,
+          full: [...group.voters, ...group.learners].filter((id) => this.full.has(id)),
+          silent: [...group.voters, ...group.learners].filter((id) => this.silent.has(id)),
+          term: toTerm(1),
+          index: toLogIndex(this.#index++),
+          mapEpoch: this.map.epoch
+        })),
+      toMemberId(master)
+    )
   }
 
   /** Runs until the coordinator has proposed no move for `CALM_MS`. @returns the time then, in ms */
-  settle (fromMs: number): number {
+  settle(fromMs: number): number {
     let calmMs = fromMs
     for (let nowMs = fromMs; nowMs <= calmMs + CALM_MS; nowMs += 500) {
       this.report()
-      const count = this.commands(nowMs).filter((command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION).length
+      const count = this.commands(nowMs).filter(
+        (command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION
+      ).length
       expect.ok(count <= 8, `${count} partitions at once`)
       if (count > 0) calmMs = nowMs
     }
     return calmMs + CALM_MS + 500
   }
 
-  get load (): number[] {
+  get load(): number[] {
     return this.map.members.map(({ id }) => this.map.partitions.filter(({ replicas }) => replicas.includes(id)).length)
   }
 }
 
-export const leave = (fixture: CoordinatorFixture, member: number): void => { fixture.map = applyMapCommand(fixture.map, { kind: 'leave', member: toMemberId(member) }).map }
+export const leave = (fixture: CoordinatorFixture, member: number): void => {
+  fixture.map = applyMapCommand(fixture.map, { kind: 'leave', member: toMemberId(member) }).map
+}

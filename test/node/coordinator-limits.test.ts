@@ -18,17 +18,31 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
       fixture.report()
       commands.push(...fixture.commands(atMs))
     }
-    for (const command of commands) if (command.kind === 'place') expect.ok(command.from.includes(toMemberId(5)) || !command.to.includes(toMemberId(5)), JSON.stringify(command))
-    expect.equal([fixture.load[3], fixture.load[4], fixture.map.partitions.every(({ replicas }) => replicas.length === 3)], [0, (held ?? 0) - 1, true])
+    for (const command of commands)
+      if (command.kind === 'place')
+        expect.ok(command.from.includes(toMemberId(5)) || !command.to.includes(toMemberId(5)), JSON.stringify(command))
+    expect.equal(
+      [fixture.load[3], fixture.load[4], fixture.map.partitions.every(({ replicas }) => replicas.length === 3)],
+      [0, (held ?? 0) - 1, true]
+    )
   })
 
   test('no move is proposed for partitions that are being merged, although their member leaves', () => {
     const fixture = new CoordinatorFixture(4, 2)
     let nowMs = fixture.settle(0)
-    fixture.map = applyMapCommand(fixture.map, { kind: 'scale', partitionCount: 1, stepCount: 1, sizeBytes: 0, placement: undefined }).map
+    fixture.map = applyMapCommand(fixture.map, {
+      kind: 'scale',
+      partitionCount: 1,
+      stepCount: 1,
+      sizeBytes: 0,
+      placement: undefined
+    }).map
     const next = (): string[] => {
       fixture.report()
-      return fixture.commands(nowMs += 500).filter((command) => command.kind !== 'place' || command.partition !== SYSTEM_PARTITION).map(({ kind }) => kind)
+      return fixture
+        .commands((nowMs += 500))
+        .filter((command) => command.kind !== 'place' || command.partition !== SYSTEM_PARTITION)
+        .map(({ kind }) => kind)
     }
     expect.ok(Array.from({ length: 10 }).some(() => next().includes('seal')))
     leave(fixture, fixture.map.partitions[0]!.replicas[0]!)
@@ -77,7 +91,10 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     leave(fixture, 5)
     fixture.goneSince.set(1, nowMs)
     nowMs = fixture.settle(nowMs)
-    expect.equal(fixture.map.partitions.map(({ replicas }) => replicas.length), new Array(8).fill(3))
+    expect.equal(
+      fixture.map.partitions.map(({ replicas }) => replicas.length),
+      new Array(8).fill(3)
+    )
     expect.ok(fixture.map.partitions.every(({ replicas }) => replicas.filter((id) => id !== 1).length >= 2))
     fixture.goneSince.delete(1)
     fixture.settle(nowMs)
@@ -91,14 +108,27 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     fixture.goneSince.set(voters[2] as number, nowMs)
     /** Keeps reporting for `ms` that the new member has no complete copy yet. @returns the member to which the map then assigns the copy */
     const successorAfter = (ms: number): number | undefined => {
-      const newcomers = (): readonly MemberId[] => fixture.map.partitions[0]?.replicas.filter((id) => !voters.includes(id)) ?? []
+      const newcomers = (): readonly MemberId[] =>
+        fixture.map.partitions[0]?.replicas.filter((id) => !voters.includes(id)) ?? []
       for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) {
         const { id, range } = fixture.map.partitions[0] as ClusterMap['partitions'][number]
         const silent = newcomers().filter((member) => fixture.silent.has(member))
         fixture.report([id])
-        fixture.coordinator.report([{
-          partition: id, voters, learners: newcomers(), silent, term: toTerm(2), index: toLogIndex(nowMs), mapEpoch: fixture.map.epoch, slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
-        }], voters[0] as MemberId)
+        fixture.coordinator.report(
+          [
+            {
+              partition: id,
+              voters,
+              learners: newcomers(),
+              silent,
+              term: toTerm(2),
+              index: toLogIndex(nowMs),
+              mapEpoch: fixture.map.epoch,
+              slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
+            }
+          ],
+          voters[0] as MemberId
+        )
         fixture.commands(nowMs)
       }
       return newcomers()[0]
@@ -121,9 +151,20 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
         const [master] = replicas
         const other = master === 1 ? 2 : master === 2 ? 1 : undefined
         const silent = replicas.filter((member) => member === other)
-        fixture.coordinator.report([{
-          partition: id, ...rolesOf(replicas), silent, term: toTerm(2), index: toLogIndex(nowMs), mapEpoch: fixture.map.epoch, slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
-        }], master as MemberId)
+        fixture.coordinator.report(
+          [
+            {
+              partition: id,
+              ...rolesOf(replicas),
+              silent,
+              term: toTerm(2),
+              index: toLogIndex(nowMs),
+              mapEpoch: fixture.map.epoch,
+              slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }
+            }
+          ],
+          master as MemberId
+        )
       }
       fixture.commands(nowMs)
     }
@@ -136,7 +177,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
       for (const { replicas } of fixture.map.partitions) {
         expect.is(replicas.length, 3)
         const isApart = replicas.includes(toMemberId(1)) && replicas.includes(toMemberId(2))
-        expect.not(isApart && replicas[0] as number <= 2, `${members} members: ${replicas.join(' ')}`)
+        expect.not(isApart && (replicas[0] as number) <= 2, `${members} members: ${replicas.join(' ')}`)
       }
     }
   })
@@ -144,11 +185,15 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
   test('an unreachable member does not become the preferred master, although it would reach all others', () => {
     const fixture = new CoordinatorFixture(3, 8)
     const nowMs = fixture.settle(0)
-    const ledByThird = (): number[] => fixture.map.partitions.flatMap(({ id, replicas }) => replicas[0] === 3 ? [id] : [])
+    const ledByThird = (): number[] =>
+      fixture.map.partitions.flatMap(({ id, replicas }) => (replicas[0] === 3 ? [id] : []))
     const before = ledByThird()
     fixture.goneSince.set(3, nowMs)
     settleApart(fixture, nowMs, REPLACE_AFTER_MS / 2)
-    expect.equal(ledByThird().filter((id) => !before.includes(toPartitionId(id))), [])
+    expect.equal(
+      ledByThird().filter((id) => !before.includes(toPartitionId(id))),
+      []
+    )
   })
 
   test('a member that the coordinator cannot reach does not gain and lose a vote on the map again and again', () => {
@@ -158,7 +203,9 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     let changeCount = 0
     for (let nowMs = fromMs; nowMs < fromMs + 3_600_000; nowMs += 500) {
       fixture.report()
-      changeCount += fixture.commands(nowMs).filter((command) => command.kind === 'place' && command.partition === SYSTEM_PARTITION).length
+      changeCount += fixture
+        .commands(nowMs)
+        .filter((command) => command.kind === 'place' && command.partition === SYSTEM_PARTITION).length
     }
     expect.ok(changeCount > 0 && changeCount <= 12, `${changeCount} changes in an hour`)
   })
@@ -166,15 +213,25 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
   test('with two members one has all votes, until a third one joins', () => {
     const fixture = new CoordinatorFixture(2, 8)
     let nowMs = fixture.settle(0)
-    expect.equal([fixture.map.systemVoters, ...fixture.map.partitions.map(({ replicas }) => replicas)], [[1], ...Array.from({ length: 8 }, () => [1, 2])])
+    expect.equal(
+      [fixture.map.systemVoters, ...fixture.map.partitions.map(({ replicas }) => replicas)],
+      [[1], ...Array.from({ length: 8 }, () => [1, 2])]
+    )
     fixture.goneSince.set(2, nowMs)
     nowMs = fixture.settle(nowMs + 2 * REPLACE_AFTER_MS)
-    expect.equal(fixture.map.partitions.map(({ replicas }) => replicas[0]), new Array(8).fill(1))
+    expect.equal(
+      fixture.map.partitions.map(({ replicas }) => replicas[0]),
+      new Array(8).fill(1)
+    )
     fixture.goneSince.clear()
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(3), peer: peerOf(3) }).map
     fixture.settle(nowMs)
     expect.equal([fixture.map.systemVoters.length, fixture.load], [3, [8, 8, 8]])
-    expect.is(new Set(fixture.map.partitions.map(({ replicas }) => replicas[0])).size, 3, 'each of them is the master of some partitions')
+    expect.is(
+      new Set(fixture.map.partitions.map(({ replicas }) => replicas[0])).size,
+      3,
+      'each of them is the master of some partitions'
+    )
   })
 
   test('a member without which a partition has no quorum cannot be declared lost', () => {
@@ -184,13 +241,20 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     fixture.goneSince.set(2, 0)
     expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(2)), undefined)
     fixture.goneSince.set(3, 0)
-    expect.match(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)) ?? '', /^node3 cannot be declared lost: .*partition 0/)
+    expect.match(
+      fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)) ?? '',
+      /^node3 cannot be declared lost: .*partition 0/
+    )
     const next = new CoordinatorFixture(3, 1)
     next.map = fixture.map
     next.goneSince.set(3, 0)
     expect.is(next.coordinator.problems.ofLeave(next.map, toMemberId(3)), undefined)
     next.goneSince.set(2, 0)
-    expect.match(next.coordinator.problems.ofLeave(next.map, toMemberId(3)) ?? '', /^node3 cannot be declared lost/, 'nor by a coordinator that has no report from a master yet')
+    expect.match(
+      next.coordinator.problems.ofLeave(next.map, toMemberId(3)) ?? '',
+      /^node3 cannot be declared lost/,
+      'nor by a coordinator that has no report from a master yet'
+    )
   })
 
   test('scaling is refused while a partition has no quorum: the plan could neither end nor be cancelled', () => {
@@ -200,14 +264,20 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     fixture.goneSince.set(2, 0)
     expect.is(fixture.coordinator.problems.ofScale(fixture.map), undefined)
     fixture.goneSince.set(3, 0)
-    expect.is(fixture.coordinator.problems.ofScale(fixture.map), 'partition 0 takes no writes, since node2, node3 cannot be reached: start enough of them for a quorum first')
+    expect.is(
+      fixture.coordinator.problems.ofScale(fixture.map),
+      'partition 0 takes no writes, since node2, node3 cannot be reached: start enough of them for a quorum first'
+    )
   })
 
   test('a member may not leave if too few would remain to hold the copies', () => {
     const fixture = new CoordinatorFixture(4, 4)
     expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)), undefined)
     fixture.goneSince.set(3, 0)
-    expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)), 'without node1 only 2 of 3 replicas of each partition could be placed, since node3 cannot be reached')
+    expect.is(
+      fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)),
+      'without node1 only 2 of 3 replicas of each partition could be placed, since node3 cannot be reached'
+    )
     expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)), undefined)
   })
 
@@ -215,7 +285,10 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     const fixture = new CoordinatorFixture(400, 4)
     let nowMs = fixture.settle(0)
     const holders = new Set(fixture.map.partitions.flatMap(({ replicas }) => replicas))
-    const idle = fixture.map.members.map(({ id }) => id).filter((id) => !holders.has(id) && !fixture.map.systemVoters.includes(id)).slice(-50)
+    const idle = fixture.map.members
+      .map(({ id }) => id)
+      .filter((id) => !holders.has(id) && !fixture.map.systemVoters.includes(id))
+      .slice(-50)
     idle.forEach((id, place) => fixture.goneSince.set(id, nowMs + place))
     const untilMs = nowMs + REPLACE_AFTER_MS
     for (; nowMs < untilMs; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
@@ -225,6 +298,10 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     }
     const left = fixture.map.members.map(({ id }) => id)
     expect.is(left.length, 384)
-    expect.equal(idle.filter((id) => !left.includes(id)), idle.slice(0, 16), 'those that have been unreachable for longest')
+    expect.equal(
+      idle.filter((id) => !left.includes(id)),
+      idle.slice(0, 16),
+      'those that have been unreachable for longest'
+    )
   })
 })

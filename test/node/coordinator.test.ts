@@ -8,7 +8,12 @@ import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixtu
 
 suite('the coordinator', ({ test }) => {
   test('if too few members can be reached for all copies, places one copy on an absent member if the number of reachable ones is even, otherwise none', () => {
-    for (const [members, missed, copies] of [[5, 1, 5], [5, 2, 3], [4, 1, 3], [4, 2, 3]] as const) {
+    for (const [members, missed, copies] of [
+      [5, 1, 5],
+      [5, 2, 3],
+      [4, 1, 3],
+      [4, 2, 3]
+    ] as const) {
       const fixture = new CoordinatorFixture(members, 1, { copies: members })
       const nowMs = fixture.settle(0)
       for (let member = 0; member < missed; member++) fixture.goneSince.set(members - member, nowMs)
@@ -27,20 +32,28 @@ suite('the coordinator', ({ test }) => {
     expect.equal(fixture.commands(nowMs + 1800), [], 'the second request starts a second of its own')
     const commands = fixture.commands(nowMs + 2500)
     expect.ok(commands.length > 0)
-    for (const command of commands) if (command.kind === 'place') expect.not(command.to.includes(toMemberId(4)) && !command.from.includes(toMemberId(4)))
+    for (const command of commands)
+      if (command.kind === 'place')
+        expect.not(command.to.includes(toMemberId(4)) && !command.from.includes(toMemberId(4)))
   })
 
   test('begins the next balancing move of a large partition as soon as the last one has ended', () => {
     const fixture = new CoordinatorFixture(4, 8)
     const nowMs = fixture.settle(0)
     for (const { id, replicas } of fixture.map.partitions) {
-      fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition: id, from: replicas, to: [1, 2, 3].map(toMemberId) }).map
+      fixture.map = applyMapCommand(fixture.map, {
+        kind: 'place',
+        partition: id,
+        from: replicas,
+        to: [1, 2, 3].map(toMemberId)
+      }).map
     }
     const movedMs: number[] = []
     for (let atMs = nowMs; atMs < nowMs + 10_000; atMs += 500) {
       fixture.report()
       for (const command of fixture.commands(atMs)) {
-        if (command.kind === 'place' && command.to.some((member) => !command.from.includes(member))) movedMs.push(atMs - nowMs)
+        if (command.kind === 'place' && command.to.some((member) => !command.from.includes(member)))
+          movedMs.push(atMs - nowMs)
       }
     }
     expect.equal(movedMs, [0, 500, 1000, 1500, 2000, 2500])
@@ -61,7 +74,8 @@ suite('the coordinator', ({ test }) => {
       for (let check = 1; check <= Math.max(...lastCheck) + 10; check++) {
         fixture.report()
         for (const command of fixture.commands(10_000 + check * 500)) {
-          if (command.kind === 'place' && command.partition !== SYSTEM_PARTITION) lastCheck[Number(fixture.sizesBytes.has(command.partition))] = check
+          if (command.kind === 'place' && command.partition !== SYSTEM_PARTITION)
+            lastCheck[Number(fixture.sizesBytes.has(command.partition))] = check
         }
       }
       expect.equal(fixture.load, [96, 96, 96, 96])
@@ -69,7 +83,11 @@ suite('the coordinator', ({ test }) => {
     }
     const [alone] = checksUntilBalanced(0, 0)
     expect.ok(alone <= 12, `${alone} checks`)
-    for (const [largeBytes, largeCount] of [[70_000, 1], [2 ** 30, 1], [2 ** 30, 16]] as const) {
+    for (const [largeBytes, largeCount] of [
+      [70_000, 1],
+      [2 ** 30, 1],
+      [2 ** 30, 16]
+    ] as const) {
       const [small] = checksUntilBalanced(largeBytes, largeCount)
       expect.ok(small <= 2 * alone, `${small} checks beside ${largeCount} of ${largeBytes} bytes, ${alone} alone`)
     }
@@ -87,7 +105,9 @@ suite('the coordinator', ({ test }) => {
       fixture.keyCount = keyCount
       fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(4), peer: peerOf(4) }).map
       fixture.report()
-      return fixture.commands(nowMs).filter((command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION).length
+      return fixture
+        .commands(nowMs)
+        .filter((command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION).length
     }
     expect.equal([firstMoves(3), firstMoves(25_000)], [11, 1])
   })
@@ -108,11 +128,21 @@ suite('the coordinator', ({ test }) => {
     const masters = new CoordinatorFixture(3, 32)
     const nowMs = masters.settle(0)
     for (const [number, { replicas }] of masters.map.partitions.entries()) {
-      masters.map = applyMapCommand(masters.map, { kind: 'place', partition: toPartitionId(number), from: replicas, to: [1, 2, 3].map(toMemberId) }).map
+      masters.map = applyMapCommand(masters.map, {
+        kind: 'place',
+        partition: toPartitionId(number),
+        from: replicas,
+        to: [1, 2, 3].map(toMemberId)
+      }).map
     }
     masters.settle(nowMs) // changes only the order of each partition's replicas: the first one is the preferred master
-    const firsts = masters.map.members.map(({ id }) => masters.map.partitions.filter(({ replicas }) => replicas[0] === id).length)
-    expect.equal(firsts.sort((a, b) => a - b), [10, 11, 11])
+    const firsts = masters.map.members.map(
+      ({ id }) => masters.map.partitions.filter(({ replicas }) => replicas[0] === id).length
+    )
+    expect.equal(
+      firsts.sort((a, b) => a - b),
+      [10, 11, 11]
+    )
   })
 
   test('proposes nothing without reports from masters, while another node coordinates, or if the configuration file places the copies', () => {
@@ -151,7 +181,8 @@ suite('the coordinator', ({ test }) => {
     fixture.settle(0)
     fixture.goneSince.set(2, 20_000)
     fixture.isOwnDiskHanging = true
-    for (let nowMs = 20_000; nowMs < 20_000 + 2 * REPLACE_AFTER_MS; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
+    for (let nowMs = 20_000; nowMs < 20_000 + 2 * REPLACE_AFTER_MS; nowMs += 500)
+      expect.equal(fixture.commands(nowMs), [])
     fixture.isOwnDiskHanging = false
     const fromMs = 20_000 + 2 * REPLACE_AFTER_MS
     for (let nowMs = fromMs; nowMs < fromMs + REPLACE_AFTER_MS; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
@@ -179,7 +210,9 @@ suite('the coordinator', ({ test }) => {
   test('chooses another new voter of the map if the first choice is lost too, and both lost members can then be removed', () => {
     const fixture = new CoordinatorFixture(3, 1)
     const nowMs = fixture.settle(0)
-    const admit = (number: number): void => { fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(number), peer: peerOf(number) }).map }
+    const admit = (number: number): void => {
+      fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(number), peer: peerOf(number) }).map
+    }
     const votersAt = (atMs: number): readonly number[] => {
       fixture.commands(atMs)
       return [...fixture.map.systemVoters].sort((a, b) => a - b)
@@ -198,14 +231,18 @@ suite('the coordinator', ({ test }) => {
     leave(fixture, 3)
     leave(fixture, 4)
     fixture.settle(nowMs + REPLACE_AFTER_MS + 6000)
-    expect.equal(fixture.map.members.map(({ id }) => id), [1, 2, 5])
+    expect.equal(
+      fixture.map.members.map(({ id }) => id),
+      [1, 2, 5]
+    )
   })
 
   test('copies stay on an unreachable member if no other member can hold them', () => {
     const fixture = new CoordinatorFixture(3, 4)
     let nowMs = fixture.settle(0)
     fixture.goneSince.set(2, nowMs)
-    for (const endMs = nowMs + 5 * REPLACE_AFTER_MS; nowMs < endMs; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
+    for (const endMs = nowMs + 5 * REPLACE_AFTER_MS; nowMs < endMs; nowMs += 500)
+      expect.equal(fixture.commands(nowMs), [])
     expect.equal(fixture.load, [4, 4, 4])
   })
 
@@ -213,7 +250,7 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(4, 4)
     let nowMs = fixture.settle(0)
     leave(fixture, 1)
-    for (let i = 0; i < 20 && fixture.load[0] as number > 0; i++, nowMs += 500) {
+    for (let i = 0; i < 20 && (fixture.load[0] as number) > 0; i++, nowMs += 500) {
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
       fixture.report([2]) // the master of partition 2 sends no report
     }
@@ -222,7 +259,10 @@ suite('the coordinator', ({ test }) => {
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }
     nowMs = fixture.settle(nowMs)
-    expect.equal(fixture.map.members.map(({ id }) => id), [2, 3, 4])
+    expect.equal(
+      fixture.map.members.map(({ id }) => id),
+      [2, 3, 4]
+    )
     expect.ok(fixture.map.partitions.every(({ replicas }) => replicas.length === 3))
   })
 
@@ -258,8 +298,12 @@ suite('the coordinator', ({ test }) => {
     fixture.commands(nowMs)
     const there = [...replicas.slice(0, 2), leaver]
     for (const command of [
-      { kind: 'stay', member: leaver }, { kind: 'place', partition, from: replicas, to: there }, { kind: 'leave', member: leaver }, { kind: 'place', partition, from: there, to: replicas }
-    ] as const) fixture.map = applyMapCommand(fixture.map, command).map
+      { kind: 'stay', member: leaver },
+      { kind: 'place', partition, from: replicas, to: there },
+      { kind: 'leave', member: leaver },
+      { kind: 'place', partition, from: there, to: replicas }
+    ] as const)
+      fixture.map = applyMapCommand(fixture.map, command).map
     fixture.isCoordinator = true
     for (let i = 0; i < 10; i++, nowMs += 500) {
       expect.not(fixture.commands(nowMs + 500).some(({ kind }) => kind === 'remove'))
@@ -275,15 +319,20 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(5, 1)
     fixture.map = before.map
     const [, ...lost] = fixture.map.partitions[0]?.replicas ?? []
-    const leaver = fixture.map.members.map(({ id }) => id).find((member) => fixture.map.partitions[0]?.replicas.includes(member) === false) as MemberId
+    const leaver = fixture.map.members
+      .map(({ id }) => id)
+      .find((member) => fixture.map.partitions[0]?.replicas.includes(member) === false) as MemberId
     for (const member of [...lost, leaver]) fixture.goneSince.set(member, nowMs)
     leave(fixture, leaver)
     let atMs = nowMs
     while (fixture.map.members.some(({ id }) => id === leaver) && atMs < nowMs + 20 * REPLACE_AFTER_MS) {
       fixture.report([toPartitionId(0)])
-      fixture.commands(atMs += 500)
+      fixture.commands((atMs += 500))
     }
-    expect.ok(fixture.map.members.some(({ id }) => id === leaver), `removed after ${atMs - nowMs} ms`)
+    expect.ok(
+      fixture.map.members.some(({ id }) => id === leaver),
+      `removed after ${atMs - nowMs} ms`
+    )
     for (const member of lost) fixture.goneSince.delete(member)
     fixture.settle(atMs + 500)
     expect.not(fixture.map.members.some(({ id }) => id === leaver))
@@ -307,11 +356,29 @@ suite('the coordinator', ({ test }) => {
     const fixture = new CoordinatorFixture(3, 1)
     fixture.report()
     const report = (index: number, voters: number[]): void => {
-      fixture.coordinator.report([{ partition: toPartitionId(0), term: toTerm(2), index: toLogIndex(index), voters: voters.map(toMemberId), learners: [], slice: undefined, mapEpoch: fixture.map.epoch }], toMemberId(1))
+      fixture.coordinator.report(
+        [
+          {
+            partition: toPartitionId(0),
+            term: toTerm(2),
+            index: toLogIndex(index),
+            voters: voters.map(toMemberId),
+            learners: [],
+            slice: undefined,
+            mapEpoch: fixture.map.epoch
+          }
+        ],
+        toMemberId(1)
+      )
     }
     report(9, [1, 2])
     report(5, [1])
-    expect.equal(fixture.commands(0).filter(({ kind, ...rest }) => kind === 'place' && 'partition' in rest && rest.partition !== SYSTEM_PARTITION), [])
+    expect.equal(
+      fixture
+        .commands(0)
+        .filter(({ kind, ...rest }) => kind === 'place' && 'partition' in rest && rest.partition !== SYSTEM_PARTITION),
+      []
+    )
   })
 
   test('a partition without a quorum does not prevent lost copies of other partitions from being replaced', () => {
@@ -319,7 +386,7 @@ suite('the coordinator', ({ test }) => {
   })
 
   /** @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters' reports from then */
-  function lacksQuorum (isHeard: boolean): void {
+  function lacksQuorum(isHeard: boolean): void {
     const before = new CoordinatorFixture(6, 16)
     const nowMs = before.settle(0)
     const fixture = isHeard ? before : new CoordinatorFixture(6, 16)
@@ -327,15 +394,24 @@ suite('the coordinator', ({ test }) => {
     const lost = [5, 6]
     for (const member of lost) fixture.goneSince.set(member, nowMs)
     const hasLost = ({ replicas }: MapPartition): boolean => replicas.some((member) => lost.includes(member))
-    const stuck = fixture.map.partitions.filter(({ replicas }) => replicas.filter((member) => lost.includes(member)).length === 2).map(({ id }) => id)
+    const stuck = fixture.map.partitions
+      .filter(({ replicas }) => replicas.filter((member) => lost.includes(member)).length === 2)
+      .map(({ id }) => id)
     expect.ok(stuck.length > 0 && fixture.map.partitions.filter(hasLost).length > stuck.length)
     const placement = JSON.stringify(fixture.map.partitions.filter(({ id }) => stuck.includes(id)))
     for (let atMs = nowMs; atMs < nowMs + 8 * REPLACE_AFTER_MS; atMs += 500) {
       fixture.commands(atMs)
       fixture.report(stuck)
     }
-    expect.equal(fixture.map.partitions.filter(hasLost).map(({ id }) => id), stuck)
-    expect.is(JSON.stringify(fixture.map.partitions.filter(({ id }) => stuck.includes(id))), placement, 'a member that returns is expected to have the copies that it had')
+    expect.equal(
+      fixture.map.partitions.filter(hasLost).map(({ id }) => id),
+      stuck
+    )
+    expect.is(
+      JSON.stringify(fixture.map.partitions.filter(({ id }) => stuck.includes(id))),
+      placement,
+      'a member that returns is expected to have the copies that it had'
+    )
   }
 
   test('a partition that is lost for good prevents only the holder of its last copy from leaving, and new members do not wait for its copies', () => {
@@ -346,11 +422,16 @@ suite('the coordinator', ({ test }) => {
       fixture.map = before.map
       const [, first = 0, second = 0] = fixture.map.partitions[0]?.replicas ?? []
       for (const member of [first, second]) fixture.goneSince.set(member, nowMs)
-      const lost = fixture.map.partitions.filter(({ replicas }) => replicas.includes(toMemberId(first)) && replicas.includes(toMemberId(second)))
+      const lost = fixture.map.partitions.filter(
+        ({ replicas }) => replicas.includes(toMemberId(first)) && replicas.includes(toMemberId(second))
+      )
       const others = fixture.map.members.map(({ id }) => id).filter((id) => !fixture.goneSince.has(id))
       const holder = others.find((id) => lost.some(({ replicas }) => replicas.includes(id))) ?? toMemberId(0)
       const free = others.find((id) => !lost.some(({ replicas }) => replicas.includes(id))) ?? toMemberId(0)
-      expect.match(fixture.coordinator.problems.ofLeave(fixture.map, holder) ?? '', /has a copy of partition 0, which cannot be moved/)
+      expect.match(
+        fixture.coordinator.problems.ofLeave(fixture.map, holder) ?? '',
+        /has a copy of partition 0, which cannot be moved/
+      )
       expect.not(fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs), 'the others may return')
       expect.is(fixture.coordinator.problems.ofLeave(fixture.map, free), undefined)
       leave(fixture, free)
@@ -358,7 +439,10 @@ suite('the coordinator', ({ test }) => {
         fixture.commands(nowMs)
         fixture.report(lost.map(({ id }) => id))
       }
-      expect.ok(fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs), 'a leave that began earlier could never end')
+      expect.ok(
+        fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs),
+        'a leave that began earlier could never end'
+      )
       expect.not(fixture.map.members.some(({ id }) => id === free))
       expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), 0)
     }
@@ -372,12 +456,28 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(5), peer: peerOf(5) }).map
     const moving = fixture.map.partitions.find(({ replicas }) => !replicas.includes(toMemberId(4))) as MapPartition
     const { id, range, replicas } = moving
-    fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition: id, from: replicas, to: [...replicas.slice(0, 2), toMemberId(5)] }).map
+    fixture.map = applyMapCommand(fixture.map, {
+      kind: 'place',
+      partition: id,
+      from: replicas,
+      to: [...replicas.slice(0, 2), toMemberId(5)]
+    }).map
     fixture.report([id])
-    fixture.coordinator.report([{
-      partition: id, voters: replicas, learners: [toMemberId(5)], incomplete: [toMemberId(5)], term: toTerm(1), index: toLogIndex(1e6), mapEpoch: fixture.map.epoch,
-      slice: { range, keyCount: 0, sizeBytes: 2 ** 30, seal: undefined }
-    }], toMemberId(1))
+    fixture.coordinator.report(
+      [
+        {
+          partition: id,
+          voters: replicas,
+          learners: [toMemberId(5)],
+          incomplete: [toMemberId(5)],
+          term: toTerm(1),
+          index: toLogIndex(1e6),
+          mapEpoch: fixture.map.epoch,
+          slice: { range, keyCount: 0, sizeBytes: 2 ** 30, seal: undefined }
+        }
+      ],
+      toMemberId(1)
+    )
     expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), fixture.load[3])
   })
 })

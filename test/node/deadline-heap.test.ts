@@ -6,16 +6,16 @@ class Item {
   readCount = 0
   #deadlineMs: number
 
-  constructor (deadlineMs: number) {
+  constructor(deadlineMs: number) {
     this.#deadlineMs = deadlineMs
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     this.readCount++
     return this.#deadlineMs
   }
 
-  set nextDeadlineMs (deadlineMs: number) {
+  set nextDeadlineMs(deadlineMs: number) {
     this.#deadlineMs = deadlineMs
   }
 }
@@ -55,6 +55,9 @@ suite('a heap of deadlines', ({ test }) => {
       list.plan(busy)
       expect.equal(list.take(nowMs), [busy])
     }
-    expect.ok(later.reduce((sum, { readCount }) => sum + readCount, 0) - before <= 2000, 'only the first of the others is checked each time')
+    expect.ok(
+      later.reduce((sum, { readCount }) => sum + readCount, 0) - before <= 2000,
+      'only the first of the others is checked each time'
+    )
   })
 })

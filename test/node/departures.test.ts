@@ -12,57 +12,80 @@ import { leave } from './recovery-life.js'
 import { complete, filled, grown, mapOn } from './scaling-world.js'
 
 /** Sends the leave request of a node that is being stopped. */
-function askToGo (world: World, name: string): Array<KvErrorDetail | undefined> {
+function askToGo(world: World, name: string): Array<KvErrorDetail | undefined> {
   const answers: Array<KvErrorDetail | undefined> = []
-  world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 10_000, whileRunning: true }, (failure) => { answers.push(failure) })
+  world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 10_000, whileRunning: true }, (failure) => {
+    answers.push(failure)
+  })
   return answers
 }
 
-const isLeaving = (world: World, name: string, seenBy = 'a'): boolean | undefined => mapOn(world, seenBy).members.find((member) => member.name === name)?.leaving
+const isLeaving = (world: World, name: string, seenBy = 'a'): boolean | undefined =>
+  mapOn(world, seenBy).members.find((member) => member.name === name)?.leaving
 
 suite('a process that leaves the cluster when it is stopped', ({ test }) => {
-  test('remains a member if it ends before it has left, whether it stays down or is started again', async () => {
-    for (const isStarted of [false, true]) {
-      const world = await grown(`ended ${isStarted}`, 'abcd', 16)
+  test(
+    'remains a member if it ends before it has left, whether it stays down or is started again',
+    async () => {
+      for (const isStarted of [false, true]) {
+        const world = await grown(`ended ${isStarted}`, 'abcd', 16)
+        await filled(world, 50)
+        const answers = askToGo(world, 'd')
+        expect.ok(await world.until(() => answers.length > 0, 10_000))
+        expect.equal([answers[0], isLeaving(world, 'd')], [undefined, true])
+        world.crash('d')
+        if (isStarted) world.start('d')
+        expect.ok(await world.until(() => isLeaving(world, 'd') === false, 10_000), 'the leave is cancelled')
+        await world.run(20_000)
+        expect.is(isLeaving(world, 'd'), false)
+        if (isStarted) expect.not(world.node('d').hasDeparted)
+      }
+    },
+    { limitMs: 60_000 }
+  )
+
+  test(
+    'can be started again after all processes were stopped at once: all nodes are members and have all their data',
+    async () => {
+      const world = await grown('all', 'abcde', 4)
       await filled(world, 50)
-      const answers = askToGo(world, 'd')
+      for (const name of 'abcde') askToGo(world, name)
+      await world.run(300)
+      expect.ok(
+        [...'abcde'].some((name) => isLeaving(world, name)),
+        'some leave requests were accepted'
+      )
+      for (const name of 'abcde') world.crash(name)
+      await world.run(5000)
+      for (const name of 'abcde') world.start(name)
+      await world.run(90_000)
+      expect.equal(
+        [...'abcde'].filter((name) => isLeaving(world, name) !== false || world.node(name).hasDeparted),
+        []
+      )
+      await complete(world, 'e', 50)
+    },
+    { limitMs: 60_000 }
+  )
+
+  test(
+    'leaves if the cluster allows it; if an operator also requested the leave, it is completed even after the process has ended',
+    async () => {
+      const world = await grown('goes', 'abcde', 4)
+      await filled(world, 20)
+      askToGo(world, 'e')
+      expect.ok(await world.until(() => world.node('e').hasDeparted, 60_000), 'it has left')
+      const answers: unknown[] = []
+      askToGo(world, 'd')
+      world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (failure) => {
+        answers.push(failure)
+      })
       expect.ok(await world.until(() => answers.length > 0, 10_000))
-      expect.equal([answers[0], isLeaving(world, 'd')], [undefined, true])
       world.crash('d')
-      if (isStarted) world.start('d')
-      expect.ok(await world.until(() => isLeaving(world, 'd') === false, 10_000), 'the leave is cancelled')
-      await world.run(20_000)
-      expect.is(isLeaving(world, 'd'), false)
-      if (isStarted) expect.not(world.node('d').hasDeparted)
-    }
-  }, { limitMs: 60_000 })
-
-  test('can be started again after all processes were stopped at once: all nodes are members and have all their data', async () => {
-    const world = await grown('all', 'abcde', 4)
-    await filled(world, 50)
-    for (const name of 'abcde') askToGo(world, name)
-    await world.run(300)
-    expect.ok([...'abcde'].some((name) => isLeaving(world, name)), 'some leave requests were accepted')
-    for (const name of 'abcde') world.crash(name)
-    await world.run(5000)
-    for (const name of 'abcde') world.start(name)
-    await world.run(90_000)
-    expect.equal([...'abcde'].filter((name) => isLeaving(world, name) !== false || world.node(name).hasDeparted), [])
-    await complete(world, 'e', 50)
-  }, { limitMs: 60_000 })
-
-  test('leaves if the cluster allows it; if an operator also requested the leave, it is completed even after the process has ended', async () => {
-    const world = await grown('goes', 'abcde', 4)
-    await filled(world, 20)
-    askToGo(world, 'e')
-    expect.ok(await world.until(() => world.node('e').hasDeparted, 60_000), 'it has left')
-    const answers: unknown[] = []
-    askToGo(world, 'd')
-    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (failure) => { answers.push(failure) })
-    expect.ok(await world.until(() => answers.length > 0, 10_000))
-    world.crash('d')
-    expect.ok(await world.until(() => isLeaving(world, 'd') === undefined, 60_000), 'it is no longer a member')
-  }, { limitMs: 60_000 })
+      expect.ok(await world.until(() => isLeaving(world, 'd') === undefined, 60_000), 'it is no longer a member')
+    },
+    { limitMs: 60_000 }
+  )
 
   test('remains a member if its disk hangs, and is not declared lost', async () => {
     const world = await grown('hangs', 'abcd', 4)
@@ -80,16 +103,35 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
   test('is not considered ended by a new coordinator that has not heard from the process yet', () => {
     const four = [1, 2, 3, 4]
     const founded = foundMap({
-      clusterId: clusterIdOf(1), clusterName: 'test', names: four.map(nodeName), bound: new Map(four.map((each) => [nodeName(each), peerOf(each)])), partitionCount: 1, replicaSets: undefined, replicaCount: 3
+      clusterId: clusterIdOf(1),
+      clusterName: 'test',
+      names: four.map(nodeName),
+      bound: new Map(four.map((each) => [nodeName(each), peerOf(each)])),
+      partitionCount: 1,
+      replicaSets: undefined,
+      replicaCount: 3
     })
     const map = applyMapCommand(founded, { kind: 'leave', member: toMemberId(4), generation: toGeneration(1) }).map
     let isCoordinating = false
     const cancelledMs: number[] = []
     let nowMs = 0
-    const departures = new Departures({
-      get coordinatorMap () { return isCoordinating ? map : undefined }, isMapChanging: false, isMapOutdated: false, recoverMap () {},
-      proposeMap: ({ kind }) => { if (kind === 'stay') cancelledMs.push(nowMs); return true }
-    }, { hasEnded: () => false, isPresent: () => false } as unknown as MemberHealth, { problems: { isNeeded: () => false } } as unknown as Coordinator, silentLogger)
+    const departures = new Departures(
+      {
+        get coordinatorMap() {
+          return isCoordinating ? map : undefined
+        },
+        isMapChanging: false,
+        isMapOutdated: false,
+        recoverMap() {},
+        proposeMap: ({ kind }) => {
+          if (kind === 'stay') cancelledMs.push(nowMs)
+          return true
+        }
+      },
+      { hasEnded: () => false, isPresent: () => false } as unknown as MemberHealth,
+      { problems: { isNeeded: () => false } } as unknown as Coordinator,
+      silentLogger
+    )
     for (; nowMs <= 12_000; nowMs += 500) {
       isCoordinating = nowMs >= 10_000
       departures.tick(nowMs)

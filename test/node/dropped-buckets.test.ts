@@ -9,19 +9,49 @@ import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const MAP = foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: [nodeName(1)], bound: new Map([[nodeName(1), peerOf(1)]]), partitionCount: 4, replicaSets: undefined, replicaCount: 1
+  clusterId: clusterIdOf(1),
+  clusterName: 'test',
+  names: [nodeName(1)],
+  bound: new Map([[nodeName(1), peerOf(1)]]),
+  partitionCount: 4,
+  replicaSets: undefined,
+  replicaCount: 1
 })
 
 suite('buckets that a recovered copy does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
-    const commit = { put () {}, afterUrgentFlush () {} } as unknown as GroupCommit
+    const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
     const buckets = new BucketOwners()
-    const retired = new RetiredReplicas({ commit, effects: undefined as never, sides: undefined as never, buckets, owner: undefined as never, isPlacedHere: () => false })
+    const retired = new RetiredReplicas({
+      commit,
+      effects: undefined as never,
+      sides: undefined as never,
+      buckets,
+      owner: undefined as never,
+      isPlacedHere: () => false
+    })
     const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
     retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
-    new SplitAndMerge({ replicas: { map: MAP } as ReplicaRegistry, buckets, retired, commit, log: silentLogger }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })
-    expect.equal([511, 512, 768, 1023].map((bucket) => buckets.at(toBucket(bucket))), [undefined, third, fourth, fourth])
-    expect.equal([third, fourth].map((partition) => retired.get(partition)?.group).map((group) => [group?.voteFloor, group?.hardState.term]), [[17, 4], [0, 0]])
+    new SplitAndMerge({
+      replicas: { map: MAP } as ReplicaRegistry,
+      buckets,
+      retired,
+      commit,
+      log: silentLogger
+    }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })
+    expect.equal(
+      [511, 512, 768, 1023].map((bucket) => buckets.at(toBucket(bucket))),
+      [undefined, third, fourth, fourth]
+    )
+    expect.equal(
+      [third, fourth]
+        .map((partition) => retired.get(partition)?.group)
+        .map((group) => [group?.voteFloor, group?.hardState.term]),
+      [
+        [17, 4],
+        [0, 0]
+      ]
+    )
     expect.is(retired.get(toPartitionId(1)), undefined)
   })
 })

@@ -8,7 +8,10 @@ suite('frames that overtake a handshake', ({ test }) => {
   test('are kept in order, at most eight per peer, and processed once', () => {
     const early = new EarlyFrames()
     for (let size = 1; size <= 10; size++) early.keep(peerOf(1), frame(size))
-    expect.equal(early.take(peerOf(1)).map(({ payload }) => payload.length), [1, 2, 3, 4, 5, 6, 7, 8])
+    expect.equal(
+      early.take(peerOf(1)).map(({ payload }) => payload.length),
+      [1, 2, 3, 4, 5, 6, 7, 8]
+    )
     expect.equal(early.take(peerOf(1)), [])
   })
 
@@ -18,7 +21,10 @@ suite('frames that overtake a handshake', ({ test }) => {
     expect.equal(early.take(peerOf(1)), [])
     for (let number = 1; number <= 20; number++) early.keep(peerOf(number), frame(256 * 1024))
     const kept = Array.from({ length: 20 }, (_, i) => early.take(peerOf(i + 1)).length)
-    expect.is(kept.reduce((sum, count) => sum + count), 16)
+    expect.is(
+      kept.reduce((sum, count) => sum + count),
+      16
+    )
     early.keep(peerOf(1), frame(256 * 1024))
     expect.is(early.take(peerOf(1)).length, 1)
   })
@@ -26,6 +32,9 @@ suite('frames that overtake a handshake', ({ test }) => {
   test('are copied, so that they do not keep a larger buffer in memory', () => {
     const early = new EarlyFrames()
     early.keep(peerOf(1), { channel: 'membership', payload: new Uint8Array(64 * 1024).subarray(4, 14) })
-    expect.equal(early.take(peerOf(1)).map(({ payload }) => [payload.length, payload.buffer.byteLength]), [[10, 10]])
+    expect.equal(
+      early.take(peerOf(1)).map(({ payload }) => [payload.length, payload.buffer.byteLength]),
+      [[10, 10]]
+    )
   })
 })

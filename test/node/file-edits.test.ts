@@ -19,14 +19,20 @@ class Nodes {
   readonly world: World
   #lines: string[] = []
 
-  constructor (seed: string) {
-    const add = (node: string, level: string) => (_message: string, fields?: LogFields): void => {
-      if (fields?.['outcome'] !== undefined) this.#lines.push(`${node} ${level} ${String(fields['outcome'])}: ${String(fields['detail'])}`)
-    }
-    this.world = new World({ seed, log: (node): Logger => ({ ...silentLogger, info: add(node, 'info'), warn: add(node, 'warn') }) })
+  constructor(seed: string) {
+    const add =
+      (node: string, level: string) =>
+      (_message: string, fields?: LogFields): void => {
+        if (fields?.['outcome'] !== undefined)
+          this.#lines.push(`${node} ${level} ${String(fields['outcome'])}: ${String(fields['detail'])}`)
+      }
+    this.world = new World({
+      seed,
+      log: (node): Logger => ({ ...silentLogger, info: add(node, 'info'), warn: add(node, 'warn') })
+    })
   }
 
-  async found (file: NamedFile): Promise<this> {
+  async found(file: NamedFile): Promise<this> {
     for (const name of NAMES) this.world.add(name, namedOrigin(NAMES, file))
     for (const name of NAMES) this.world.start(name)
     for (const name of NAMES) await isReady(this.world, name)
@@ -34,40 +40,45 @@ class Nodes {
     return this
   }
 
-  restart (name: string, file: NamedFile): void {
-    const names = [...new Set([...NAMES, ...file.groups?.flat() ?? []])]
+  restart(name: string, file: NamedFile): void {
+    const names = [...new Set([...NAMES, ...(file.groups?.flat() ?? [])])]
     this.world.crash(name, 'nothing')
     this.world.node(name).origin = namedOrigin(names, file)
     this.world.start(name)
   }
 
   /** Restarts a node with this configuration file, and returns the first outcome that it logs for the edit (such as accepted or dropped). */
-  async edit (name: string, file: NamedFile): Promise<string> {
+  async edit(name: string, file: NamedFile): Promise<string> {
     this.#lines = []
     this.restart(name, file)
     return await this.logged(new RegExp(`^${name} `))
   }
 
-  async logged (pattern: RegExp): Promise<string> {
-    expect.ok(await this.world.until(() => this.#lines.some((line) => pattern.test(line)), 30_000), `${String(pattern)} in: ${this.#lines.join('\n')}`)
+  async logged(pattern: RegExp): Promise<string> {
+    expect.ok(
+      await this.world.until(() => this.#lines.some((line) => pattern.test(line)), 30_000),
+      `${String(pattern)} in: ${this.#lines.join('\n')}`
+    )
     return this.#lines.find((line) => pattern.test(line)) ?? ''
   }
 
-  async report (name: string): Promise<SettingsReport> {
+  async report(name: string): Promise<SettingsReport> {
     const reports: Array<SettingsReport | undefined> = []
-    this.world.node(name).driver?.settings({ timeoutMs: 5000 }, (report) => { reports.push(report) })
+    this.world.node(name).driver?.settings({ timeoutMs: 5000 }, (report) => {
+      reports.push(report)
+    })
     await this.world.until(() => reports.length > 0, 10_000)
     expect.ok(reports[0])
     return reports[0]
   }
 
-  async scale (partitions: number): Promise<void> {
+  async scale(partitions: number): Promise<void> {
     expect.is(await ask(this.world, 'n1', partitions), undefined)
     await this.world.run(500)
     await ends(this.world)
   }
 
-  async settle (): Promise<void> {
+  async settle(): Promise<void> {
     await this.world.run(500)
     await ends(this.world)
   }
@@ -77,16 +88,35 @@ suite('edits of files, and commands', ({ test }) => {
   test('an edit names the command that it replaces, and its roll-out names the command that came after it', async () => {
     const nodes = await new Nodes('named').found({ partitions: 1 })
     await nodes.scale(4)
-    expect.is(await nodes.edit('n2', { partitions: 2 }), 'n2 warn accepted: it replaces "nodes: 4" from the command "gokeydb scale" through n1')
+    expect.is(
+      await nodes.edit('n2', { partitions: 2 }),
+      'n2 warn accepted: it replaces "nodes: 4" from the command "gokeydb scale" through n1'
+    )
     await nodes.settle()
-    expect.is(await nodes.edit('n3', { partitions: 2 }), 'n3 info accepted: the cluster already has "nodes: 2" from the file of n2')
+    expect.is(
+      await nodes.edit('n3', { partitions: 2 }),
+      'n3 info accepted: the cluster already has "nodes: 2" from the file of n2'
+    )
     await nodes.scale(8)
-    expect.match(await nodes.edit('n4', { partitions: 2 }), /^n4 warn dropped: this edit was first proposed by n2, and "nodes: 8" from the command .* is newer; .* run "gokeydb scale 2 HOST:PORT"$/)
+    expect.match(
+      await nodes.edit('n4', { partitions: 2 }),
+      /^n4 warn dropped: this edit was first proposed by n2, and "nodes: 8" from the command .* is newer; .* run "gokeydb scale 2 HOST:PORT"$/
+    )
     const { settings, requests, confirmed } = await nodes.report('n4')
     expect.ok(confirmed)
-    expect.equal(settings.map(({ value, origin, file }) => [value, origin?.source, origin?.node, file]), [['nodes: 8', 'command', 'n1', 'nodes: 2'], ['replicas: 3', 'founding', undefined, 'replicas: 3']])
-    expect.equal(requests.filter(({ setting }) => setting === 'partitions').map(({ value, source, state }) => `${value} ${source} ${state}`),
-      ['nodes: 1 founding replaced', 'nodes: 4 command replaced', 'nodes: 2 file replaced', 'nodes: 8 command followed'])
+    expect.equal(
+      settings.map(({ value, origin, file }) => [value, origin?.source, origin?.node, file]),
+      [
+        ['nodes: 8', 'command', 'n1', 'nodes: 2'],
+        ['replicas: 3', 'founding', undefined, 'replicas: 3']
+      ]
+    )
+    expect.equal(
+      requests
+        .filter(({ setting }) => setting === 'partitions')
+        .map(({ value, source, state }) => `${value} ${source} ${state}`),
+      ['nodes: 1 founding replaced', 'nodes: 4 command replaced', 'nodes: 2 file replaced', 'nodes: 8 command followed']
+    )
   })
 
   test('an edit that only catches up with a command is remembered, so that its roll-out does not undo the next command', async () => {
@@ -109,7 +139,10 @@ suite('edits of files, and commands', ({ test }) => {
 
   test('a waiting edit outlasts a restart of its node, but not a newer command, even one that changes nothing', async () => {
     const nodes = await new Nodes('waits').found({ partitions: 1 })
-    expect.match(await nodes.edit('n2', { partitions: 2, replicas: 5 }), /warn waiting: 5 replicas of every partition need 5 members/)
+    expect.match(
+      await nodes.edit('n2', { partitions: 2, replicas: 5 }),
+      /warn waiting: 5 replicas of every partition need 5 members/
+    )
     expect.match(await nodes.edit('n2', { partitions: 2, replicas: 5 }), /warn waiting/)
     expect.is(await ask(nodes.world, 'n1', 1), undefined)
     await nodes.logged(/^n2 warn dropped: .*"nodes: 1" from the command/)
@@ -132,17 +165,29 @@ suite('edits of files, and commands', ({ test }) => {
     world.crash('n4')
     await nodes.edit('n2', { partitions: 2, replicas: 2 })
     await nodes.settle()
-    expect.equal(mapOn(world, 'n1').members.map(({ name }) => name), ['n1', 'n2', 'n3'])
+    expect.equal(
+      mapOn(world, 'n1').members.map(({ name }) => name),
+      ['n1', 'n2', 'n3']
+    )
     nodes.restart('n2', { partitions: 2, groups: [['n2', 'n4']] })
     await nodes.logged(/adds members that are new or had left, .*: n4$/)
   })
 
   test('more partitions use the groups of the founding file that had no partition so far', async () => {
-    const groups = [['n1', 'n2'], ['n3', 'n4']]
+    const groups = [
+      ['n1', 'n2'],
+      ['n3', 'n4']
+    ]
     const nodes = await new Nodes('unused groups').found({ partitions: 1, groups })
     await nodes.edit('n2', { partitions: 2, groups })
     await nodes.settle()
-    expect.equal(nodes.world.node('n1').driver?.map()?.partitions.map(({ replicas }) => replicas), groups)
+    expect.equal(
+      nodes.world
+        .node('n1')
+        .driver?.map()
+        ?.partitions.map(({ replicas }) => replicas),
+      groups
+    )
     expect.is((await nodes.report('n3')).settings[1]?.origin?.source, 'founding')
   })
 
@@ -155,7 +200,7 @@ suite('edits of files, and commands', ({ test }) => {
     await nodes.logged(/^n4 info accepted: it replaces "nodes: 2" from the file of n4/)
   })
 
-  test('an edit of the cluster\'s name is not followed, and the log says so', async () => {
+  test("an edit of the cluster's name is not followed, and the log says so", async () => {
     const nodes = await new Nodes('renamed').found({ partitions: 1 })
     nodes.world.node('n2').clusterName = 'other'
     expect.match(await nodes.edit('n2', { partitions: 1 }), /^n2 warn dropped: .* set cluster.name to simulated again$/)
@@ -171,6 +216,15 @@ suite('edits of files, and commands', ({ test }) => {
     const nodes = await new Nodes('alone').found({ partitions: 2 })
     for (const name of ['n1', 'n2', 'n3']) nodes.world.crash(name)
     const { confirmed, settings } = await nodes.report('n4')
-    expect.equal([confirmed, settings.map(({ value, origin }) => [value, origin])], [false, [['nodes: 2', undefined], ['replicas: 3', undefined]]])
+    expect.equal(
+      [confirmed, settings.map(({ value, origin }) => [value, origin])],
+      [
+        false,
+        [
+          ['nodes: 2', undefined],
+          ['replicas: 3', undefined]
+        ]
+      ]
+    )
   })
 })

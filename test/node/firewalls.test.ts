@@ -8,7 +8,14 @@ import { grown, mapOn } from './scaling-world.js'
 const NAMES = 'abcd'
 
 /** A cluster in which the coordinator (the leader of the cluster map's Raft group) and one other member cannot connect to each other. */
-async function separated (seed: string, forMs = 10_000): Promise<{ readonly world: Awaited<ReturnType<typeof grown>>, readonly coordinator: string, readonly other: string }> {
+async function separated(
+  seed: string,
+  forMs = 10_000
+): Promise<{
+  readonly world: Awaited<ReturnType<typeof grown>>
+  readonly coordinator: string
+  readonly other: string
+}> {
   const world = await grown(seed, NAMES, 4)
   const coordinator = world.node('a').driver?.status().coordinator as string
   const other = [...NAMES].findLast((name) => name !== coordinator) as string
@@ -18,7 +25,14 @@ async function separated (seed: string, forMs = 10_000): Promise<{ readonly worl
 }
 
 /** Five nodes that are all voters in the cluster map's Raft group. The coordinator cannot connect to the last `count` of the other nodes. */
-async function separatedVoters (seed: string, count: number): Promise<{ readonly world: Awaited<ReturnType<typeof grown>>, readonly coordinator: string, readonly voters: () => number }> {
+async function separatedVoters(
+  seed: string,
+  count: number
+): Promise<{
+  readonly world: Awaited<ReturnType<typeof grown>>
+  readonly coordinator: string
+  readonly voters: () => number
+}> {
   const world = await grown(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
   const voters = (): number => mapOn(world, 'c').systemVoters.length
   expect.ok(await world.until(() => voters() === 5, 30_000))
@@ -32,7 +46,11 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     test(`does not keep a member from leaving ${whileRunning ? 'when it is stopped' : 'when an operator asks for it'}`, async () => {
       const { world, coordinator, other } = await separated(`leaves ${whileRunning}`)
       let answer: readonly [KvErrorDetail | undefined] | undefined
-      world.node(whileRunning ? other : coordinator).driver?.changeMember(other, 'leave', { timeoutMs: 4000, whileRunning }, (failure) => { answer = [failure] })
+      world
+        .node(whileRunning ? other : coordinator)
+        .driver?.changeMember(other, 'leave', { timeoutMs: 4000, whileRunning }, (failure) => {
+          answer = [failure]
+        })
       expect.ok(await world.until(() => answer !== undefined, 5000))
       expect.equal(answer, [undefined])
       expect.ok(await world.until(() => world.node(other).hasDeparted, 20_000), 'it hands its copies over and leaves')
@@ -52,7 +70,13 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     expect.equal([mapOn(world, 'c').epoch, mapOn(world, 'c').systemVoters.length], [epoch, 5])
     const others = [...'abcde'].filter((name) => name !== coordinator)
     for (const name of [coordinator, others[0] as string]) world.crash(name)
-    expect.ok(await world.until(() => others.includes(world.node(others[3] as string).driver?.status().coordinator ?? ''), 20_000), 'the other three can lose both')
+    expect.ok(
+      await world.until(
+        () => others.includes(world.node(others[3] as string).driver?.status().coordinator ?? ''),
+        20_000
+      ),
+      'the other three can lose both'
+    )
   })
 
   test('takes the votes on the map from two such nodes once, and gives them back soon after they can connect again', async () => {
@@ -70,9 +94,14 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     const { world, coordinator, other } = await separated('masters', 0)
     for (let waitedMs = 0; waitedMs < 60_000; waitedMs += 250) {
       await world.run(250)
-      expect.equal([coordinator, other].map((name) => world.node(name).driver?.status().partitions.masterless), [0, 0], `after ${waitedMs} ms`)
+      expect.equal(
+        [coordinator, other].map((name) => world.node(name).driver?.status().partitions.masterless),
+        [0, 0],
+        `after ${waitedMs} ms`
+      )
     }
-    for (const name of [coordinator, other]) for (let i = 0; i < 20; i++) expect.is((await world.set(name, `key ${i}`, name)).kind, 'set')
+    for (const name of [coordinator, other])
+      for (let i = 0; i < 20; i++) expect.is((await world.set(name, `key ${i}`, name)).kind, 'set')
   })
 
   test('is named as a possible reason why nothing can be decided, if a third node is lost', async () => {
@@ -88,7 +117,11 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     const world = await grown('newcomer', 'abc', 4)
     const coordinator = world.node('a').driver?.status().coordinator as string
     const others = [...'abc'].filter((name) => name !== coordinator)
-    world.add('new', { kind: 'joiner' }, others.map((name) => world.node(name).address))
+    world.add(
+      'new',
+      { kind: 'joiner' },
+      others.map((name) => world.node(name).address)
+    )
     world.partition([coordinator], ['new'])
     world.start('new')
     expect.ok(await world.until(() => world.node('new').driver?.readiness().ready === true, 20_000))
@@ -98,19 +131,37 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
   test('does not keep a new node from learning why it has to wait', async () => {
     const { world, coordinator, other } = await separated('waits')
     world.wipe(other)
-    world.node(other).join = [...NAMES].filter((name) => name !== coordinator && name !== other).map((name) => world.node(name).address)
+    world.node(other).join = [...NAMES]
+      .filter((name) => name !== coordinator && name !== other)
+      .map((name) => world.node(name).address)
     world.start(other)
-    const reason = (): string | undefined => world.node(other).driver?.readiness().checks.find(({ name }) => name === 'admitted')?.detail
-    expect.ok(await world.until(() => reason()?.includes(`gokeydb leave HOST:PORT -node=${other}`) === true, 20_000), reason())
+    const reason = (): string | undefined =>
+      world
+        .node(other)
+        .driver?.readiness()
+        .checks.find(({ name }) => name === 'admitted')?.detail
+    expect.ok(
+      await world.until(() => reason()?.includes(`gokeydb leave HOST:PORT -node=${other}`) === true, 20_000),
+      reason()
+    )
   })
 })
 
 suite('a firewall that refuses connections between two nodes', ({ test }) => {
   test('does not make them suspect each other after every dial', async () => {
     let suspicions = 0
-    const world = await grown('rejects', NAMES, 1, { log: () => ({ ...silentLogger, info: (message) => { if (message === 'a member suspected') suspicions++ } }) })
+    const world = await grown('rejects', NAMES, 1, {
+      log: () => ({
+        ...silentLogger,
+        info: (message) => {
+          if (message === 'a member suspected') suspicions++
+        }
+      })
+    })
     const { notify } = VirtualTransport.prototype
-    VirtualTransport.prototype.notify = function (input) { notify.call(this, input.kind === 'dial-failed' ? { ...input, refused: true } : input) }
+    VirtualTransport.prototype.notify = function (input) {
+      notify.call(this, input.kind === 'dial-failed' ? { ...input, refused: true } : input)
+    }
     try {
       world.partition(['a'], ['b'])
       await world.run(10_000)

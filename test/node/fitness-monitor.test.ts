@@ -12,7 +12,7 @@ class Loop {
   nowMs = 0
 
   /** @param flushMs how long each flush takes, or 0 for no flushes. Flushes run back to back. */
-  run (durationMs: number, flushMs = 0): this {
+  run(durationMs: number, flushMs = 0): this {
     const untilMs = this.nowMs + durationMs
     let begunMs = this.nowMs
     while (this.nowMs < untilMs) {
@@ -24,7 +24,7 @@ class Loop {
     return this
   }
 
-  stop (durationMs: number): this {
+  stop(durationMs: number): this {
     this.fitnessMonitor.expect(this.nowMs + 50)
     this.nowMs += durationMs
     this.fitnessMonitor.turn(Infinity, this.nowMs)
@@ -32,7 +32,7 @@ class Loop {
   }
 
   /** Runs without faults until the node is fit to lead. @returns how long that took, in ms */
-  recover (): number {
+  recover(): number {
     const fromMs = this.nowMs
     while (this.fitnessMonitor.fitness !== 'fit') this.run(50)
     return this.nowMs - fromMs

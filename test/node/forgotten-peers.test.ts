@@ -13,7 +13,13 @@ const { rememberedMax } = membershipOptionsOf(defaultTuning)
 const TOO_MANY = 100
 
 const peers = Array.from({ length: rememberedMax + TOO_MANY }, (_, i) =>
-  toPeerId(`12D3KooW${[...String(i)].map((digit) => 'abcdefghij'[Number(digit)]).join('').padStart(44, 'z')}`))
+  toPeerId(
+    `12D3KooW${[...String(i)]
+      .map((digit) => 'abcdefghij'[Number(digit)])
+      .join('')
+      .padStart(44, 'z')}`
+  )
+)
 
 suite('peers that membership forgets', ({ test, after }) => {
   const { setAddresses } = VirtualTransport.prototype
@@ -22,7 +28,9 @@ suite('peers that membership forgets', ({ test, after }) => {
     if (multiaddrs.length > 0) known.add(peer)
     else known.delete(peer)
   }
-  after(() => { VirtualTransport.prototype.setAddresses = setAddresses })
+  after(() => {
+    VirtualTransport.prototype.setAddresses = setAddresses
+  })
 
   test('are forgotten on the disk, by the transport and by every part that keeps data about them', async () => {
     const world = new World({ seed: 'forgotten' })
@@ -30,14 +38,25 @@ suite('peers that membership forgets', ({ test, after }) => {
     world.start('a')
     expect.ok(await world.until(() => node.driver?.readiness().ready === true, 5000))
     world.crash('a', 'nothing')
-    node.disk.write(peers.map((peer, i) => ({
-      kind: 'put',
-      key: peerKey(peer),
-      value: encodeKnownPeer(peer, {
-        name: toNodeName(`gone-${i}`), generation: toGeneration(1), incarnation: toIncarnation(0), multiaddrs: ['/ip4/10.9.9.9/tcp/9' as Multiaddr], http: '',
-        heardBatch: toBatchNumber(5), left: true, signature: new Uint8Array(64), mark: undefined, rolledBack: undefined
-      })
-    })), () => {})
+    node.disk.write(
+      peers.map((peer, i) => ({
+        kind: 'put',
+        key: peerKey(peer),
+        value: encodeKnownPeer(peer, {
+          name: toNodeName(`gone-${i}`),
+          generation: toGeneration(1),
+          incarnation: toIncarnation(0),
+          multiaddrs: ['/ip4/10.9.9.9/tcp/9' as Multiaddr],
+          http: '',
+          heardBatch: toBatchNumber(5),
+          left: true,
+          signature: new Uint8Array(64),
+          mark: undefined,
+          rolledBack: undefined
+        })
+      })),
+      () => {}
+    )
     await world.run(100)
     world.start('a')
     await world.run(5000)
@@ -55,20 +74,25 @@ suite('a peer that was connected and never became a member', ({ test }) => {
     const world = await grown('passer-by', 'a', 1)
     const counts = (): unknown => world.node('a').driver?.counts().perPeer
     const before = counts()
-    for (const peer of peers.slice(0, 3)) world.node('a').driver?.input({ kind: 'peer-disconnected', peer, reason: 'closed' })
+    for (const peer of peers.slice(0, 3))
+      world.node('a').driver?.input({ kind: 'peer-disconnected', peer, reason: 'closed' })
     await world.run(100)
     expect.equal(counts(), before)
   })
 })
 
 suite('a lost member that a new node knows only from the map', ({ test }) => {
-  test('is forgotten when it is removed from the map', async () => {
-    const world = await joinedAfterLoss('known from the map')
-    const knownDisks = (): number | undefined => world.node('d').driver?.counts().perPeer['knownDisks']
-    expect.is(knownDisks(), 3)
-    expect.is(await leave(world, 'a', 'c'), undefined)
-    expect.ok(await world.until(() => mapOn(world, 'd').members.every(({ name }) => name !== 'c'), 20_000))
-    await world.run(1000)
-    expect.is(knownDisks(), 2)
-  }, { limitMs: 60_000 })
+  test(
+    'is forgotten when it is removed from the map',
+    async () => {
+      const world = await joinedAfterLoss('known from the map')
+      const knownDisks = (): number | undefined => world.node('d').driver?.counts().perPeer['knownDisks']
+      expect.is(knownDisks(), 3)
+      expect.is(await leave(world, 'a', 'c'), undefined)
+      expect.ok(await world.until(() => mapOn(world, 'd').members.every(({ name }) => name !== 'c'), 20_000))
+      await world.run(1000)
+      expect.is(knownDisks(), 2)
+    },
+    { limitMs: 60_000 }
+  )
 })

@@ -15,7 +15,14 @@ suite('requests that a slave forwards in one turn', ({ test }) => {
       if (messages.length > 0) frames.push(`${messages.length} × ${messages[0]?.kind}`)
     }
     const answers: string[] = []
-    for (let at = 0; at < SET_COUNT; at++) slave.write({ op: 'set', key: Buffer.from(`key ${at}`), value: Buffer.from('value') }, { timeoutMs: 5000 }, ({ kind }) => { answers.push(kind) })
+    for (let at = 0; at < SET_COUNT; at++)
+      slave.write(
+        { op: 'set', key: Buffer.from(`key ${at}`), value: Buffer.from('value') },
+        { timeoutMs: 5000 },
+        ({ kind }) => {
+          answers.push(kind)
+        }
+      )
     await world.until(() => answers.length === SET_COUNT, 5000)
     expect.equal(answers, Array(SET_COUNT).fill('set'))
     expect.equal(frames, [`${SET_COUNT} × request`, `${SET_COUNT} × response`])

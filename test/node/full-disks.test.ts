@@ -4,10 +4,11 @@ import { ask, complete, ends, filled, grown, isReady, mapOn, planAt } from './sc
 
 const KEYS = 24
 const tuning = { replaceAfterMs: 20_000, planStallMsMax: 60_000 }
-const tolerances = (world: World): string => [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
+const tolerances = (world: World): string =>
+  [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
 
 /** A cluster of three with keys, in which the disk of c has been full for some seconds. */
-async function withFullDisk (seed: string, partitions: number): Promise<World> {
+async function withFullDisk(seed: string, partitions: number): Promise<World> {
   const world = await grown(seed, 'abc', partitions, { tuning })
   await filled(world, KEYS)
   world.node('c').disk.availableBytes = -1
@@ -16,12 +17,18 @@ async function withFullDisk (seed: string, partitions: number): Promise<World> {
 }
 
 /** Reads one key every 50 ms. @returns a function that returns how many reads took longer than 200 ms */
-function watchReads (world: World): () => number {
+function watchReads(world: World): () => number {
   let slowCount = 0
   const read = (index: number): void => {
     const sentMs = world.nowMs
-    world.node('a').driver?.get(Buffer.from(`key ${index % KEYS}`), { timeoutMs: 5000, consistency: 'linearizable' }, () => { if (world.nowMs - sentMs > 200) slowCount++ })
-    world.events.after(50_000, () => { read(index + 1) })
+    world
+      .node('a')
+      .driver?.get(Buffer.from(`key ${index % KEYS}`), { timeoutMs: 5000, consistency: 'linearizable' }, () => {
+        if (world.nowMs - sentMs > 200) slowCount++
+      })
+    world.events.after(50_000, () => {
+      read(index + 1)
+    })
   }
   read(0)
   return () => slowCount
@@ -94,7 +101,10 @@ suite('full disks', ({ test }) => {
     const world = await grown('too large', 'abcde', 1, { tuning })
     for (let i = 0; i < 24; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(500_000), 20_000)).kind, 'set')
     await world.run(5000)
-    const { members, partitions: [partition] } = mapOn(world, 'a')
+    const {
+      members,
+      partitions: [partition]
+    } = mapOn(world, 'a')
     const before = partition?.replicas ?? []
     const nameOf = (id: unknown): string => members.find((member) => member.id === id)?.name ?? ''
     const at = nameOf(before[0])
@@ -103,16 +113,23 @@ suite('full disks', ({ test }) => {
     expect.ok(await world.until(() => newcomer() !== '', 60_000), 'the lost copy is replaced')
     const chosen = newcomer()
     world.node(chosen).disk.availableBytes = 2e6
-    expect.ok(await world.until(() => newcomer() !== chosen && tolerances(world) === '1', 120_000), `${chosen} ${newcomer()} ${tolerances(world)}`)
+    expect.ok(
+      await world.until(() => newcomer() !== chosen && tolerances(world) === '1', 120_000),
+      `${chosen} ${newcomer()} ${tolerances(world)}`
+    )
   })
 
   test('a copy does not go from one full disk to another without end, if all members without it have full disks', async () => {
     const world = await grown('full everywhere', 'abcdefgh', 1, { tuning })
     await filled(world, KEYS)
-    const { members, partitions: [partition] } = mapOn(world, 'a')
+    const {
+      members,
+      partitions: [partition]
+    } = mapOn(world, 'a')
     const nameOf = (place: number): string => members.find(({ id }) => id === partition?.replicas[place])?.name ?? ''
     const [at, lost] = [nameOf(0), nameOf(2)]
-    for (const { id, name } of members) if (partition?.replicas.includes(id) === false) world.node(name).disk.availableBytes = -1
+    for (const { id, name } of members)
+      if (partition?.replicas.includes(id) === false) world.node(name).disk.availableBytes = -1
     world.lose(lost)
     await world.run(60_000)
     const { epoch } = mapOn(world, at)
@@ -127,7 +144,9 @@ suite('full disks', ({ test }) => {
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     const { disk } = world.node('d')
     const measure = (): void => {
-      const usedBytes = disk.contents({ from: new Uint8Array([0]), to: new Uint8Array([255, 255]) }).reduce((sum, { value }) => sum + value.length, 0)
+      const usedBytes = disk
+        .contents({ from: new Uint8Array([0]), to: new Uint8Array([255, 255]) })
+        .reduce((sum, { value }) => sum + value.length, 0)
       disk.availableBytes = 250_000 - usedBytes
       world.events.after(100_000, measure)
     }

@@ -1,4 +1,12 @@
-import { BUCKET_COUNT, joinBytes, toEpoch, toGeneration, toMemberId, toPartitionId, toRevision } from '../../src/base/index.js'
+import {
+  BUCKET_COUNT,
+  joinBytes,
+  toEpoch,
+  toGeneration,
+  toMemberId,
+  toPartitionId,
+  toRevision
+} from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { bucketOf } from '../../src/placement/index.js'
 import type { KvAnswer, Transport } from '../../src/ports/index.js'
@@ -18,7 +26,9 @@ const masterId = toMemberId(3)
 
 const MIB = 1024 * 1024
 /** A cluster map with a single partition, which owns all hash buckets. */
-const MAP = { partitions: [{ id: toPartitionId(0), range: { first: 0, last: BUCKET_COUNT - 1 } }] } as unknown as ClusterMap
+const MAP = {
+  partitions: [{ id: toPartitionId(0), range: { first: 0, last: BUCKET_COUNT - 1 } }]
+} as unknown as ClusterMap
 
 /** A node's gateway (the part that routes clients' requests), set up to forward every request to one other node. */
 class Asked {
@@ -31,11 +41,14 @@ class Asked {
   readonly #outbox: Outbox
 
   /** @param queue the requests that wait for the replica on this node; undefined if this node has no replica */
-  constructor (generation: number, queue?: RequestQueue) {
+  constructor(generation: number, queue?: RequestQueue) {
     const sent = (frame: Uint8Array): void => {
       for (const message of decodeKvFrame(frame)) if (message.kind === 'request') this.requests.push(message.request)
     }
-    const transport: Pick<Transport, 'isConnected' | 'arrivedValueBytes'> = { arrivedValueBytes: () => this.arrivedBytes, isConnected: (peer) => peer === OTHER }
+    const transport: Pick<Transport, 'isConnected' | 'arrivedValueBytes'> = {
+      arrivedValueBytes: () => this.arrivedBytes,
+      isConnected: (peer) => peer === OTHER
+    }
     this.#outbox = new Outbox(transport, {
       ask: (effect) => {
         if (effect.kind !== 'send') return
@@ -43,47 +56,85 @@ class Asked {
         sent(joinBytes(effect.frame))
       }
     })
-    this.gateway = new Gateway({
-      outbox: this.#outbox, transport,
-      cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER, isAccepted: () => this.isAccepted },
-      replicas: { queueAt: () => queue },
-      locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
-    }, { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity }, 0)
+    this.gateway = new Gateway(
+      {
+        outbox: this.#outbox,
+        transport,
+        cluster: {
+          map: MAP,
+          epoch: toEpoch(1),
+          peerOf: (member) => (member === masterId ? MASTER : OTHER),
+          isAccepted: () => this.isAccepted
+        },
+        replicas: { queueAt: () => queue },
+        locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
+      },
+      { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity },
+      0
+    )
   }
 
-  get (): { request: KvRequestMessage, answers: KvAnswer[] } {
+  get(): { request: KvRequestMessage; answers: KvAnswer[] } {
     const answers: KvAnswer[] = []
-    this.gateway.get(Buffer.from('k'), { consistency: 'linearizable', timeoutMs: 5000 }, (answer) => { answers.push(answer) }, 0)
+    this.gateway.get(
+      Buffer.from('k'),
+      { consistency: 'linearizable', timeoutMs: 5000 },
+      (answer) => {
+        answers.push(answer)
+      },
+      0
+    )
     return { request: this.#forwarded(), answers }
   }
 
-  set (): { request: KvRequestMessage, answers: KvAnswer[] } {
+  set(): { request: KvRequestMessage; answers: KvAnswer[] } {
     const answers: KvAnswer[] = []
-    this.gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, (answer) => { answers.push(answer) }, 0)
+    this.gateway.write(
+      { op: 'set', key: Buffer.from('k'), value: Buffer.from('v') },
+      { timeoutMs: 5000 },
+      (answer) => {
+        answers.push(answer)
+      },
+      0
+    )
     return { request: this.#forwarded(), answers }
   }
 
-  getAndDelete (): void {
+  getAndDelete(): void {
     const key = Buffer.from('k')
-    const transaction = { database: 0, checks: [], operations: [{ op: 'get', key }, { op: 'delete', key }], onFailure: 'abort' } as const
+    const transaction = {
+      database: 0,
+      checks: [],
+      operations: [
+        { op: 'get', key },
+        { op: 'delete', key }
+      ],
+      onFailure: 'abort'
+    } as const
     this.gateway.command(bucketOf(key), { op: 'transaction', transaction }, { timeoutMs: 5000 }, () => {}, 0)
     this.#forwarded()
   }
 
-  #forwarded (): KvRequestMessage {
+  #forwarded(): KvRequestMessage {
     this.route()
     const request = this.requests[this.requests.length - 1]
     if (request === undefined) throw new Error('nothing was forwarded')
     return request
   }
 
-  route (nowMs = 0): void {
+  route(nowMs = 0): void {
     this.gateway.route(nowMs)
     this.#outbox.flush()
   }
 }
 
-const value = (id: number, text: string): KvResponseMessage => ({ kind: 'value', id, value: Buffer.from(text), revision: toRevision(1), ageMsMax: 0 })
+const value = (id: number, text: string): KvResponseMessage => ({
+  kind: 'value',
+  id,
+  value: Buffer.from(text),
+  revision: toRevision(1),
+  ageMsMax: 0
+})
 
 suite('a gateway', ({ test }) => {
   test('ignores an answer to a request of an earlier process (sim seed "net 45")', () => {
@@ -106,18 +157,32 @@ suite('a gateway', ({ test }) => {
     const read = asked.get()
     const write = asked.set()
     asked.gateway.response(OTHER, value(write.request.id, 'v'))
-    asked.gateway.response(OTHER, { kind: 'result', id: read.request.id, result: { kind: 'set', revision: toRevision(1) } })
+    asked.gateway.response(OTHER, {
+      kind: 'result',
+      id: read.request.id,
+      result: { kind: 'set', revision: toRevision(1) }
+    })
     asked.gateway.response(SELF, value(read.request.id, 'forged'))
     expect.equal([...read.answers, ...write.answers], [])
     asked.gateway.response(OTHER, { kind: 'missing', id: read.request.id, revision: toRevision(0), ageMsMax: 0 })
-    asked.gateway.response(OTHER, { kind: 'result', id: write.request.id, result: { kind: 'set', revision: toRevision(7) } })
+    asked.gateway.response(OTHER, {
+      kind: 'result',
+      id: write.request.id,
+      result: { kind: 'set', revision: toRevision(7) }
+    })
     expect.equal([read.answers[0]?.kind, write.answers[0]?.kind], ['missing', 'set'])
   })
 
   test('asks the master that a slave names, even if that master is leaving or not connected', () => {
     const asked = new Asked(1)
     const { request, answers } = asked.set()
-    asked.gateway.response(OTHER, { kind: 'failed', id: request.id, code: 'not_master', master: masterId, reason: 'this replica is not the master' })
+    asked.gateway.response(OTHER, {
+      kind: 'failed',
+      id: request.id,
+      code: 'not_master',
+      master: masterId,
+      reason: 'this replica is not the master'
+    })
     asked.route()
     expect.equal(asked.targets, [OTHER, MASTER])
     const again = asked.requests[1] as KvRequestMessage
@@ -130,45 +195,79 @@ suite('a gateway', ({ test }) => {
     const { gateway, requests } = asked
     const answers: KvAnswer[] = []
     for (const sizeBytes of [MIB, MIB, MIB, MIB, 1]) {
-      gateway.write({ op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) }, { timeoutMs: 5000 }, (answer) => { answers.push(answer) }, 0)
+      gateway.write(
+        { op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) },
+        { timeoutMs: 5000 },
+        (answer) => {
+          answers.push(answer)
+        },
+        0
+      )
     }
-    const sent = (): unknown => requests.map((each) => each.op === 'write' ? each.command.sequence : 0)
+    const sent = (): unknown => requests.map((each) => (each.op === 'write' ? each.command.sequence : 0))
     asked.route(0)
     asked.route(4900)
     expect.equal(sent(), [5, 1, 2])
-    gateway.response(OTHER, { kind: 'result', id: requests[1]?.id as number, result: { kind: 'set', revision: toRevision(7) } })
+    gateway.response(OTHER, {
+      kind: 'result',
+      id: requests[1]?.id as number,
+      result: { kind: 'set', revision: toRevision(7) }
+    })
     asked.route(4900)
     expect.equal(sent(), [5, 1, 2, 3])
     asked.route(5000)
-    expect.equal(answers.map((answer) => answer.kind === 'failed' ? answer.detail.code : answer.kind).sort(), ['no_quorum', 'set', 'write_unknown', 'write_unknown', 'write_unknown'])
-    for (const sizeBytes of [MIB, MIB - 1, MIB]) gateway.write({ op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) }, { timeoutMs: 5000 }, () => {}, 5000)
+    expect.equal(answers.map((answer) => (answer.kind === 'failed' ? answer.detail.code : answer.kind)).sort(), [
+      'no_quorum',
+      'set',
+      'write_unknown',
+      'write_unknown',
+      'write_unknown'
+    ])
+    for (const sizeBytes of [MIB, MIB - 1, MIB])
+      gateway.write(
+        { op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) },
+        { timeoutMs: 5000 },
+        () => {},
+        5000
+      )
     asked.route(5000)
     expect.equal(sent(), [5, 1, 2, 3, 6, 7, 8], 'requests that have ended no longer count')
   })
 
   for (const [bytesPerMs, resentMs, when] of [
-    [0, 1000, 'after a second if nothing arrives'], [500, undefined, 'not while its value may be arriving'], [8000, 4000, 'once more has arrived than can be in front of its value']
+    [0, 1000, 'after a second if nothing arrives'],
+    [500, undefined, 'not while its value may be arriving'],
+    [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
     // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
-    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again to a node that cannot be asked about it: ${when}`, () => {
-      const asked = new Asked(1)
-      if (what === 'read') asked.get()
-      else asked.getAndDelete()
-      let nowMs = 0
-      while (asked.requests.length === 1 && nowMs < 4900) {
-        nowMs += 100
-        asked.arrivedBytes = bytesPerMs * nowMs
-        asked.route(nowMs)
-      }
-      expect.is(asked.requests.length === 1 ? undefined : nowMs, resentMs)
-    })
+    for (const what of ['read', 'transaction that reads and writes'])
+      test(`sends an unanswered ${what} again to a node that cannot be asked about it: ${when}`, () => {
+        const asked = new Asked(1)
+        if (what === 'read') asked.get()
+        else asked.getAndDelete()
+        let nowMs = 0
+        while (asked.requests.length === 1 && nowMs < 4900) {
+          nowMs += 100
+          asked.arrivedBytes = bytesPerMs * nowMs
+          asked.route(nowMs)
+        }
+        expect.is(asked.requests.length === 1 ? undefined : nowMs, resentMs)
+      })
   }
 
   test('takes a read for lost only when its receiver has said so on both streams, and then sends it once', () => {
     const asked = new Asked(1)
     asked.isAccepted = true
     const { id } = asked.get().request
-    const counts = ([[OTHER, 'kv'], [OTHER, 'kv'], [MASTER, 'values'], [OTHER, 'values'], [OTHER, 'values']] as const).map(([from, channel], index) => {
+    const counts = (
+      [
+        [OTHER, 'kv'],
+        [OTHER, 'kv'],
+        [MASTER, 'values'],
+        [OTHER, 'values'],
+        [OTHER, 'values']
+      ] as const
+    ).map(([from, channel], index) => {
       asked.gateway.inquiryReply(from, channel, [id, id], 1000 * index)
       asked.route(1000 * index)
       return asked.requests.length
@@ -204,7 +303,9 @@ suite('a gateway', ({ test }) => {
     const asked = new Asked(1)
     const { gateway, requests, targets } = asked
     const { request, answers } = asked.set()
-    const refuse = ({ id }: KvRequestMessage): void => { gateway.response(OTHER, { kind: 'failed', id, code: 'not_master', master: masterId, reason: '' }) }
+    const refuse = ({ id }: KvRequestMessage): void => {
+      gateway.response(OTHER, { kind: 'failed', id, code: 'not_master', master: masterId, reason: '' })
+    }
     refuse(request)
     asked.route()
     gateway.unreachable(MASTER)
@@ -212,23 +313,55 @@ suite('a gateway', ({ test }) => {
     refuse(requests.at(-1) as KvRequestMessage)
     asked.route(30)
     expect.equal(targets, [OTHER, MASTER, OTHER, OTHER])
-    expect.equal(requests.map((each) => each.op === 'write' ? [each.origin, each.command.sequence] : []), [[undefined, 1], [undefined, 1], [undefined, 1], [SELF, 1]])
-    gateway.response(OTHER, { kind: 'result', id: requests.at(-1)?.id as number, result: { kind: 'set', revision: toRevision(7) } })
-    expect.equal(answers.map(({ kind }) => kind), ['set'])
+    expect.equal(
+      requests.map((each) => (each.op === 'write' ? [each.origin, each.command.sequence] : [])),
+      [
+        [undefined, 1],
+        [undefined, 1],
+        [undefined, 1],
+        [SELF, 1]
+      ]
+    )
+    gateway.response(OTHER, {
+      kind: 'result',
+      id: requests.at(-1)?.id as number,
+      result: { kind: 'set', revision: toRevision(7) }
+    })
+    expect.equal(
+      answers.map(({ kind }) => kind),
+      ['set']
+    )
   })
 
   test('sends a write to a new master as soon as the replica here knows it, even if another node has just refused to forward the write', () => {
-    const replica = { serves: true, group: { isMember: true }, isMaster: false, master: undefined as typeof masterId | undefined }
+    const replica = {
+      serves: true,
+      group: { isMember: true },
+      isMaster: false,
+      master: undefined as typeof masterId | undefined
+    }
     const asked = new Asked(1, { replica } as unknown as RequestQueue)
     const { gateway, requests, targets } = asked
-    const set = (nowMs: number): void => { gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, () => {}, nowMs) }
+    const set = (nowMs: number): void => {
+      gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, () => {}, nowMs)
+    }
     set(0)
     asked.route(1000)
-    gateway.response(OTHER, { kind: 'result', id: requests.at(-1)?.id as number, result: { kind: 'set', revision: toRevision(7) } })
+    gateway.response(OTHER, {
+      kind: 'result',
+      id: requests.at(-1)?.id as number,
+      result: { kind: 'set', revision: toRevision(7) }
+    })
     set(1000)
     asked.route(1000)
     expect.equal(targets, [OTHER, OTHER])
-    gateway.response(OTHER, { kind: 'failed', id: requests.at(-1)?.id as number, code: 'not_master', master: undefined, reason: 'an election is under way' })
+    gateway.response(OTHER, {
+      kind: 'failed',
+      id: requests.at(-1)?.id as number,
+      code: 'not_master',
+      master: undefined,
+      reason: 'an election is under way'
+    })
     asked.route(1030)
     expect.equal(targets, [OTHER, OTHER])
     replica.master = masterId

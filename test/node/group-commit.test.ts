@@ -10,16 +10,22 @@ const nowMs = 1000
 
 const utf8 = (text: string): Buffer => Buffer.from(text)
 
-function build (): { disk: NoteDisk, commit: GroupCommit, events: string[] } {
+function build(): { disk: NoteDisk; commit: GroupCommit; events: string[] } {
   const disk = new NoteDisk()
   const events: string[] = []
   const effects = diskEffects(disk, {
-    flushed (error) {
+    flushed(error) {
       events.push(`flushed ${error?.code ?? 'well'}`)
       commit.complete(error)
     }
   })
-  const commit: GroupCommit = new GroupCommit(disk, effects, toBatchNumber(7), (number) => ({ kind: 'put', key: utf8('stamp'), value: utf8(String(number)) }), 20)
+  const commit: GroupCommit = new GroupCommit(
+    disk,
+    effects,
+    toBatchNumber(7),
+    (number) => ({ kind: 'put', key: utf8('stamp'), value: utf8(String(number)) }),
+    20
+  )
   return { disk, commit, events }
 }
 
@@ -31,7 +37,10 @@ suite('group commit', ({ test }) => {
     commit.afterUrgentFlush(() => {})
     commit.flush(nowMs)
     expect.is(disk.batches.length, 1)
-    expect.equal(disk.batches[0]?.map((operation) => operation.key.toString()), ['a', 'b', 'stamp'])
+    expect.equal(
+      disk.batches[0]?.map((operation) => operation.key.toString()),
+      ['a', 'b', 'stamp']
+    )
     const stamp = disk.batches[0]?.[2]
     expect.is(stamp?.kind === 'put' && Buffer.from(stamp.value).toString(), '8')
   })
@@ -75,20 +84,33 @@ suite('group commit', ({ test }) => {
   test('many writes during a flush are divided into several batches, and each batch runs its own callbacks', () => {
     const { disk, commit, events } = build()
     commit.put(utf8('first'), utf8('1'))
-    commit.afterUrgentFlush(() => { events.push('first') })
+    commit.afterUrgentFlush(() => {
+      events.push('first')
+    })
     commit.flush(nowMs)
     for (const key of ['a', 'b', 'c']) {
       commit.put(utf8(key), Buffer.alloc(disk.batchBytesMax / 2))
-      commit.afterNextFlush(() => { events.push(key) })
+      commit.afterNextFlush(() => {
+        events.push(key)
+      })
       commit.flush(nowMs)
     }
-    commit.afterBatch(toBatchNumber(9), () => { events.push('of the second') })
+    commit.afterBatch(toBatchNumber(9), () => {
+      events.push('of the second')
+    })
     expect.is(commit.gathering, 10)
     for (let batch = 8; batch < 10; batch++) {
       disk.finish()
       commit.flush(nowMs)
     }
-    expect.equal(disk.batches.map((operations) => operations.map(({ key }) => key.toString())), [['first', 'stamp'], ['a', 'b', 'stamp']], 'the last batch has no callback that needs it yet')
+    expect.equal(
+      disk.batches.map((operations) => operations.map(({ key }) => key.toString())),
+      [
+        ['first', 'stamp'],
+        ['a', 'b', 'stamp']
+      ],
+      'the last batch has no callback that needs it yet'
+    )
     expect.equal(events, ['flushed well', 'first', 'flushed well', 'a', 'b', 'of the second'])
     expect.not(commit.idle)
   })
@@ -96,11 +118,17 @@ suite('group commit', ({ test }) => {
   test('callbacks run in order, each only when its own batch is durable', () => {
     const { disk, commit, events } = build()
     commit.put(utf8('a'), utf8('1'))
-    commit.afterUrgentFlush(() => { events.push('first') })
+    commit.afterUrgentFlush(() => {
+      events.push('first')
+    })
     commit.flush(nowMs)
     commit.put(utf8('b'), utf8('2'))
-    commit.afterUrgentFlush(() => { events.push('second') })
-    commit.afterBatch(toBatchNumber(8), () => { events.push('first again') })
+    commit.afterUrgentFlush(() => {
+      events.push('second')
+    })
+    commit.afterBatch(toBatchNumber(8), () => {
+      events.push('first again')
+    })
     expect.equal(events, [])
     disk.finish()
     expect.equal(events, ['flushed well', 'first', 'first again'])
@@ -111,20 +139,28 @@ suite('group commit', ({ test }) => {
 
   test('a callback for a batch that is already durable runs at once', () => {
     const { commit, events } = build()
-    commit.afterBatch(toBatchNumber(7), () => { events.push('now') })
+    commit.afterBatch(toBatchNumber(7), () => {
+      events.push('now')
+    })
     expect.equal(events, ['now'])
   })
 
   test('after a failed flush no callback runs and nothing more is written', () => {
     const { disk, commit, events } = build()
     commit.put(utf8('a'), utf8('1'))
-    commit.afterUrgentFlush(() => { events.push('released') })
+    commit.afterUrgentFlush(() => {
+      events.push('released')
+    })
     commit.flush(nowMs)
     commit.put(utf8('b'), utf8('2'))
-    commit.afterUrgentFlush(() => { events.push('released') })
+    commit.afterUrgentFlush(() => {
+      events.push('released')
+    })
     disk.finish(new DiskError('write_failed', 'planted'))
     commit.flush(nowMs)
-    commit.afterBatch(toBatchNumber(9), () => { events.push('released') })
+    commit.afterBatch(toBatchNumber(9), () => {
+      events.push('released')
+    })
     expect.equal(events, ['flushed write_failed'])
     expect.is(disk.batches.length, 1)
     expect.is(commit.failure?.code, 'write_failed')
@@ -134,12 +170,16 @@ suite('group commit', ({ test }) => {
   test('writes without an urgent callback are flushed together with the next urgent ones, or alone after a while', () => {
     const { disk, commit, events } = build()
     commit.put(utf8('applied'), utf8('1'))
-    commit.afterNextFlush(() => { events.push('applied is durable') })
+    commit.afterNextFlush(() => {
+      events.push('applied is durable')
+    })
     commit.flush(nowMs)
     commit.flush(nowMs + 5)
     expect.is(disk.batches.length, 0)
     commit.put(utf8('log'), utf8('2'))
-    commit.afterUrgentFlush(() => { events.push('log is durable') })
+    commit.afterUrgentFlush(() => {
+      events.push('log is durable')
+    })
     commit.flush(nowMs + 6)
     expect.is(disk.batches.length, 1)
     disk.finish()
@@ -158,13 +198,20 @@ suite('group commit', ({ test }) => {
     commit.put(utf8('a'), utf8('1'))
     commit.afterUrgentFlush(() => {})
     commit.flush(nowMs)
-    commit.atClose(() => { commit.put(utf8('last'), utf8(String(value))) })
+    commit.atClose(() => {
+      commit.put(utf8('last'), utf8(String(value)))
+    })
     expect.not(commit.idle)
     for (value = 1; value < 5; value++) commit.flush(nowMs + value)
     disk.finish()
     expect.not(commit.idle)
     commit.flush(nowMs + 100)
-    expect.equal(disk.batches[1]?.map((operation) => operation.kind === 'put' && `${operation.key.toString()} ${operation.value.toString()}`), ['last 5', 'stamp 9'])
+    expect.equal(
+      disk.batches[1]?.map(
+        (operation) => operation.kind === 'put' && `${operation.key.toString()} ${operation.value.toString()}`
+      ),
+      ['last 5', 'stamp 9']
+    )
   })
 
   test('an idle commit writes nothing', () => {

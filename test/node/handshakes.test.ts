@@ -14,27 +14,61 @@ class HandshakeNode {
   readonly members = new Set<PeerId>()
   readonly said: Array<readonly [PeerId, ClusterMessage]> = []
   readonly hungUp: PeerId[] = []
-  readonly handshakes = new Handshakes({
-    outbox: { cluster: (peer, message) => { this.said.push([peer, message]) } },
-    transport: { self, multiaddrs: () => [] },
-    effects: { ask: (effect) => { if (effect.kind === 'hang-up') this.hungUp.push(effect.peer) } },
-    cluster: {
-      introduction: { version: 1, clusterName: '', clusterId, generation: toGeneration(1), epoch: toEpoch(1), durableBatch: toBatchNumber(1), lineage: { length: 1, marks: [7] } },
-      isMember: (peer) => this.members.has(peer),
-      entryVerdict: () => 'accept',
-      welcomeFor: () => ({ kind: 'welcome' }),
-      peerIntroduced () {},
-      peerAccepted () {},
-      memberMarked () {},
-      peerRefused () {}
+  readonly handshakes = new Handshakes(
+    {
+      outbox: {
+        cluster: (peer, message) => {
+          this.said.push([peer, message])
+        }
+      },
+      transport: { self, multiaddrs: () => [] },
+      effects: {
+        ask: (effect) => {
+          if (effect.kind === 'hang-up') this.hungUp.push(effect.peer)
+        }
+      },
+      cluster: {
+        introduction: {
+          version: 1,
+          clusterName: '',
+          clusterId,
+          generation: toGeneration(1),
+          epoch: toEpoch(1),
+          durableBatch: toBatchNumber(1),
+          lineage: { length: 1, marks: [7] }
+        },
+        isMember: (peer) => this.members.has(peer),
+        entryVerdict: () => 'accept',
+        welcomeFor: () => ({ kind: 'welcome' }),
+        peerIntroduced() {},
+        peerAccepted() {},
+        memberMarked() {},
+        peerRefused() {}
+      },
+      turn: {
+        fatal(reason) {
+          throw new Error(reason)
+        }
+      }
     },
-    turn: { fatal (reason) { throw new Error(reason) } }
-  }, { name: toNodeName('node1'), http: '' }, new Map())
+    { name: toNodeName('node1'), http: '' },
+    new Map()
+  )
 }
 
 const helloOf = (marks: readonly number[]): Hello => ({
-  kind: 'hello', version: 1, clusterName: '', clusterId, name: toNodeName('node3'), generation: toGeneration(1), multiaddrs: [], http: '',
-  epoch: toEpoch(1), durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0), lineage: { length: marks.length, marks }
+  kind: 'hello',
+  version: 1,
+  clusterName: '',
+  clusterId,
+  name: toNodeName('node3'),
+  generation: toGeneration(1),
+  multiaddrs: [],
+  http: '',
+  epoch: toEpoch(1),
+  durableBatch: toBatchNumber(1),
+  heardBatch: toBatchNumber(0),
+  lineage: { length: marks.length, marks }
 })
 
 suite('handshakes', ({ test }) => {
@@ -132,7 +166,10 @@ suite('handshakes', ({ test }) => {
     handshakes.hello(node3, helloOf([1]), 10)
     expect.equal(saidSince(1000), ['hello'])
     handshakes.hello(node3, helloOf([1]), 1100)
-    expect.equal(node.said.map(([, { kind }]) => kind), ['hello', 'welcome'])
+    expect.equal(
+      node.said.map(([, { kind }]) => kind),
+      ['hello', 'welcome']
+    )
     handshakes.welcomed(node3)
     expect.equal([saidSince(2000), saidSince(3000)], [[], []])
   })

@@ -12,22 +12,26 @@ import { called, transact } from './store-world.js'
 
 const KEY = Buffer.from('key')
 const ask = (world: World, at: string, request: SnapshotRequest): Promise<SnapshotAnswer> =>
-  called(world, at, (store, answer) => { store.snapshot(request, { timeoutMs: 5000 }, answer) })
+  called(world, at, (store, answer) => {
+    store.snapshot(request, { timeoutMs: 5000 }, answer)
+  })
 
 /** The snapshot's id, or why there is none. */
-async function hold (world: World, at = 'b'): Promise<string> {
+async function hold(world: World, at = 'b'): Promise<string> {
   const answer = await ask(world, at, { step: 'hold', bucket: toBucket(0) })
   return answer.kind === 'held' ? answer.id : JSON.stringify(answer)
 }
 
 /** The values of the first page, or why there is none. */
-async function read (world: World, id: string, cursor?: Uint8Array): Promise<string> {
+async function read(world: World, id: string, cursor?: Uint8Array): Promise<string> {
   const answer = await ask(world, 'c', { step: 'read', id, cursor })
   if (answer.kind !== 'page') return answer.kind === 'failed' ? describeKvError(answer.detail) : answer.kind
-  return decodeSavedKeys(answer.keys).map(({ value = [] }) => Buffer.from(value).toString()).join()
+  return decodeSavedKeys(answer.keys)
+    .map(({ value = [] }) => Buffer.from(value).toString())
+    .join()
 }
 
-async function worldWithKey (): Promise<World> {
+async function worldWithKey(): Promise<World> {
   const world = await grown('held snapshots', 'abc', 1)
   await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.from('old') }])
   await world.run(10_000) // until it is stored

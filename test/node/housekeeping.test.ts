@@ -5,9 +5,16 @@ import { expect, suite } from '../harness.js'
 const FLUSHED: readonly NodeInput[] = [{ kind: 'flushed', error: undefined }]
 
 /** Runs one turn (pass of the node's main loop) with only data traffic at each given time. `ticks` are the times at which housekeeping ran. */
-function afterTurns (times: readonly number[]): { housekeeping: Housekeeping, ticks: number[] } {
+function afterTurns(times: readonly number[]): { housekeeping: Housekeeping; ticks: number[] } {
   const ticks: number[] = []
-  const housekeeping = new Housekeeping([{ tick: (nowMs) => { ticks.push(nowMs) }, nextDeadlineMs: 500 }])
+  const housekeeping = new Housekeeping([
+    {
+      tick: (nowMs) => {
+        ticks.push(nowMs)
+      },
+      nextDeadlineMs: 500
+    }
+  ])
   for (const nowMs of times) housekeeping.turn(FLUSHED, nowMs)
   return { housekeeping, ticks }
 }

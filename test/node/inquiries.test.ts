@@ -8,7 +8,7 @@ const NAMES = ['a', 'b', 'c', 'd']
 const LARGE = 'v'.repeat(200_000)
 
 /** `a` is the master of the only partition, and `d` has no replica. `receivers` gets an entry for each request that is forwarded from now on. */
-async function started (group = ['a', 'b', 'c']): Promise<{ world: World, receivers: string[] }> {
+async function started(group = ['a', 'b', 'c']): Promise<{ world: World; receivers: string[] }> {
   const world = new World({ seed: 'inquiries' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [group] }))
   for (const name of NAMES) world.start(name)
@@ -17,12 +17,13 @@ async function started (group = ['a', 'b', 'c']): Promise<{ world: World, receiv
   const receivers: string[] = []
   world.network.onSent = (_from, to, channel, payload) => {
     if (channel !== 'kv' && channel !== 'values') return
-    for (const { kind } of decodeKvFrame(payload)) if (kind === 'request') receivers.push(NAMES.find((name) => world.node(name).peer === to)!)
+    for (const { kind } of decodeKvFrame(payload))
+      if (kind === 'request') receivers.push(NAMES.find((name) => world.node(name).peer === to)!)
   }
   return { world, receivers }
 }
 
-async function within (world: World, limitMs: number, ask: () => Promise<KvAnswer>): Promise<void> {
+async function within(world: World, limitMs: number, ask: () => Promise<KvAnswer>): Promise<void> {
   const beganUs = world.events.nowUs
   expect.is.not((await ask()).kind, 'failed')
   const tookMs = (world.events.nowUs - beganUs) / 1000
@@ -34,7 +35,9 @@ suite('a forwarded request', ({ test }) => {
     test(`is sent once while its master waits for the disks: through ${through}`, async () => {
       const { world, receivers } = await started()
       for (const name of ['b', 'c']) world.node(name).disk.stall(true)
-      world.events.after(3_500_000, () => { for (const name of ['b', 'c']) world.node(name).disk.stall(false) })
+      world.events.after(3_500_000, () => {
+        for (const name of ['b', 'c']) world.node(name).disk.stall(false)
+      })
       await within(world, 4000, async () => await world.set(through, 'k', 'v'))
       expect.equal(receivers, ['a'])
     })
@@ -67,7 +70,8 @@ suite('a forwarded request', ({ test }) => {
     ]
     for (const [sender, lossy, ask] of losses) {
       let count = 0
-      world.network.isLost = (from, _to, channel) => from === world.node(sender).peer && channel === lossy && ++count <= 2
+      world.network.isLost = (from, _to, channel) =>
+        from === world.node(sender).peer && channel === lossy && ++count <= 2
       await within(world, 1000, ask)
       expect.ok(count > 2)
     }

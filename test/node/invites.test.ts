@@ -16,7 +16,7 @@ suite('an invite', ({ test }) => {
     const given = await invite(world, 'b', 'one')
     for (const name of 'de') join(world, name, given)
     await world.until(() => world.running().length === 4 && members(world).length === 4, 20_000)
-    const [winner, loser] = members(world).endsWith('d') ? ['d', 'e'] as const : ['e', 'd'] as const
+    const [winner, loser] = members(world).endsWith('d') ? (['d', 'e'] as const) : (['e', 'd'] as const)
     await endsWith(world, loser, /has been used already/)
     await isReady(world, winner)
     world.crash(winner)
@@ -54,8 +54,14 @@ suite('an invite', ({ test }) => {
     for (const at of 'ab') {
       expect.is(await intrude(world, at, {}, peerOf(`plain${at}`)), 'not_invited; kept')
       expect.is(await intrude(world, at, { epoch: toEpoch(1e6) }, peerOf(`newer${at}`)), '; kept')
-      expect.is(await intrude(world, at, { invite: proofFor(world, given, peerOf('other')) }, peerOf(`replay${at}`)), 'not_invited; kept')
-      expect.is(await intrude(world, at, { invite: proofFor(world, given, peerOf(`ho1der${at}`)) }, peerOf(`ho1der${at}`)), 'map; kept')
+      expect.is(
+        await intrude(world, at, { invite: proofFor(world, given, peerOf('other')) }, peerOf(`replay${at}`)),
+        'not_invited; kept'
+      )
+      expect.is(
+        await intrude(world, at, { invite: proofFor(world, given, peerOf(`ho1der${at}`)) }, peerOf(`ho1der${at}`)),
+        'map; kept'
+      )
     }
     expect.ok(mapOn(world, 'a').admission?.closedEpoch)
   })
@@ -94,7 +100,10 @@ suite('an invite', ({ test }) => {
     forger.greet({ epoch: toEpoch(1e6) })
     forger.say({ kind: 'map', map: { ...mapOn(world, 'c'), epoch: toEpoch(1e6) } })
     await world.run(1000)
-    expect.ok(mapOn(world, 'c').epoch < 1e6, 'an outsider is not believed, although the map has had no quorum for a minute')
+    expect.ok(
+      mapOn(world, 'c').epoch < 1e6,
+      'an outsider is not believed, although the map has had no quorum for a minute'
+    )
   })
 
   test('is not needed to leave, and a member that was removed while it was away is told so', async () => {
@@ -112,15 +121,36 @@ suite('an invite', ({ test }) => {
 
   test('is not brought back by late copies of commands, and a late reopening does not undo a revocation', async () => {
     let map = mapOn(await grown('late', 'a', 1), 'a')
-    const apply = (command: MapCommand): string => (({ outcome }) => typeof outcome === 'object' ? outcome.refused : outcome)({ ...{ map } = applyMapCommand(map, command) })
+    const apply = (command: MapCommand): string =>
+      (({ outcome }) => (typeof outcome === 'object' ? outcome.refused : outcome))({
+        ...({ map } = applyMapCommand(map, command))
+      })
     const add: MapCommand = { kind: 'add-invite', key: peerOf('key'), expiresAtMs: 10, createdAtMs: 1 }
-    const admit = (name: string): MapCommand => ({ kind: 'admit', name: toNodeName(name), peer: peerOf(name), invite: add.key })
-    expect.equal([add, admit('b'), add, admit('b'), admit('c')].map(apply), ['changed', 'changed', 'unchanged', 'unchanged', 'not_invited'])
+    const admit = (name: string): MapCommand => ({
+      kind: 'admit',
+      name: toNodeName(name),
+      peer: peerOf(name),
+      invite: add.key
+    })
+    expect.equal([add, admit('b'), add, admit('b'), admit('c')].map(apply), [
+      'changed',
+      'changed',
+      'unchanged',
+      'unchanged',
+      'not_invited'
+    ])
     const reopen: MapCommand = { kind: 'cancel-invites', epoch: map.epoch, reopens: true }
-    expect.equal([reopen, { kind: 'revoke-node', peer: peerOf('b'), force: false } as const, reopen].map(apply), ['changed', 'changed', 'outdated'])
+    expect.equal([reopen, { kind: 'revoke-node', peer: peerOf('b'), force: false } as const, reopen].map(apply), [
+      'changed',
+      'changed',
+      'outdated'
+    ])
     expect.is(apply({ kind: 'stay', member: map.memberIdMax }), 'revoked')
     apply({ ...add, key: peerOf('next'), expiresAtMs: 20, createdAtMs: 10 })
-    expect.equal(map.admission?.invites.map(({ key }) => key), [peerOf('next')])
+    expect.equal(
+      map.admission?.invites.map(({ key }) => key),
+      [peerOf('next')]
+    )
   })
 })
 
@@ -134,7 +164,10 @@ suite('a revoked node', ({ test }) => {
       const beganMs = world.nowMs
       expect.is(await revoke(world, 'b', victim), 'done')
       const others = [...'abcd'.replace(victim, '')]
-      await world.until(() => others.every((name) => world.node(name).driver?.accessList()?.admission?.revoked.includes(peer)), 2000)
+      await world.until(
+        () => others.every((name) => world.node(name).driver?.accessList()?.admission?.revoked.includes(peer)),
+        2000
+      )
       await complete(world, 'c', 20)
       expect.ok(world.nowMs - beganMs < 2000, `${world.nowMs - beganMs} ms`)
       await endsWith(world, victim, /was revoked/)
@@ -157,10 +190,15 @@ suite('a revoked node', ({ test }) => {
     expect.is(await revoke(world, 'a', 'd', true), 'done')
     await world.run(50)
     const channels = new Set<string>()
-    world.network.onSent = (_from, to, channel) => { if (to === world.node('d').peer) channels.add(channel) }
+    world.network.onSent = (_from, to, channel) => {
+      if (to === world.node('d').peer) channels.add(channel)
+    }
     await filled(world, 20, 'b')
     await world.run(5000)
-    expect.equal([...channels].filter((channel) => channel !== 'cluster'), [])
+    expect.equal(
+      [...channels].filter((channel) => channel !== 'cluster'),
+      []
+    )
   })
 
   test('of a configuration file is replaced by an invited node with its name', async () => {
@@ -189,11 +227,23 @@ suite('a revoked node', ({ test }) => {
     await filled(world, 10)
     world.crash('c')
     await world.run(100)
-    expect.match(await revoke(world, 'a', 'b'), /^change_refused without b, the cluster map has no quorum. First start c.*--force/)
+    expect.match(
+      await revoke(world, 'a', 'b'),
+      /^change_refused without b, the cluster map has no quorum. First start c.*--force/
+    )
     expect.is(await revoke(world, 'a', 'a'), 'change_refused a node cannot revoke itself: ask another member')
     expect.match(await revoke(world, 'a', 'x'), /^change_refused no known node has the name x/)
     expect.is(await revoke(world, 'a', 'b', true), 'done')
-    expect.equal([world.node('a').driver?.status().needsInvites, world.node('a').driver?.members().map(({ revoked }) => revoked)], [true, [false, true, false]])
+    expect.equal(
+      [
+        world.node('a').driver?.status().needsInvites,
+        world
+          .node('a')
+          .driver?.members()
+          .map(({ revoked }) => revoked)
+      ],
+      [true, [false, true, false]]
+    )
     expect.is((await world.set('a', 'key', 'needs b', 2000)).kind, 'failed')
     world.start('c')
     await complete(world, 'a', 10)
@@ -201,11 +251,12 @@ suite('a revoked node', ({ test }) => {
 
   /** More seeds: `INVITE_SEEDS=1000 node dist/test/run.js node/invites`. */
   for (let seed = 1; seed <= Number(process.env['INVITE_SEEDS'] ?? 3); seed++) {
-    test(`is replaced by exactly one holder of an invite under crashes and cuts, and no write is lost (seed ${seed})`, () => underFaults(`invites ${seed}`))
+    test(`is replaced by exactly one holder of an invite under crashes and cuts, and no write is lost (seed ${seed})`, () =>
+      underFaults(`invites ${seed}`))
   }
 })
 
-async function underFaults (seed: string): Promise<void> {
+async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
   const pick = (names: readonly string[]): string => names[random.below(names.length)] as string
   const world = await grown(seed, 'abcd', 2)
@@ -216,27 +267,61 @@ async function underFaults (seed: string): Promise<void> {
     const [target, fault] = [pick([...'abcd']), pick([...'ccpn'])]
     world.events.after(random.below(6000), () => {
       if (fault === 'c' && world.node(target).isUp) world.crash(target)
-      else if (fault === 'p') world.partition([target], [...world.nodes.keys()].filter((name) => name !== target))
+      else if (fault === 'p')
+        world.partition(
+          [target],
+          [...world.nodes.keys()].filter((name) => name !== target)
+        )
     })
     await act()
     await world.run(10)
     for (let count = 0; count < 5; count++) {
       const key = `key ${acknowledged.length}`
-      if ((await world.set(pick(world.running().map(({ name }) => name).filter((name) => others.includes(name))), key, `value ${acknowledged.length}`, 1000)).kind === 'set') acknowledged.push(key)
+      if (
+        (
+          await world.set(
+            pick(
+              world
+                .running()
+                .map(({ name }) => name)
+                .filter((name) => others.includes(name))
+            ),
+            key,
+            `value ${acknowledged.length}`,
+            1000
+          )
+        ).kind === 'set'
+      )
+        acknowledged.push(key)
     }
     world.network.heal()
     for (const name of 'abcd') world.startIfStopped(name)
     await world.run(100 + random.below(3000))
   }
   let outcome = ''
-  for (let count = 0; count < 20 && outcome !== 'done'; count++) await underFault(async () => { outcome = await revoke(world, pick(others), world.node(victim).peer) })
+  for (let count = 0; count < 20 && outcome !== 'done'; count++)
+    await underFault(async () => {
+      outcome = await revoke(world, pick(others), world.node(victim).peer)
+    })
   expect.is(outcome, 'done', seed)
   await world.run(5000)
   const given = await invite(world, pick(others), 'one')
-  await underFault(async () => { for (const name of 'ef') join(world, name, given) })
+  await underFault(async () => {
+    for (const name of 'ef') join(world, name, given)
+  })
   await world.run(60_000)
   const names = members(world, pick(others))
   expect.match(names, new RegExp(`^${others.join('')}[ef]$`), seed)
-  expect.equal([world.running().map(({ name }) => name).join(''), placedOn(world, pick(others)).includes(victim)], [names, false], seed)
+  expect.equal(
+    [
+      world
+        .running()
+        .map(({ name }) => name)
+        .join(''),
+      placedOn(world, pick(others)).includes(victim)
+    ],
+    [names, false],
+    seed
+  )
   await complete(world, names.slice(-1), acknowledged.length)
 }

@@ -9,9 +9,16 @@ const LOG_BYTES = 1_000_000
 const VALUE = 'v'.repeat(5000)
 
 /** A cluster whose Raft logs have grown to their size limit. `snapshots` counts the snapshots that are sent from now on. */
-async function longUsed (seed: string): Promise<{ readonly world: World, readonly snapshots: { count: number } }> {
-  const world = new World({ seed, tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, inflightBytesMax: LOG_BYTES / 8 } })
-  for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: PARTITIONS, groups: Array.from({ length: PARTITIONS }, () => NAMES) }))
+async function longUsed(seed: string): Promise<{ readonly world: World; readonly snapshots: { count: number } }> {
+  const world = new World({
+    seed,
+    tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, inflightBytesMax: LOG_BYTES / 8 }
+  })
+  for (const name of NAMES)
+    world.add(
+      name,
+      namedOrigin(NAMES, { partitions: PARTITIONS, groups: Array.from({ length: PARTITIONS }, () => NAMES) })
+    )
   for (const name of NAMES) world.start(name)
   await isReady(world, 'c')
   await write(world, 'key', 2 * LOG_BYTES)
@@ -25,7 +32,7 @@ async function longUsed (seed: string): Promise<{ readonly world: World, readonl
   return { world, snapshots }
 }
 
-async function write (world: World, prefix: string, bytes: number): Promise<void> {
+async function write(world: World, prefix: string, bytes: number): Promise<void> {
   for (let key = 0; key < bytes / VALUE.length; key++) {
     expect.is((await world.set('a', `${prefix}${key}`, VALUE)).kind, 'set')
     await world.run(3)
@@ -57,10 +64,12 @@ suite('a slave that falls behind in a cluster that has run for long', ({ test })
     const kinds = new Set<string>()
     let count = 0
     const next = (): void => {
-      world.node('a').write({ op: 'set', key: Buffer.from(`key${count++ % 200}`), value }, { timeoutMs: 5000 }, ({ kind }) => {
-        kinds.add(kind)
-        if (kind === 'set') next()
-      })
+      world
+        .node('a')
+        .write({ op: 'set', key: Buffer.from(`key${count++ % 200}`), value }, { timeoutMs: 5000 }, ({ kind }) => {
+          kinds.add(kind)
+          if (kind === 'set') next()
+        })
     }
     for (let client = 0; client < 16; client++) next()
     await world.run(10_000)

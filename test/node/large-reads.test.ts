@@ -5,10 +5,15 @@ const VALUE_BYTES = 10_000
 const READ_COUNT = 30
 
 suite('reads of more bytes than one turn may answer', ({ test }) => {
-  for (const [names, consistency] of [['a', 'linearizable'], ['abc', 'linearizable'], ['abc', 'local']] as const) {
+  for (const [names, consistency] of [
+    ['a', 'linearizable'],
+    ['abc', 'linearizable'],
+    ['abc', 'local']
+  ] as const) {
     test(`are all answered, a few in each turn: ${consistency}, with the nodes ${names}`, async () => {
       const world = await grown('large reads', names, 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
-      for (let i = 0; i < READ_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(VALUE_BYTES))).kind, 'set')
+      for (let i = 0; i < READ_COUNT; i++)
+        expect.is((await world.set('a', `key ${i}`, 'v'.repeat(VALUE_BYTES))).kind, 'set')
       await world.run(1000)
       for (const name of names) {
         const node = world.node(name)
@@ -17,7 +22,10 @@ suite('reads of more bytes than one turn may answer', ({ test }) => {
         const countByTurn = new Map<number, number>()
         const kinds: string[] = []
         let turnCount = 0
-        node.driver.turn = (nowMs) => { turnCount++; turn(nowMs) }
+        node.driver.turn = (nowMs) => {
+          turnCount++
+          turn(nowMs)
+        }
         for (let i = 0; i < READ_COUNT; i++) {
           node.get(Buffer.from(`key ${i}`), { timeoutMs: 1000, consistency }, ({ kind }) => {
             kinds.push(kind)
@@ -31,18 +39,29 @@ suite('reads of more bytes than one turn may answer', ({ test }) => {
     })
   }
 
-  for (const [clientCount, consistency] of [[12, 'linearizable'], [3, 'local']] as const) {
+  for (const [clientCount, consistency] of [
+    [12, 'linearizable'],
+    [3, 'local']
+  ] as const) {
     test(`do not keep other ${consistency} reads waiting for as long as they go on`, async () => {
       const world = await grown('large reads', 'a', 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
       expect.is((await world.set('a', 'large', 'v'.repeat(VALUE_BYTES))).kind, 'set')
       await world.run(1000)
       const options = { timeoutMs: 5000, consistency }
       let largeCount = 0
-      const readLarge = (): void => { world.node('a').get(Buffer.from('large'), options, () => { if (++largeCount < 600) readLarge() }) }
+      const readLarge = (): void => {
+        world.node('a').get(Buffer.from('large'), options, () => {
+          if (++largeCount < 600) readLarge()
+        })
+      }
       for (let i = 0; i < clientCount; i++) readLarge()
       const largeCountsAtAnswers: number[] = []
-      for (let i = 0; i < READ_COUNT; i++) world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtAnswers.push(largeCount))
-      expect.ok(await world.until(() => largeCount >= 600 && largeCountsAtAnswers.length === READ_COUNT, 5000), 'all reads are answered')
+      for (let i = 0; i < READ_COUNT; i++)
+        world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtAnswers.push(largeCount))
+      expect.ok(
+        await world.until(() => largeCount >= 600 && largeCountsAtAnswers.length === READ_COUNT, 5000),
+        'all reads are answered'
+      )
       const passedCount = Math.max(...largeCountsAtAnswers)
       expect.ok(passedCount <= 3 * clientCount, `a read waited for ${passedCount} large ones`)
     })

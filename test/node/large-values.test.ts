@@ -14,7 +14,8 @@ const SLOWER_VALUES = 50
 /** Only one partition is written to. Its log can also use the shares of log space that belong to the idle partitions. */
 const PARTITIONS = 16
 
-const originOf = (partitions: number): NodeOrigin => namedOrigin(NAMES, { partitions, groups: Array.from({ length: partitions }, () => NAMES) })
+const originOf = (partitions: number): NodeOrigin =>
+  namedOrigin(NAMES, { partitions, groups: Array.from({ length: partitions }, () => NAMES) })
 
 suite('large values over slow links', ({ test }) => {
   test('each value is sent to each slave once, none times out, and the master stays', async () => {
@@ -27,16 +28,20 @@ suite('large values over slow links', ({ test }) => {
     const term = world.node('a').driver?.partitions()[0]?.term
     world.network.setDefault({ ...calmLink, bandwidth: 2_000_000 })
     let sentBytes = 0
-    world.network.onDelivered = (_to, _from, channel, payload) => { if (channel === 'replication') sentBytes += payload.length }
+    world.network.onDelivered = (_to, _from, channel, payload) => {
+      if (channel === 'replication') sentBytes += payload.length
+    }
     let acknowledged = 0
     const failures: string[] = []
     let isOver = false
     const write = (writer: number): void => {
-      world.node('a').write({ op: 'set', key: Buffer.from(`key ${writer}`), value: VALUE }, { timeoutMs: 5000 }, (answer) => {
-        if (answer.kind === 'set') acknowledged++
-        else failures.push(answer.kind === 'failed' ? answer.detail.code : answer.kind)
-        if (!isOver) write(writer)
-      })
+      world
+        .node('a')
+        .write({ op: 'set', key: Buffer.from(`key ${writer}`), value: VALUE }, { timeoutMs: 5000 }, (answer) => {
+          if (answer.kind === 'set') acknowledged++
+          else failures.push(answer.kind === 'failed' ? answer.detail.code : answer.kind)
+          if (!isOver) write(writer)
+        })
     }
     for (let writer = 0; writer < WRITERS; writer++) write(writer)
     await world.run(10_000)
@@ -49,22 +54,36 @@ suite('large values over slow links', ({ test }) => {
     expect.is(world.node('a').driver?.partitions()[0]?.term, term)
   })
 
-  test('a slower slave keeps its copy, as long as the logs of other partitions leave room', async () => {
-    const world = new World({ seed: 'slower slave', tuning: { logRetainBytes: 64_000_000, logBytesMin: 1000 } })
-    for (const name of NAMES) world.add(name, originOf(PARTITIONS))
-    for (const name of NAMES) world.start(name)
-    const place = (): number => world.node('a').driver?.partitions().findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
-    const slave = (): Partial<PartitionReport> => world.node('c').driver?.partitions()[place()] ?? {}
-    expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 30_000))
-    await world.run(2000)
-    world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: 1_000_000 })
-    const roles = new Set<string | undefined>()
-    for (let i = 0; i < SLOWER_VALUES; i++) {
-      expect.is((await world.set('a', `{one}${i}`, 'v'.repeat(900_000), 10_000)).kind, 'set')
-      await world.run(200)
-      roles.add(slave().role)
-    }
-    expect.ok(await world.until(() => { roles.add(slave().role); return slave().keyCount === SLOWER_VALUES }, 60_000), JSON.stringify(slave()))
-    expect.equal([...roles], ['slave'])
-  }, { limitMs: 60_000 })
+  test(
+    'a slower slave keeps its copy, as long as the logs of other partitions leave room',
+    async () => {
+      const world = new World({ seed: 'slower slave', tuning: { logRetainBytes: 64_000_000, logBytesMin: 1000 } })
+      for (const name of NAMES) world.add(name, originOf(PARTITIONS))
+      for (const name of NAMES) world.start(name)
+      const place = (): number =>
+        world
+          .node('a')
+          .driver?.partitions()
+          .findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
+      const slave = (): Partial<PartitionReport> => world.node('c').driver?.partitions()[place()] ?? {}
+      expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 30_000))
+      await world.run(2000)
+      world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: 1_000_000 })
+      const roles = new Set<string | undefined>()
+      for (let i = 0; i < SLOWER_VALUES; i++) {
+        expect.is((await world.set('a', `{one}${i}`, 'v'.repeat(900_000), 10_000)).kind, 'set')
+        await world.run(200)
+        roles.add(slave().role)
+      }
+      expect.ok(
+        await world.until(() => {
+          roles.add(slave().role)
+          return slave().keyCount === SLOWER_VALUES
+        }, 60_000),
+        JSON.stringify(slave())
+      )
+      expect.equal([...roles], ['slave'])
+    },
+    { limitMs: 60_000 }
+  )
 })

@@ -10,7 +10,11 @@ suite('a master that is short of memory', ({ test }) => {
       const answer = await world.set(name, 'key', value)
       return answer.kind === 'failed' ? answer.detail.code : answer.kind
     }
-    const setEverywhere = async (value: string): Promise<string[]> => [await set('a', value), await set('b', value), await set('c', value)]
+    const setEverywhere = async (value: string): Promise<string[]> => [
+      await set('a', value),
+      await set('b', value),
+      await set('c', value)
+    ]
     for (const name of 'abc') world.node(name).memory.isShort = true
     expect.equal(await setEverywhere(LARGE), ['set', 'overloaded', 'overloaded'])
     expect.equal(await setEverywhere('small'), ['set', 'set', 'set'])

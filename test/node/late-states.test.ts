@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 const KEYS = 20
 
 /** A single node that has just written each of `KEYS` keys five times. */
-async function written (seed: string, partitions = 2): Promise<{ readonly world: World, readonly node: VirtualNode }> {
+async function written(seed: string, partitions = 2): Promise<{ readonly world: World; readonly node: VirtualNode }> {
   const world = new World({ seed })
   const node = world.add('a', { kind: 'lone', partitions, replicas: 1 })
   world.start('a')
@@ -16,9 +16,10 @@ async function written (seed: string, partitions = 2): Promise<{ readonly world:
   return { world, node }
 }
 
-const storedKeys = (node: VirtualNode): number => node.disk.entries({ from: Buffer.of(0), to: Buffer.of(0xff) }).filter(({ key }) => isDataKey(key)).length
+const storedKeys = (node: VirtualNode): number =>
+  node.disk.entries({ from: Buffer.of(0), to: Buffer.of(0xff) }).filter(({ key }) => isDataKey(key)).length
 
-async function hasAll (world: World): Promise<void> {
+async function hasAll(world: World): Promise<void> {
   for (let i = 0; i < KEYS; i++) {
     const answer = await world.get('a', `key ${i}`)
     expect.is(answer.kind === 'value' && Buffer.from(answer.value).toString(), `value ${4 * KEYS + i}`)

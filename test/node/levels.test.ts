@@ -15,13 +15,13 @@ const hasPromised = (world: World, name: string): boolean => world.node(name).di
 const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === KNOWN)
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
-function join (world: World, name: string, commandLevel: number, through = 'a'): void {
+function join(world: World, name: string, commandLevel: number, through = 'a'): void {
   world.add(name, { kind: 'joiner' }, [world.node(through).address]).commandLevel = commandLevel
   world.start(name)
 }
 
 /** A cluster whose nodes, one for each letter, all know only level 1. */
-async function oldCluster (seed: string, names = 'abc', options: Partial<WorldOptions> = {}): Promise<World> {
+async function oldCluster(seed: string, names = 'abc', options: Partial<WorldOptions> = {}): Promise<World> {
   const world = new World({ seed, ...options })
   world.add('a', { kind: 'lone', partitions: 2, replicas: 3 }).commandLevel = 1
   world.start('a')
@@ -29,11 +29,14 @@ async function oldCluster (seed: string, names = 'abc', options: Partial<WorldOp
     if (name !== 'a') join(world, name, 1)
     await isReady(world, name)
   }
-  expect.ok(await world.until(() => (world.node('a').driver?.status().failureTolerance ?? 0) > 0, 60_000), 'the copies are made')
+  expect.ok(
+    await world.until(() => (world.node('a').driver?.status().failureTolerance ?? 0) > 0, 60_000),
+    'the copies are made'
+  )
   return world
 }
 
-async function restart (world: World, name: string, commandLevel: number): Promise<void> {
+async function restart(world: World, name: string, commandLevel: number): Promise<void> {
   if (world.node(name).isUp) world.crash(name)
   world.node(name).commandLevel = commandLevel
   world.start(name)
@@ -41,10 +44,19 @@ async function restart (world: World, name: string, commandLevel: number): Promi
 }
 
 /** Adds the nodes of a configuration file, and starts those in `started`. Upper-case letters know only level 1. */
-function startFile (seed: string, names: string, started: string): World {
+function startFile(seed: string, names: string, started: string): World {
   const world = new World({ seed })
-  const peers = names.split('').map((name, index) => ({ name: toNodeName(name.toLowerCase()), multiaddr: addressAt(index) }))
-  const origin: NodeOrigin = { kind: 'named', peers, partitions: 2, groups: undefined, replicas: 3, configuration: '{}' }
+  const peers = names
+    .split('')
+    .map((name, index) => ({ name: toNodeName(name.toLowerCase()), multiaddr: addressAt(index) }))
+  const origin: NodeOrigin = {
+    kind: 'named',
+    peers,
+    partitions: 2,
+    groups: undefined,
+    replicas: 3,
+    configuration: '{}'
+  }
   for (const name of names) world.add(name.toLowerCase(), origin).commandLevel = name === name.toLowerCase() ? KNOWN : 1
   for (const name of started) world.start(name)
   return world
@@ -57,7 +69,10 @@ suite('the level of a new cluster', ({ test }) => {
     lone.start('a')
     for (const world of [lone, startFile('file', 'abcd', 'abc')]) {
       expect.ok(await world.until(() => world.node('a').driver?.status().clusterId !== undefined, 10_000))
-      expect.equal([world.node('a').driver?.status().epoch, levelAt(world, 'a')], [1, { cluster: KNOWN, known: KNOWN, heldBackBy: [], advice: undefined }])
+      expect.equal(
+        [world.node('a').driver?.status().epoch, levelAt(world, 'a')],
+        [1, { cluster: KNOWN, known: KNOWN, heldBackBy: [], advice: undefined }]
+      )
       expect.ok(hasPromised(world, 'a'))
     }
   })
@@ -79,7 +94,10 @@ suite('the level of a new cluster', ({ test }) => {
     world.start('d')
     expect.ok(await world.until(() => reasonsAt(world, 'd').includes('upgrade d'), 10_000), reasonsAt(world, 'd'))
     await world.run(5000)
-    expect.equal([world.node('d').driver?.status().clusterId, mapOn(world, 'a').members[3]?.peer], [undefined, undefined])
+    expect.equal(
+      [world.node('d').driver?.status().clusterId, mapOn(world, 'a').members[3]?.peer],
+      [undefined, undefined]
+    )
     await restart(world, 'd', KNOWN)
   })
 })
@@ -90,12 +108,20 @@ suite('the level in an upgrade', ({ test }) => {
     await restart(world, 'a', KNOWN)
     await restart(world, 'b', KNOWN)
     await world.run(5000)
-    expect.equal(levelAt(world, 'a'), { cluster: 1, known: KNOWN, heldBackBy: [{ name: 'c', reason: 'older' }], advice: 'c runs an older version: upgrade it (docs/upgrade.md)' })
+    expect.equal(levelAt(world, 'a'), {
+      cluster: 1,
+      known: KNOWN,
+      heldBackBy: [{ name: 'c', reason: 'older' }],
+      advice: 'c runs an older version: upgrade it (docs/upgrade.md)'
+    })
     await restart(world, 'b', 1)
     await restart(world, 'c', KNOWN)
     await world.run(5000)
     expect.equal(levelAt(world, 'c')?.heldBackBy, [{ name: 'b', reason: 'older' }])
-    expect.equal(['a', 'b', 'c'].map((name) => hasPromised(world, name)), [false, false, false])
+    expect.equal(
+      ['a', 'b', 'c'].map((name) => hasPromised(world, name)),
+      [false, false, false]
+    )
     await restart(world, 'b', KNOWN)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
 
@@ -111,10 +137,16 @@ suite('the level in an upgrade', ({ test }) => {
     world.lose('d')
     for (const name of 'abc') await restart(world, name, KNOWN)
     await world.run(20_000)
-    expect.equal([levelAt(world, 'a')?.cluster, levelAt(world, 'a')?.heldBackBy], [1, [{ name: 'd', reason: 'absent' }]])
+    expect.equal(
+      [levelAt(world, 'a')?.cluster, levelAt(world, 'a')?.heldBackBy],
+      [1, [{ name: 'd', reason: 'absent' }]]
+    )
     world.node('a').driver?.changeMember(toNodeName('d'), 'leave', { timeoutMs: 10_000 }, () => {})
     expect.ok(await world.until(() => hasRisen(world), 60_000))
-    expect.equal(mapOn(world, 'a').members.map(({ name }) => name), ['a', 'b', 'c'])
+    expect.equal(
+      mapOn(world, 'a').members.map(({ name }) => name),
+      ['a', 'b', 'c']
+    )
   })
 
   test('does not rise past a member that goes back after the others have promised', async () => {
@@ -125,7 +157,10 @@ suite('the level in an upgrade', ({ test }) => {
     world.crash(late, 'everything')
     await restart(world, late, 1)
     await world.run(10_000)
-    expect.equal(['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster), [1, 1, 1])
+    expect.equal(
+      ['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster),
+      [1, 1, 1]
+    )
     expect.is((await world.set(late, 'k', 'v')).kind, 'set')
     await restart(world, late, KNOWN)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
@@ -138,7 +173,10 @@ suite('the level in an upgrade', ({ test }) => {
     const { disk } = world.node(['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? '')
     disk.stall(true)
     await world.run(1500)
-    expect.equal(['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster), [1, 1, 1])
+    expect.equal(
+      ['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster),
+      [1, 1, 1]
+    )
     disk.stall(false)
     expect.ok(await world.until(() => hasRisen(world), 10_000))
   })
@@ -165,7 +203,12 @@ suite('the level in an upgrade', ({ test }) => {
 
   test('rises in a cluster whose members are not all connected, and logs each step once on each node', async () => {
     const risen: string[] = []
-    const log = (node: string): Logger => ({ ...silentLogger, info: (message) => { if (message.includes('level of the cluster has risen')) risen.push(node) } })
+    const log = (node: string): Logger => ({
+      ...silentLogger,
+      info: (message) => {
+        if (message.includes('level of the cluster has risen')) risen.push(node)
+      }
+    })
     const names = 'abcdefghij'
     const world = await oldCluster('overlay', names, { tuning: { meshMembersMax: 3 }, log })
     for (const name of names) await restart(world, name, KNOWN)

@@ -13,7 +13,10 @@ suite('a local read', ({ test }) => {
     world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, () => {})
     expect.ok(await world.until(() => copyCount() > before, 20_000))
     const kinds: string[] = []
-    for (let i = 0; i < KEY_COUNT; i++) world.node('a').get(Buffer.from(`key ${i}`), { timeoutMs: 1000, consistency: 'local' }, ({ kind }) => { kinds.push(kind) })
+    for (let i = 0; i < KEY_COUNT; i++)
+      world.node('a').get(Buffer.from(`key ${i}`), { timeoutMs: 1000, consistency: 'local' }, ({ kind }) => {
+        kinds.push(kind)
+      })
     await world.run(100)
     expect.equal(kinds.filter((kind) => kind === 'value').length, KEY_COUNT, kinds.join())
   })
@@ -26,6 +29,7 @@ suite('a local read', ({ test }) => {
     world.crash('b', 'nothing')
     world.start('b')
     await world.run(1000)
-    for (let i = 0; i < 4; i++) expect.is((await world.get('b', `key ${i}`, { consistency: 'local', timeoutMs: 1000 })).kind, 'value', `key ${i}`)
+    for (let i = 0; i < 4; i++)
+      expect.is((await world.get('b', `key ${i}`, { consistency: 'local', timeoutMs: 1000 })).kind, 'value', `key ${i}`)
   })
 })

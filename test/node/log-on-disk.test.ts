@@ -10,22 +10,27 @@ const NAMES = ['a', 'b', 'c']
 const PARTITION = toPartitionId(0)
 const MEMORY_BYTES = 20_000
 
-const groupOf = (world: World, name: string) => world.node(name).driver!['parts'].replicas.queue(PARTITION)!.replica.group
+const groupOf = (world: World, name: string) =>
+  world.node(name).driver!['parts'].replicas.queue(PARTITION)!.replica.group
 
 /** A cluster in which c has missed ten times as much as may be in memory. */
-async function withAbsentSlave (seed: string): Promise<World> {
-  const world = new World({ seed, tuning: { logMemoryBytes: MEMORY_BYTES, logBytesMin: 1000, lazyFlushMs: 20, appendEntriesMax: 8 } })
+async function withAbsentSlave(seed: string): Promise<World> {
+  const world = new World({
+    seed,
+    tuning: { logMemoryBytes: MEMORY_BYTES, logBytesMin: 1000, lazyFlushMs: 20, appendEntriesMax: 8 }
+  })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
   for (const name of NAMES) world.start(name)
   await isReady(world, 'c')
   world.crash('c')
-  for (let key = 0; key < 40; key++) expect.is((await world.set('a', `key${key}`, 'v'.repeat(MEMORY_BYTES / 4))).kind, 'set')
+  for (let key = 0; key < 40; key++)
+    expect.is((await world.set('a', `key${key}`, 'v'.repeat(MEMORY_BYTES / 4))).kind, 'set')
   await world.run(100)
   return world
 }
 
 /** Lets c catch up. @returns how many snapshots that took */
-async function catchUp (world: World): Promise<number> {
+async function catchUp(world: World): Promise<number> {
   let count = 0
   const open = world.network.openSnapshot.bind(world.network)
   world.network.openSnapshot = (...stream) => {
@@ -68,7 +73,18 @@ suite('the entries that an absent slave needs', ({ test }) => {
     const world = await withAbsentSlave('installing')
     const { lastIndex: index, term } = groupOf(world, 'a')
     world.crash('a')
-    world.node('a').disk.write([{ kind: 'put', key: installingKey(PARTITION), value: encodeInstalling(PARTITION, { index, term, range: ALL_BUCKETS }) }], () => {})
+    world
+      .node('a')
+      .disk.write(
+        [
+          {
+            kind: 'put',
+            key: installingKey(PARTITION),
+            value: encodeInstalling(PARTITION, { index, term, range: ALL_BUCKETS })
+          }
+        ],
+        () => {}
+      )
     await world.run(100)
     world.start('a')
     await world.run(100)

@@ -4,7 +4,12 @@ import { LogPace } from '../../src/node/replicas/log-pace.js'
 import { expect, suite } from '../harness.js'
 
 const SLAVE = toMemberId(2)
-const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPace['holds']>[0] => ({ bytes, bytesMax: 1000, neededIndex: toLogIndex(neededIndex), slave })
+const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPace['holds']>[0] => ({
+  bytes,
+  bytesMax: 1000,
+  neededIndex: toLogIndex(neededIndex),
+  slave
+})
 
 suite('the pace of writes to a log that slaves still need', ({ test }) => {
   test('follows the progress of the snapshot', () => {
@@ -12,11 +17,20 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
     const progress = pace.begin(SLAVE, 100)
     expect.ok(progress !== undefined)
     expect.is(pace.begin(SLAVE, 100), undefined, 'only one snapshot at a time')
-    expect.equal([200, 300].map((bytes) => pace.holds(needed(bytes), 0)), [false, true])
+    expect.equal(
+      [200, 300].map((bytes) => pace.holds(needed(bytes), 0)),
+      [false, true]
+    )
     progress.sentBytes = 50
-    expect.equal([500, 600].map((bytes) => pace.holds(needed(bytes), 10)), [false, true])
+    expect.equal(
+      [500, 600].map((bytes) => pace.holds(needed(bytes), 10)),
+      [false, true]
+    )
     pace.end(SLAVE)
-    expect.equal([800, 950].map((bytes) => pace.holds(needed(bytes), 20)), [false, true])
+    expect.equal(
+      [800, 950].map((bytes) => pace.holds(needed(bytes), 20)),
+      [false, true]
+    )
   })
 
   test('admits at least one entry a second, and all of them if slaves make no progress', () => {
@@ -32,7 +46,10 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
   test('holds a write for a whole second, however long ago the last entry was added', () => {
     const pace = new LogPace(new Map<MemberId, number>())
     pace.proposed()
-    expect.equal([5000, 5999, 6000].map((nowMs) => pace.holds(needed(950), nowMs)), [true, true, false])
+    expect.equal(
+      [5000, 5999, 6000].map((nowMs) => pace.holds(needed(950), nowMs)),
+      [true, true, false]
+    )
   })
 
   test('goes on holding writes while the partition waits for its turn, and others make progress', () => {
@@ -59,6 +76,9 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
 
   test('does not wait anew in each partition for a slave that makes no progress', () => {
     const node = new Map<MemberId, number>()
-    expect.equal([0, 1500, 2000].map((nowMs) => new LogPace(node).holds(needed(950), nowMs)), [true, true, false])
+    expect.equal(
+      [0, 1500, 2000].map((nowMs) => new LogPace(node).holds(needed(950), nowMs)),
+      [true, true, false]
+    )
   })
 })

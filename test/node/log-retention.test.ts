@@ -6,16 +6,44 @@ import { LogRetention } from '../../src/node/replicas/log-retention.js'
 import { expect, suite } from '../harness.js'
 
 /** Each record counts as 1000 bytes, because the log adds an overhead of 512 bytes. */
-const RECORDS = Array.from({ length: 10 }, (_, at) => ({ first: toLogIndex(at + 1), last: toLogIndex(at + 1), bytes: 1000 - 512 }))
+const RECORDS = Array.from({ length: 10 }, (_, at) => ({
+  first: toLogIndex(at + 1),
+  last: toLogIndex(at + 1),
+  bytes: 1000 - 512
+}))
 
 /**
  * Returns the index of the last entry that compaction drops from a log of ten 1000-byte entries. The node has four logs, so each log's share is a
  * quarter of `allBytes`. Slaves need the entries after `neededIndex`.
  */
-function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false, isAnswering = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean, readonly isAnswering?: boolean }): number | undefined {
-  const budget = new LogBudget({ logRetainBytes: allBytes, logMemoryBytes: Infinity, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
-  const retention = new LogRetention(budget, new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS))
-  return retention.compactable(toLogIndex(10), { firstIndex: toLogIndex(1), neededIndex: toLogIndex(neededIndex), isSendingSnapshot, isNeededByAnswering: () => isAnswering })
+function dropped(
+  neededIndex: number,
+  {
+    allBytes,
+    otherBytes,
+    isSendingSnapshot = false,
+    isAnswering = false
+  }: {
+    readonly allBytes: number
+    readonly otherBytes: number
+    readonly isSendingSnapshot?: boolean
+    readonly isAnswering?: boolean
+  }
+): number | undefined {
+  const budget = new LogBudget(
+    { logRetainBytes: allBytes, logMemoryBytes: Infinity, logBytesMin: 1, logBytesMax: Infinity },
+    { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes }
+  )
+  const retention = new LogRetention(
+    budget,
+    new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS)
+  )
+  return retention.compactable(toLogIndex(10), {
+    firstIndex: toLogIndex(1),
+    neededIndex: toLogIndex(neededIndex),
+    isSendingSnapshot,
+    isNeededByAnswering: () => isAnswering
+  })
 }
 
 suite('a log that is longer than its share', ({ test }) => {
@@ -37,6 +65,10 @@ suite('a log that is longer than its share', ({ test }) => {
 
   test('keeps up to eight shares while a slave receives a snapshot, even if other logs leave no space', () => {
     expect.is(dropped(2, { allBytes: 8000, otherBytes: 3000, isSendingSnapshot: true }), 2)
-    expect.is(dropped(1, { allBytes: 4000, otherBytes: 3000, isSendingSnapshot: true }), 2, 'eight shares are 8000 bytes')
+    expect.is(
+      dropped(1, { allBytes: 4000, otherBytes: 3000, isSendingSnapshot: true }),
+      2,
+      'eight shares are 8000 bytes'
+    )
   })
 })

@@ -18,7 +18,7 @@ const COPIES_MAX = 1.5
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
 /** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent (idle, no heartbeats). */
-async function startCluster (groups: string[][]): Promise<World> {
+async function startCluster(groups: string[][]): Promise<World> {
   const world = new World({ seed: 'many large values' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
   for (const name of NAMES) world.start(name)
@@ -27,23 +27,33 @@ async function startCluster (groups: string[][]): Promise<World> {
   return world
 }
 
-function keyIn (world: World, partition: number): string {
-  for (let count = 0; ; count++) if (partitionAt(mapOn(world, 'a'), bucketOf(Buffer.from(`key ${count}`))).id === partition) return `key ${count}`
+function keyIn(world: World, partition: number): string {
+  for (let count = 0; ; count++)
+    if (partitionAt(mapOn(world, 'a'), bucketOf(Buffer.from(`key ${count}`))).id === partition) return `key ${count}`
 }
 
 /** Starts a cluster, limits its links, and starts clients that write one large value after another. The returned counts are updated live. */
-async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'values', number>, answers: string[] }> {
-  const world = await startCluster(Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place))))
+async function startWriting(
+  bandwidth: number,
+  writerCount: number
+): Promise<{ world: World; sentBytes: Record<'replication' | 'values', number>; answers: string[] }> {
+  const world = await startCluster(
+    Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place)))
+  )
   world.network.setDefault({ ...calmLink, bandwidth })
   const sentBytes = { replication: 0, values: 0 }
-  world.network.onDelivered = (_to, _from, channel, payload) => { if (channel === 'replication' || channel === 'values') sentBytes[channel] += payload.length }
+  world.network.onDelivered = (_to, _from, channel, payload) => {
+    if (channel === 'replication' || channel === 'values') sentBytes[channel] += payload.length
+  }
   const answers: string[] = []
   let count = 0
   const write = (writer: number): void => {
-    world.node(nameAt(writer)).write({ op: 'set', key: Buffer.from(`key ${count++}`), value: VALUE }, { timeoutMs: 20_000 }, ({ kind }) => {
-      answers.push(kind)
-      write(writer)
-    })
+    world
+      .node(nameAt(writer))
+      .write({ op: 'set', key: Buffer.from(`key ${count++}`), value: VALUE }, { timeoutMs: 20_000 }, ({ kind }) => {
+        answers.push(kind)
+        write(writer)
+      })
   }
   for (let writer = 0; writer < writerCount; writer++) write(writer)
   return { world, sentBytes, answers }
@@ -55,16 +65,26 @@ suite('large values for many partitions', ({ test }) => {
     await world.run(5000)
     const acknowledged = answers.filter((kind) => kind === 'set').length
     const copies = sentBytes.replication / (acknowledged * VALUE.length)
-    expect.ok(copies <= COPIES_MAX * FOLLOWERS, `${copies.toFixed(2)} bytes were sent for each of ${acknowledged} acknowledged values' bytes`)
+    expect.ok(
+      copies <= COPIES_MAX * FOLLOWERS,
+      `${copies.toFixed(2)} bytes were sent for each of ${acknowledged} acknowledged values' bytes`
+    )
   })
 
   // These writers saturate the links, so more writers would only wait longer. By chance, most of them can be waiting for the same master. That node's
   // log entries share each link with the client values that it forwards to other masters, so they may get only half the bandwidth. At half of
   // 1,250,000 bytes a second, 12 values take 17 s, and 24 would take longer than the timeout.
-  for (const [bandwidth, writerCount] of [[1_250_000, 12], [500_000, 6]] as const) {
+  for (const [bandwidth, writerCount] of [
+    [1_250_000, 12],
+    [500_000, 6]
+  ] as const) {
     test(`over links of ${bandwidth} bytes a second: no master changes, no request fails, and each value is forwarded once`, async () => {
       const { world, sentBytes, answers } = await startWriting(bandwidth, writerCount)
-      const terms = (): unknown => world.node('a').driver?.partitions().map(({ term }) => term)
+      const terms = (): unknown =>
+        world
+          .node('a')
+          .driver?.partitions()
+          .map(({ term }) => term)
       const termsBefore = terms()
       for (let count = 0, endMs = world.nowMs + 22_000; world.nowMs < endMs; count++) {
         expect.is((await world.get(nameAt(count), `unused ${count}`)).kind, 'missing')
@@ -72,7 +92,10 @@ suite('large values for many partitions', ({ test }) => {
       }
       expect.equal(terms(), termsBefore)
       expect.equal([...new Set(answers)], ['set'])
-      expect.ok(sentBytes.values <= (answers.length + writerCount) * VALUE.length, `${sentBytes.values} bytes were forwarded for ${answers.length} values`)
+      expect.ok(
+        sentBytes.values <= (answers.length + writerCount) * VALUE.length,
+        `${sentBytes.values} bytes were forwarded for ${answers.length} values`
+      )
     })
   }
 })
@@ -93,14 +116,16 @@ suite('a large value that is read through a node without a replica', ({ test }) 
     expect.is((await world.set('a', 'k', 'v'.repeat(VALUE.length))).kind, 'set')
     world.network.setDefault({ ...calmLink, bandwidth: 300_000 })
     let sentCount = 0
-    world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'values' && payload.length >= VALUE.length) sentCount++ }
+    world.network.onSent = (_from, _to, channel, payload) => {
+      if (channel === 'values' && payload.length >= VALUE.length) sentCount++
+    }
     expect.is((await world.get('b', 'k', { timeoutMs: 5000 })).kind, 'value')
     expect.is(sentCount, 1)
   })
 })
 
 suite('a quiescent partition beside a large value', ({ test }) => {
-  test('elects a new master, although the old one\'s last offer to stay quiescent arrives after the news that it has stepped down', async () => {
+  test("elects a new master, although the old one's last offer to stay quiescent arrives after the news that it has stepped down", async () => {
     const world = await startCluster([NAMES, NAMES])
     const key = keyIn(world, 0)
     expect.is((await world.set('a', key, 'old')).kind, 'set')

@@ -16,17 +16,28 @@ suite('a node that needs a snapshot of every partition', ({ test }) => {
     const world = new World({ seed: 'many snapshots', tuning: { logRetainBytes: 50_000, logBytesMin: 500 } })
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: PARTITIONS }))
     for (const name of NAMES) world.start(name)
-    expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 30_000))
+    expect.ok(
+      await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 30_000)
+    )
     world.crash('c')
     await world.run(3000)
     let waiting = KEYS
     for (let key = 0; key < KEYS; key++) {
-      world.node('a').write({ op: 'set', key: Buffer.from(`key ${key}`), value: Buffer.alloc(1000) }, { timeoutMs: 20_000 }, ({ kind }) => { if (kind === 'set') waiting-- })
+      world
+        .node('a')
+        .write(
+          { op: 'set', key: Buffer.from(`key ${key}`), value: Buffer.alloc(1000) },
+          { timeoutMs: 20_000 },
+          ({ kind }) => {
+            if (kind === 'set') waiting--
+          }
+        )
     }
     expect.ok(await world.until(() => waiting === 0, 30_000))
     await world.run(3000)
     world.start('c')
-    const keyCount = (): number => (world.node('c').driver?.partitions() ?? []).reduce((sum, partition) => sum + (partition.keyCount ?? 0), 0)
+    const keyCount = (): number =>
+      (world.node('c').driver?.partitions() ?? []).reduce((sum, partition) => sum + (partition.keyCount ?? 0), 0)
     expect.ok(await world.until(() => keyCount() === KEYS, WHOLE_WITHIN_MS), `${keyCount()} of ${KEYS} keys`)
   })
 })

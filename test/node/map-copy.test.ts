@@ -4,7 +4,13 @@ import { mapKey, verifiedPayload } from '../../src/disk-format/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { MapCopy } from '../../src/node/cluster/map-copy.js'
 import { MapHistory } from '../../src/node/cluster/map-history.js'
-import { decodeClusterFrame, decodeClusterMap, encodeClusterFrame, MAP_CHANGE_COUNT_MAX, MAP_CHANGES_SIZE_BYTES_MAX } from '../../protocols/cluster/index.js'
+import {
+  decodeClusterFrame,
+  decodeClusterMap,
+  encodeClusterFrame,
+  MAP_CHANGE_COUNT_MAX,
+  MAP_CHANGES_SIZE_BYTES_MAX
+} from '../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -13,8 +19,16 @@ import { ask, ends, grown, mapOn } from './scaling-world.js'
 import { diskEffects } from './disk-effects.js'
 
 const first = foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: [nodeName(1), nodeName(2)], bound: new Map([[nodeName(1), peerOf(1)], [nodeName(2), peerOf(2)]]),
-  partitionCount: 2, replicaSets: undefined, replicaCount: 1
+  clusterId: clusterIdOf(1),
+  clusterName: 'test',
+  names: [nodeName(1), nodeName(2)],
+  bound: new Map([
+    [nodeName(1), peerOf(1)],
+    [nodeName(2), peerOf(2)]
+  ]),
+  partitionCount: 2,
+  replicaSets: undefined,
+  replicaCount: 1
 })
 const leave: MapCommand = { kind: 'leave', member: toMemberId(2) }
 const stay: MapCommand = { kind: 'stay', member: toMemberId(2) }
@@ -25,8 +39,14 @@ suite('the map changes that a node keeps', ({ test }) => {
     const history = new MapHistory()
     history.begin(toEpoch(5))
     for (const command of [leave, stay, leave]) history.add(command, first)
-    expect.equal([5, 6, 8].map((epoch) => history.between(toEpoch(epoch))), [[leave, stay, leave], [stay, leave], []])
-    expect.equal([0, 4, 9].map((epoch) => history.between(toEpoch(epoch))), [undefined, undefined, undefined])
+    expect.equal(
+      [5, 6, 8].map((epoch) => history.between(toEpoch(epoch))),
+      [[leave, stay, leave], [stay, leave], []]
+    )
+    expect.equal(
+      [0, 4, 9].map((epoch) => history.between(toEpoch(epoch))),
+      [undefined, undefined, undefined]
+    )
     expect.equal(history.between(toEpoch(5), toEpoch(6)), [leave])
   })
 
@@ -37,11 +57,20 @@ suite('the map changes that a node keeps', ({ test }) => {
     expect.is(history.since, 11)
     expect.is(history.between(history.since)?.length, MAP_CHANGE_COUNT_MAX)
     const names = Array.from({ length: 512 }, (_, place) => nodeName(place + 1))
-    const large: MapCommand = { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: { replicaCount: 1, names, groups: [] } }
+    const large: MapCommand = {
+      kind: 'scale',
+      partitionCount: 8,
+      stepCount: 0,
+      sizeBytes: 0,
+      placement: { replicaCount: 1, names, groups: [] }
+    }
     for (let count = 0; count < 500; count++) history.add(large, first)
     const commands = history.between(history.since) ?? []
     const { length } = encodeClusterFrame([{ kind: 'map-changes', after: history.since, commands }])
-    expect.ok(commands.length > 10 && length < MAP_CHANGES_SIZE_BYTES_MAX + 8 * commands.length, `${commands.length} changes in ${length} bytes`)
+    expect.ok(
+      commands.length > 10 && length < MAP_CHANGES_SIZE_BYTES_MAX + 8 * commands.length,
+      `${commands.length} changes in ${length} bytes`
+    )
   })
 
   test('can be extended backwards by older changes from another node, if there is no gap', () => {
@@ -62,12 +91,24 @@ suite('the map changes that a node keeps', ({ test }) => {
   })
 })
 
-suite('a node\'s copy of the map', ({ test }) => {
-  function build (): { copy: MapCopy, commit: GroupCommit, disk: NoteDisk, stored: number[] } {
+suite("a node's copy of the map", ({ test }) => {
+  function build(): { copy: MapCopy; commit: GroupCommit; disk: NoteDisk; stored: number[] } {
     const disk = new NoteDisk()
     const stored: number[] = []
-    const commit: GroupCommit = new GroupCommit(disk, diskEffects(disk, { flushed (error) { commit.complete(error) } }), toBatchNumber(1), () => ({ kind: 'delete', key: Buffer.from('stamp') }), 20)
-    const copy = new MapCopy(commit, ({ epoch }) => { stored.push(epoch) })
+    const commit: GroupCommit = new GroupCommit(
+      disk,
+      diskEffects(disk, {
+        flushed(error) {
+          commit.complete(error)
+        }
+      }),
+      toBatchNumber(1),
+      () => ({ kind: 'delete', key: Buffer.from('stamp') }),
+      20
+    )
+    const copy = new MapCopy(commit, ({ epoch }) => {
+      stored.push(epoch)
+    })
     copy.begin(first)
     return { copy, commit, disk, stored }
   }
@@ -75,7 +116,10 @@ suite('a node\'s copy of the map', ({ test }) => {
   test('applies changes that start at a known epoch, and skips changes that it already has', () => {
     const { copy } = build()
     const [second, third] = [apply(first, leave), apply(apply(first, leave), stay)]
-    expect.equal(copy.follow(toEpoch(1), [leave, stay]), [{ map: second, command: leave }, { map: third, command: stay }])
+    expect.equal(copy.follow(toEpoch(1), [leave, stay]), [
+      { map: second, command: leave },
+      { map: third, command: stay }
+    ])
     copy.take(second, leave)
     expect.equal(copy.follow(toEpoch(1), [leave, stay]), [{ map: third, command: stay }])
     expect.equal(copy.follow(toEpoch(1), [leave]), [])
@@ -84,7 +128,11 @@ suite('a node\'s copy of the map', ({ test }) => {
   test('ignores changes that do not apply to its map', () => {
     const { copy } = build()
     const unfit: ReadonlyArray<readonly [after: number, commands: readonly MapCommand[]]> = [
-      [2, [leave]], [1, []], [1, [stay]], [1, [leave, leave]], [1, [leave, { kind: 'seal', partition: toPartitionId(1) }]]
+      [2, [leave]],
+      [1, []],
+      [1, [stay]],
+      [1, [leave, leave]],
+      [1, [leave, { kind: 'seal', partition: toPartitionId(1) }]]
     ]
     for (const [after, commands] of unfit) expect.is(copy.follow(toEpoch(after), commands), undefined)
     expect.is(copy.map, first)
@@ -108,8 +156,14 @@ suite('a node\'s copy of the map', ({ test }) => {
     commit.flush(1002)
     disk.finish()
     expect.equal(stored, [11, 21])
-    expect.equal(disk.batches.map((batch) => batch.flatMap((operation) =>
-      operation.kind === 'put' ? [decodeClusterMap(verifiedPayload(mapKey(), operation.value)).epoch] : [])), [[11], [21]])
+    expect.equal(
+      disk.batches.map((batch) =>
+        batch.flatMap((operation) =>
+          operation.kind === 'put' ? [decodeClusterMap(verifiedPayload(mapKey(), operation.value)).epoch] : []
+        )
+      ),
+      [[11], [21]]
+    )
   })
 })
 
@@ -124,11 +178,16 @@ suite('the distribution of the map', ({ test }) => {
     const world = await grown('spread', 'abcdefg', 4)
     const { epoch } = mapOn(world, 'a')
     const kinds: string[] = []
-    world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'cluster') kinds.push(...decodeClusterFrame(payload).map(({ kind }) => kind)) }
+    world.network.onSent = (_from, _to, channel, payload) => {
+      if (channel === 'cluster') kinds.push(...decodeClusterFrame(payload).map(({ kind }) => kind))
+    }
     expect.is(await ask(world, 'a', 16), undefined)
     await ends(world)
     expect.ok(mapOn(world, 'a').epoch > epoch + 3)
-    expect.equal(kinds.filter((kind) => kind === 'map'), [])
+    expect.equal(
+      kinds.filter((kind) => kind === 'map'),
+      []
+    )
     for (const name of 'bcdefg') expect.equal(spreadPart(mapOn(world, name)), spreadPart(mapOn(world, 'a')), name)
   })
 
@@ -136,12 +195,23 @@ suite('the distribution of the map', ({ test }) => {
     const world = await grown('astray', 'abc', 2)
     const map = mapOn(world, 'a')
     const { epoch } = map
-    const say = (messages: readonly ClusterMessage[]): void => { world.node('b').transport?.send(world.node('a').peer, 'cluster', encodeClusterFrame(messages)) }
+    const say = (messages: readonly ClusterMessage[]): void => {
+      world.node('b').transport?.send(world.node('a').peer, 'cluster', encodeClusterFrame(messages))
+    }
     let answers = 0
-    world.network.onSent = (from, to, channel) => { if (from.self === world.node('a').peer && to === world.node('b').peer && channel === 'cluster') answers++ }
-    const nonsense: readonly MapCommand[] = [{ kind: 'finish', epoch }, { kind: 'remove', member: toMemberId(1) }]
+    world.network.onSent = (from, to, channel) => {
+      if (from.self === world.node('a').peer && to === world.node('b').peer && channel === 'cluster') answers++
+    }
+    const nonsense: readonly MapCommand[] = [
+      { kind: 'finish', epoch },
+      { kind: 'remove', member: toMemberId(1) }
+    ]
     for (let count = 0; count < 50; count++) {
-      say([{ kind: 'map-changes', after: epoch, commands: nonsense }, { kind: 'map-changes', after: toEpoch(epoch + 1000), commands: nonsense }, { kind: 'map-changes', after: epoch, commands: [] }])
+      say([
+        { kind: 'map-changes', after: epoch, commands: nonsense },
+        { kind: 'map-changes', after: toEpoch(epoch + 1000), commands: nonsense },
+        { kind: 'map-changes', after: epoch, commands: [] }
+      ])
       await world.run(1)
     }
     expect.ok(answers >= 1 && answers < 10, `${answers} answers`)

@@ -9,7 +9,12 @@ suite('a stranger that claims to have a newer map', ({ test }) => {
   test('is reported to operators only after the node has seen no member for ten seconds in a row', () => {
     let isAmongMembers = false
     const cluster = { map: undefined, memberOf: () => undefined, hasOthers: true, isAmongMembers: () => isAmongMembers }
-    const trust = new MapTrust(cluster, { isMajorityPresent: () => false }, { coordinatorMap: undefined } as unknown as SystemPartition, 0)
+    const trust = new MapTrust(
+      cluster,
+      { isMajorityPresent: () => false },
+      { coordinatorMap: undefined } as unknown as SystemPartition,
+      0
+    )
     /** The stranger claims at `nowMs` to have a newer cluster map. Returns whether operators are told about it. */
     const isMentioned = (nowMs: number): boolean => {
       trust.tick(nowMs)

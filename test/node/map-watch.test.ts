@@ -16,7 +16,7 @@ class Client {
   epoch: number
   #process = -1
 
-  constructor (world: World, at: string) {
+  constructor(world: World, at: string) {
     this.world = world
     this.at = at
     this.since = mapOn(world, at).epoch
@@ -24,7 +24,7 @@ class Client {
   }
 
   /** To be called often: sends a request unless one is pending in the node's current process. */
-  watch (): void {
+  watch(): void {
     const node = this.world.node(this.at)
     if (node.driver === undefined || node.processNumber === this.#process) return
     const process = node.processNumber
@@ -36,9 +36,10 @@ class Client {
     })
   }
 
-  #take (answer: MapAnswer): void {
+  #take(answer: MapAnswer): void {
     switch (answer.kind) {
-      case 'failed': return
+      case 'failed':
+        return
       case 'map':
         this.maps.push(answer.map.epoch)
         this.epoch = answer.map.epoch
@@ -51,7 +52,7 @@ class Client {
 }
 
 /** Lets time pass while clients watch. */
-async function passes (world: World, clients: readonly Client[], ms: number): Promise<void> {
+async function passes(world: World, clients: readonly Client[], ms: number): Promise<void> {
   await world.until(() => {
     for (const client of clients) client.watch()
     return false
@@ -64,15 +65,19 @@ const isVoter = (world: World, name: string): boolean => {
 }
 
 /** The answer of a node to one watch request. */
-async function watch (world: World, at: string, after: number, timeoutMs = 3000): Promise<MapAnswer> {
+async function watch(world: World, at: string, after: number, timeoutMs = 3000): Promise<MapAnswer> {
   let answer: MapAnswer | undefined
-  world.node(at).driver?.watchMap({ after, timeoutMs }, (given) => { answer = given })
+  world.node(at).driver?.watchMap({ after, timeoutMs }, (given) => {
+    answer = given
+  })
   expect.ok(await world.until(() => answer !== undefined, timeoutMs + 100), 'in time')
   return answer as MapAnswer
 }
 
-const epochsOf = (answer: MapAnswer): number[] | string => answer.kind === 'changes' ? answer.changes.map(({ epoch }) => epoch) : answer.kind
-const upTo = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, place) => first + place)
+const epochsOf = (answer: MapAnswer): number[] | string =>
+  answer.kind === 'changes' ? answer.changes.map(({ epoch }) => epoch) : answer.kind
+const upTo = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, place) => first + place)
 
 suite('a watcher of the cluster map', ({ test }) => {
   test('gets each change, with names, as soon as it is made, at any node', async () => {
@@ -80,23 +85,31 @@ suite('a watcher of the cluster map', ({ test }) => {
     await world.run(20_000) // until d has its share of the copies
     const { epoch } = mapOn(world, 'd')
     const answers: MapAnswer[] = []
-    for (const name of 'abcd') world.node(name).driver?.watchMap({ after: epoch, timeoutMs: 20_000 }, (answer) => { answers.push(answer) })
+    for (const name of 'abcd')
+      world.node(name).driver?.watchMap({ after: epoch, timeoutMs: 20_000 }, (answer) => {
+        answers.push(answer)
+      })
     await world.run(1000)
     expect.equal(answers, [])
     expect.is(await ask(world, 'b', 4), undefined)
     expect.ok(await world.until(() => answers.length === 4, 20))
     for (const answer of answers) {
-      expect.equal(answer, { kind: 'changes', epoch: epoch + 1, changes: [{ epoch: epoch + 1, kind: 'scale', partitions: 4, replicas: undefined, groups: undefined }] })
+      expect.equal(answer, {
+        kind: 'changes',
+        epoch: epoch + 1,
+        changes: [{ epoch: epoch + 1, kind: 'scale', partitions: 4, replicas: undefined, groups: undefined }]
+      })
     }
   })
 
   test('gets an answer without changes when its time is over, and continues from the same epoch', async () => {
     const world = await grown('quiet', 'ab', 2)
     const { epoch } = mapOn(world, 'a')
-    for (const after of [epoch, epoch + 5]) expect.equal(await watch(world, 'a', after), { kind: 'changes', epoch: after, changes: [] })
+    for (const after of [epoch, epoch + 5])
+      expect.equal(await watch(world, 'a', after), { kind: 'changes', epoch: after, changes: [] })
   })
 
-  test('gets changes from before the node\'s start if another node has them, otherwise the whole map', async () => {
+  test("gets changes from before the node's start if another node has them, otherwise the whole map", async () => {
     const world = await grown('restarted', 'abc', 2)
     const { epoch } = mapOn(world, 'c')
     expect.is(await ask(world, 'a', 4), undefined)
@@ -119,11 +132,17 @@ suite('a watcher of the cluster map', ({ test }) => {
     const { driver } = world.node('a')
     const { epoch } = mapOn(world, 'a')
     const answers: MapAnswer[] = []
-    const enter = (): (() => void) | undefined => driver?.watchMap({ after: epoch, timeoutMs: 60_000 }, (answer) => { answers.push(answer) })
+    const enter = (): (() => void) | undefined =>
+      driver?.watchMap({ after: epoch, timeoutMs: 60_000 }, (answer) => {
+        answers.push(answer)
+      })
     const leaving = Array.from({ length: MAP_WATCHERS_MAX }, enter)
     enter()
     await world.run(1)
-    expect.equal(answers.map((answer) => answer.kind === 'failed' && answer.detail.code), ['overloaded'])
+    expect.equal(
+      answers.map((answer) => answer.kind === 'failed' && answer.detail.code),
+      ['overloaded']
+    )
     leaving[0]?.()
     enter()
     const early = enter()
@@ -137,33 +156,42 @@ suite('a watcher of the cluster map', ({ test }) => {
   })
 
   for (let seed = 0; seed < 6; seed++) {
-    test(`misses no epoch and sees none twice, whatever happens: seed ${seed}`, async () => {
-      const world = await grown(`watch ${seed}`, 'abcdefg', 2, { tuning: { replaceAfterMs: 60_000 } })
-      const random = new Prng(`watch ${seed}`)
-      const names = [...'abcdefg']
-      const bystander = names.find((name) => !isVoter(world, name)) ?? ''
-      const voter = names.find((name) => isVoter(world, name)) ?? ''
-      const clients = [new Client(world, voter), new Client(world, bystander)]
-      world.network.isLost = (_from, _to, channel) => channel === 'cluster' && random.chance(1, 10)
-      for (let step = 0; step < 16; step++) {
-        const at = names[random.below(names.length)] ?? 'a'
-        if (random.chance(1, 3)) {
-          world.crash(at)
-          await passes(world, clients, random.between(1, 3000))
-          world.start(at)
-        } else world.node(at).driver?.scale([1, 2, 4, 8][random.below(4)] ?? 1, { timeoutMs: 5000 }, () => {})
-        await passes(world, clients, random.between(1, 4000))
-      }
-      world.network.isLost = () => false
-      await passes(world, clients, 20_000)
-      const newest = Math.max(...names.map((name) => mapOn(world, name).epoch))
-      for (const { at, since, seen, maps } of clients) {
-        expect.ok(newest > since, `${at}: there are changes to see`)
-        expect.equal(maps, [], `${at}: no changes were left out`)
-        expect.equal(seen.map(({ epoch }) => epoch), Array.from({ length: newest - since }, (_, place) => since + 1 + place), at)
-      }
-      const [some, others] = clients.map(({ seen }) => new Map(seen.map((change) => [change.epoch, change])))
-      for (const [epoch, change] of some ?? []) if (others?.has(epoch) === true) expect.equal(change, others.get(epoch), 'all nodes report the same change')
-    }, { limitMs: 60_000 })
+    test(
+      `misses no epoch and sees none twice, whatever happens: seed ${seed}`,
+      async () => {
+        const world = await grown(`watch ${seed}`, 'abcdefg', 2, { tuning: { replaceAfterMs: 60_000 } })
+        const random = new Prng(`watch ${seed}`)
+        const names = [...'abcdefg']
+        const bystander = names.find((name) => !isVoter(world, name)) ?? ''
+        const voter = names.find((name) => isVoter(world, name)) ?? ''
+        const clients = [new Client(world, voter), new Client(world, bystander)]
+        world.network.isLost = (_from, _to, channel) => channel === 'cluster' && random.chance(1, 10)
+        for (let step = 0; step < 16; step++) {
+          const at = names[random.below(names.length)] ?? 'a'
+          if (random.chance(1, 3)) {
+            world.crash(at)
+            await passes(world, clients, random.between(1, 3000))
+            world.start(at)
+          } else world.node(at).driver?.scale([1, 2, 4, 8][random.below(4)] ?? 1, { timeoutMs: 5000 }, () => {})
+          await passes(world, clients, random.between(1, 4000))
+        }
+        world.network.isLost = () => false
+        await passes(world, clients, 20_000)
+        const newest = Math.max(...names.map((name) => mapOn(world, name).epoch))
+        for (const { at, since, seen, maps } of clients) {
+          expect.ok(newest > since, `${at}: there are changes to see`)
+          expect.equal(maps, [], `${at}: no changes were left out`)
+          expect.equal(
+            seen.map(({ epoch }) => epoch),
+            Array.from({ length: newest - since }, (_, place) => since + 1 + place),
+            at
+          )
+        }
+        const [some, others] = clients.map(({ seen }) => new Map(seen.map((change) => [change.epoch, change])))
+        for (const [epoch, change] of some ?? [])
+          if (others?.has(epoch) === true) expect.equal(change, others.get(epoch), 'all nodes report the same change')
+      },
+      { limitMs: 60_000 }
+    )
   }
 })

@@ -8,7 +8,8 @@ import { expect, suite } from '../harness.js'
 const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCount: 8 }
 
 /** A map with only the peer ids of its members, because the relay reads nothing else. */
-const mapWith = (peers: readonly PeerId[]): ClusterMap => ({ members: peers.map((peer) => ({ peer })) }) as unknown as ClusterMap
+const mapWith = (peers: readonly PeerId[]): ClusterMap =>
+  ({ members: peers.map((peer) => ({ peer })) }) as unknown as ClusterMap
 
 /** Members 1 … 4, some pairs of which are not connected. `heard` records the receiver and the original sender of each message. */
 class Net {
@@ -18,36 +19,61 @@ class Net {
   readonly #nodes = new Map<number, MessageRelay>()
   #frameCount = 0
 
-  constructor (...cut: string[]) {
+  constructor(...cut: string[]) {
     this.#cut = new Set(cut)
     for (const number of [1, 2, 3, 4]) {
-      this.#nodes.set(number, new MessageRelay({
-        outbox: { cluster: (to, message) => { this.#deliver(number, to, message) } },
-        cluster: { map: mapWith([1, 2, 3, 4].map((each) => peerOf(each))), peerOf: (member) => peerOf(member), memberOf, isAccepted: (peer) => this.#isConnected(number, memberOf(peer)) },
-        health: { isPresent: (member) => !this.gone.has(member), isConnected: (member) => this.#isConnected(number, member) }
-      }, peerOf(number), new Prng(`${number}`)))
+      this.#nodes.set(
+        number,
+        new MessageRelay(
+          {
+            outbox: {
+              cluster: (to, message) => {
+                this.#deliver(number, to, message)
+              }
+            },
+            cluster: {
+              map: mapWith([1, 2, 3, 4].map((each) => peerOf(each))),
+              peerOf: (member) => peerOf(member),
+              memberOf,
+              isAccepted: (peer) => this.#isConnected(number, memberOf(peer))
+            },
+            health: {
+              isPresent: (member) => !this.gone.has(member),
+              isConnected: (member) => this.#isConnected(number, member)
+            }
+          },
+          peerOf(number),
+          new Prng(`${number}`)
+        )
+      )
     }
   }
 
-  send (from: number, to: readonly number[]): boolean {
-    return (this.#nodes.get(from) as MessageRelay).send(to.map((each) => peerOf(each)), QUESTION)
+  send(from: number, to: readonly number[]): boolean {
+    return (this.#nodes.get(from) as MessageRelay).send(
+      to.map((each) => peerOf(each)),
+      QUESTION
+    )
   }
 
   /** Lets a member handle a forwarded message. @returns how many frames it sends */
-  passes (at: number, sender: number, from: number, to: readonly number[]): number {
+  passes(at: number, sender: number, from: number, to: readonly number[]): number {
     const before = this.#frameCount
-    this.#nodes.get(at)?.step(peerOf(sender), { kind: 'forward', from: toMemberId(from), to: to.map(toMemberId), message: QUESTION })
+    this.#nodes
+      .get(at)
+      ?.step(peerOf(sender), { kind: 'forward', from: toMemberId(from), to: to.map(toMemberId), message: QUESTION })
     return this.#frameCount - before
   }
 
-  #isConnected (one: number, other: number): boolean {
+  #isConnected(one: number, other: number): boolean {
     return !this.#cut.has(`${Math.min(one, other)}-${Math.max(one, other)}`) && !this.gone.has(other)
   }
 
-  #deliver (from: number, peer: PeerId, message: ClusterMessage): void {
+  #deliver(from: number, peer: PeerId, message: ClusterMessage): void {
     const to = memberOf(peer)
     expect.ok(this.#isConnected(from, to) && ++this.#frameCount < 20)
-    const own = message.kind === 'forward' ? this.#nodes.get(to)?.step(peerOf(from), message) : { from: peerOf(from), message }
+    const own =
+      message.kind === 'forward' ? this.#nodes.get(to)?.step(peerOf(from), message) : { from: peerOf(from), message }
     if (own === undefined) return
     expect.equal(own.message, QUESTION)
     this.heard.push(`${to} from ${memberOf(own.from)}`)
@@ -80,13 +106,26 @@ suite('messages that a third member forwards', ({ test }) => {
     const sent: ClusterMessage[] = []
     const peers = Array.from({ length: 40 }, (_, index) => peerOf(index + 1))
     const numberOf = (peer: PeerId): MemberId => toMemberId(peers.indexOf(peer) + 1)
-    const relay = new MessageRelay({
-      outbox: { cluster: (_to, message) => { sent.push(message) } },
-      cluster: { map: mapWith(peers), peerOf: (member) => peerOf(member), memberOf: numberOf, isAccepted: (peer) => peer === peerOf(2) },
-      health: { isPresent: () => true, isConnected: () => isConnected }
-    }, peerOf(1), new Prng('many'))
+    const relay = new MessageRelay(
+      {
+        outbox: {
+          cluster: (_to, message) => {
+            sent.push(message)
+          }
+        },
+        cluster: {
+          map: mapWith(peers),
+          peerOf: (member) => peerOf(member),
+          memberOf: numberOf,
+          isAccepted: (peer) => peer === peerOf(2)
+        },
+        health: { isPresent: () => true, isConnected: () => isConnected }
+      },
+      peerOf(1),
+      new Prng('many')
+    )
     expect.ok(relay.send(peers, QUESTION))
-    return sent.map((message) => message.kind === 'forward' ? message.to.length : message.kind)
+    return sent.map((message) => (message.kind === 'forward' ? message.to.length : message.kind))
   }
 
   test('name no more target members than the receiver accepts', () => {
@@ -94,7 +133,10 @@ suite('messages that a third member forwards', ({ test }) => {
   })
 
   test('are not forwarded in a large cluster, where a message opens the connection that it needs', () => {
-    expect.equal(sentToMany(undefined), Array.from({ length: 39 }, () => 'plan-request'))
+    expect.equal(
+      sentToMany(undefined),
+      Array.from({ length: 39 }, () => 'plan-request')
+    )
   })
 
   test('are not sent if no member is connected, or if the target is absent', () => {

@@ -6,12 +6,29 @@ import { grown } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
 const LEFT_OUT = 'left out'
-const set = (key: string, value: string): Operation & { op: 'set' } => ({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) })
+const set = (key: string, value: string): Operation & { op: 'set' } => ({
+  op: 'set',
+  key: Buffer.from(key),
+  value: Buffer.from(value)
+})
 
-async function nearby (world: World, at: string, keys: readonly string[], given: Partial<NearbyRequest> = {}): Promise<Array<string | null>> {
-  const request = { database: 0, keys: keys.map((key) => Buffer.from(key)), bytesMax: Infinity, timeoutMs: 100, ...given }
-  const values = await called<readonly NearbyValue[]>(world, at, (_store, answer) => { world.node(at).driver?.getNearby(request, answer) })
-  return values.map((found) => found === undefined ? LEFT_OUT : found && Buffer.from(found.value).toString())
+async function nearby(
+  world: World,
+  at: string,
+  keys: readonly string[],
+  given: Partial<NearbyRequest> = {}
+): Promise<Array<string | null>> {
+  const request = {
+    database: 0,
+    keys: keys.map((key) => Buffer.from(key)),
+    bytesMax: Infinity,
+    timeoutMs: 100,
+    ...given
+  }
+  const values = await called<readonly NearbyValue[]>(world, at, (_store, answer) => {
+    world.node(at).driver?.getNearby(request, answer)
+  })
+  return values.map((found) => (found === undefined ? LEFT_OUT : found && Buffer.from(found.value).toString()))
 }
 
 suite('reads of many keys from the replicas of one node', ({ test }) => {
@@ -35,7 +52,12 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
 
   test('leave out a key that has ended by the clock but not by the log, and the keys of its partition that follow it', async () => {
     const world = await grown('nearby expiry', 'a', 1)
-    await transact(world, 'a', [set('first', '1'), { ...set('ends', '2'), expiry: { kind: 'after', ms: 50 } }, set('last', '3')], { database: 1 })
+    await transact(
+      world,
+      'a',
+      [set('first', '1'), { ...set('ends', '2'), expiry: { kind: 'after', ms: 50 } }, set('last', '3')],
+      { database: 1 }
+    )
     expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', '2', '3'])
     await world.run(60)
     expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', LEFT_OUT, LEFT_OUT])
@@ -45,7 +67,10 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     const world = await grown('nearby alone', 'abc', 4)
     for (const name of 'bc') world.crash(name)
     const fromMs = world.nowMs
-    expect.equal(await nearby(world, 'a', [...'abcdefgh']), Array.from({ length: 8 }, () => LEFT_OUT))
+    expect.equal(
+      await nearby(world, 'a', [...'abcdefgh']),
+      Array.from({ length: 8 }, () => LEFT_OUT)
+    )
     expect.ok(world.nowMs - fromMs <= 250, `after ${world.nowMs - fromMs} ms`)
   })
 })

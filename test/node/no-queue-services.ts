@@ -1,6 +1,14 @@
 import type { QueueServices } from '../../src/node/replicas/queue-services.js'
 
-const unexpected = (): never => { throw new Error('this test sends no requests to its replicas') }
+const unexpected = (): never => {
+  throw new Error('this test sends no requests to its replicas')
+}
 
 /** For tests that run a `ReplicaSet` without the rest of a node. */
-export const noQueueServices: QueueServices = { time: { isKnown: false, timeMs: unexpected }, nowMs: 0, revokedEpoch: 0, logTime: unexpected, answerQuery: unexpected }
+export const noQueueServices: QueueServices = {
+  time: { isKnown: false, timeMs: unexpected },
+  nowMs: 0,
+  revokedEpoch: 0,
+  logTime: unexpected,
+  answerQuery: unexpected
+}

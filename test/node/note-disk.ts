@@ -6,17 +6,29 @@ export class NoteDisk implements Disk {
   readonly batches: Array<readonly DiskOperation[]> = []
   readonly #done: Array<(error: DiskError | undefined) => void> = []
 
-  get (): undefined { return undefined }
-  write (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
+  get(): undefined {
+    return undefined
+  }
+  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
     this.batches.push(operations)
     this.#done.push(done)
   }
 
-  clear (): void {}
-  snapshot (): never { throw new Error('not used') }
-  readRanges (): never { throw new Error('not used') }
-  freeBytes (): number { return 1 }
-  room (): DiskRoom { return 'ample' }
+  clear(): void {}
+  snapshot(): never {
+    throw new Error('not used')
+  }
+  readRanges(): never {
+    throw new Error('not used')
+  }
+  freeBytes(): number {
+    return 1
+  }
+  room(): DiskRoom {
+    return 'ample'
+  }
 
-  finish (error?: DiskError): void { this.#done.shift()?.(error) }
+  finish(error?: DiskError): void {
+    this.#done.shift()?.(error)
+  }
 }

@@ -12,26 +12,71 @@ suite('notices for operators', ({ test }) => {
   test('name the node that cannot be reached, if the file or the cluster map knows it', () => {
     const names: unknown[] = []
     const origin = { kind: 'named', peers: [{ name: 'listed', multiaddr: ADDRESS }] } as unknown as NodeOrigin
-    const notices = new Notices({ ...silentLogger, warn (_, fields) { names.push(fields?.name) } }, origin, 0)
-    const members = [{ name: 'awaited' as NodeName, peer: undefined }, { name: 'member' as NodeName, peer: PEER }]
-    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080']) notices.dialFailed(target, 'no answer', members, 60_000)
+    const notices = new Notices(
+      {
+        ...silentLogger,
+        warn(_, fields) {
+          names.push(fields?.name)
+        }
+      },
+      origin,
+      0
+    )
+    const members = [
+      { name: 'awaited' as NodeName, peer: undefined },
+      { name: 'member' as NodeName, peer: PEER }
+    ]
+    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080'])
+      notices.dialFailed(target, 'no answer', members, 60_000)
     expect.equal(names, ['member', 'member', 'listed', undefined])
   })
 
   test('name it by its membership record otherwise, unless several names have used the address', () => {
     const names: unknown[] = []
-    const notices = new Notices({ ...silentLogger, warn (_, fields) { names.push(fields?.name) }, info (_, fields) { names.push(fields?.name) } }, { kind: 'joiner' }, 0)
+    const notices = new Notices(
+      {
+        ...silentLogger,
+        warn(_, fields) {
+          names.push(fields?.name)
+        },
+        info(_, fields) {
+          names.push(fields?.name)
+        }
+      },
+      { kind: 'joiner' },
+      0
+    )
     const shared = '/ip4/10.0.0.9/tcp/9080'
-    const known = { members: () => [{ record: { name: 'a', peer: PEER, multiaddrs: [ADDRESS, shared] } }, { record: { name: 'b', peer: 'other', multiaddrs: [shared] } }] }
+    const known = {
+      members: () => [
+        { record: { name: 'a', peer: PEER, multiaddrs: [ADDRESS, shared] } },
+        { record: { name: 'b', peer: 'other', multiaddrs: [shared] } }
+      ]
+    }
     for (const target of [PEER, ADDRESS, shared]) notices.dialFailed(target, 'no answer', [], 60_000, known)
     expect.equal(names, ['a', 'a', undefined])
   })
 
   test('do not warn about a node that is no longer a member', () => {
     const lines: string[] = []
-    const notices = new Notices({ ...silentLogger, warn (text) { lines.push(`warn ${text}`) }, info (text) { lines.push(`info ${text}`) } }, { kind: 'joiner' }, 0)
+    const notices = new Notices(
+      {
+        ...silentLogger,
+        warn(text) {
+          lines.push(`warn ${text}`)
+        },
+        info(text) {
+          lines.push(`info ${text}`)
+        }
+      },
+      { kind: 'joiner' },
+      0
+    )
     for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`]) notices.dialFailed(target, 'no answer', [], 60_000)
-    expect.equal(lines, ['info a node that is not a member cannot be reached', 'info a node that is not a member cannot be reached'])
+    expect.equal(lines, [
+      'info a node that is not a member cannot be reached',
+      'info a node that is not a member cannot be reached'
+    ])
   })
 
   test('give the secret as the reason why a member cannot be reached, until a dial fails for another reason', () => {

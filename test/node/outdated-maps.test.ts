@@ -12,7 +12,7 @@ const KEY_COUNT = 10
 const OUTDATED_MS = 60_000
 
 /** Five members, two of which (d and e) are down. */
-async function withTwoAway (seed: string): Promise<World> {
+async function withTwoAway(seed: string): Promise<World> {
   const world = await grown(seed, 'abcde', 1, { tuning: { replaceAfterMs: 5000 } })
   await filled(world, KEY_COUNT)
   await world.run(3000)
@@ -21,60 +21,100 @@ async function withTwoAway (seed: string): Promise<World> {
   return world
 }
 
-async function joins (world: World, name: string): Promise<void> {
-  world.add(name, { kind: 'joiner' }, [...'abc'].map((other) => world.node(other).address))
+async function joins(world: World, name: string): Promise<void> {
+  world.add(
+    name,
+    { kind: 'joiner' },
+    [...'abc'].map((other) => world.node(other).address)
+  )
   world.start(name)
   await isReady(world, name)
 }
 
 suite('two members that return together with the same old map', ({ test }) => {
-  test('accept the map of the present members, although all other members on their own map were replaced', async () => {
-    const world = await withTwoAway('all replaced')
-    world.onDeparted = ({ name }) => { world.events.after(0, () => { world.crash(name) }) }
-    for (const name of 'fgh') await joins(world, name)
-    for (const name of 'abc') {
-      expect.is(await leave(world, 'f', name), undefined)
-      expect.ok(await world.until(() => !world.node(name).isUp, 60_000), `${name} leaves`)
-    }
-    for (const name of 'de') world.start(name)
-    await world.run(OUTDATED_MS)
-    for (const name of 'de') await isReady(world, name)
-    await complete(world, 'd', KEY_COUNT)
-  }, { limitMs: 60_000 })
+  test(
+    'accept the map of the present members, although all other members on their own map were replaced',
+    async () => {
+      const world = await withTwoAway('all replaced')
+      world.onDeparted = ({ name }) => {
+        world.events.after(0, () => {
+          world.crash(name)
+        })
+      }
+      for (const name of 'fgh') await joins(world, name)
+      for (const name of 'abc') {
+        expect.is(await leave(world, 'f', name), undefined)
+        expect.ok(await world.until(() => !world.node(name).isUp, 60_000), `${name} leaves`)
+      }
+      for (const name of 'de') world.start(name)
+      await world.run(OUTDATED_MS)
+      for (const name of 'de') await isReady(world, name)
+      await complete(world, 'd', KEY_COUNT)
+    },
+    { limitMs: 60_000 }
+  )
 
-  test('do not prevent a recovery in which a member that joined during their absence takes part', async () => {
-    const world = await withTwoAway('recovered together')
-    await joins(world, 'f')
-    for (const name of 'abc') world.lose(name)
-    for (const name of 'de') world.start(name)
-    await world.run(10_000)
-    expect.match(JSON.stringify(await recover(world, 'd', [...'abc'])), /which this node accepts after a minute: try again then/)
-    await world.run(OUTDATED_MS)
-    expect.is(await recover(world, 'd', [...'abc']), undefined)
-    expect.ok(await world.until(() => [...'def'].every((name) => world.node(name).driver?.status().failureTolerance === 1), 60_000), 'the three are as safe as three can be')
-    await takesWrites(world, [...'def'])
-  }, { limitMs: 60_000 })
+  test(
+    'do not prevent a recovery in which a member that joined during their absence takes part',
+    async () => {
+      const world = await withTwoAway('recovered together')
+      await joins(world, 'f')
+      for (const name of 'abc') world.lose(name)
+      for (const name of 'de') world.start(name)
+      await world.run(10_000)
+      expect.match(
+        JSON.stringify(await recover(world, 'd', [...'abc'])),
+        /which this node accepts after a minute: try again then/
+      )
+      await world.run(OUTDATED_MS)
+      expect.is(await recover(world, 'd', [...'abc']), undefined)
+      expect.ok(
+        await world.until(
+          () => [...'def'].every((name) => world.node(name).driver?.status().failureTolerance === 1),
+          60_000
+        ),
+        'the three are as safe as three can be'
+      )
+      await takesWrites(world, [...'def'])
+    },
+    { limitMs: 60_000 }
+  )
 })
 
-suite('a member that had the only vote, was declared lost, and returns after all other members were replaced', ({ test }) => {
-  test('logs that its data may be outdated', async () => {
-    const warnings: string[] = []
-    const world = await grown('the only vote', 'ab', 1, {
-      replicas: 2, tuning: { replaceAfterMs: 5000 }, log: (name) => ({ ...silentLogger, warn: (message) => { if (name === 'a') warnings.push(message) } })
-    })
-    await filled(world, KEY_COUNT)
-    await world.run(3000)
-    world.crash('a', 'nothing')
-    await world.run(10_000)
-    expect.is(await recover(world, 'b', ['a']), undefined)
-    world.add('c', { kind: 'joiner' }, [world.node('b').address])
-    world.start('c')
-    await isReady(world, 'c')
-    world.lose('b')
-    await world.run(10_000)
-    expect.is(await recover(world, 'c', ['b']), undefined)
-    world.start('a')
-    const isWarned = (): boolean => warnings.some((message) => /If this node was declared lost, its own data is outdated/.test(message))
-    expect.ok(await world.until(isWarned, 30_000), warnings.join('\n'))
-  }, { limitMs: 60_000 })
-})
+suite(
+  'a member that had the only vote, was declared lost, and returns after all other members were replaced',
+  ({ test }) => {
+    test(
+      'logs that its data may be outdated',
+      async () => {
+        const warnings: string[] = []
+        const world = await grown('the only vote', 'ab', 1, {
+          replicas: 2,
+          tuning: { replaceAfterMs: 5000 },
+          log: (name) => ({
+            ...silentLogger,
+            warn: (message) => {
+              if (name === 'a') warnings.push(message)
+            }
+          })
+        })
+        await filled(world, KEY_COUNT)
+        await world.run(3000)
+        world.crash('a', 'nothing')
+        await world.run(10_000)
+        expect.is(await recover(world, 'b', ['a']), undefined)
+        world.add('c', { kind: 'joiner' }, [world.node('b').address])
+        world.start('c')
+        await isReady(world, 'c')
+        world.lose('b')
+        await world.run(10_000)
+        expect.is(await recover(world, 'c', ['b']), undefined)
+        world.start('a')
+        const isWarned = (): boolean =>
+          warnings.some((message) => /If this node was declared lost, its own data is outdated/.test(message))
+        expect.ok(await world.until(isWarned, 30_000), warnings.join('\n'))
+      },
+      { limitMs: 60_000 }
+    )
+  }
+)

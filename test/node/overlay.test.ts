@@ -15,7 +15,8 @@ const COUNT = 60
 /** The members that a node watches, the 2 other replicas, and up to 6 recently contacted to compare membership records or to send requests. */
 const CONNECTIONS_MAX = NEIGHBOURS_MAX + 2 + 6
 
-const originOf = (names: readonly string[]): NodeOrigin => namedOrigin(names, { partitions: 2, groups: [NAMED], replicas: 3 })
+const originOf = (names: readonly string[]): NodeOrigin =>
+  namedOrigin(names, { partitions: 2, groups: [NAMED], replicas: 3 })
 
 const connectionsOf = (world: World, node: VirtualNode): VirtualNode[] =>
   world.running().filter((other) => other !== node && node.transport?.isConnected(other.peer) === true)
@@ -24,13 +25,17 @@ suite('nodes in the overlay', ({ before, test }) => {
   const told: string[] = []
   const log = (node: string): Logger => ({
     ...silentLogger,
-    info: (message, fields) => { if (/^a member (?!joined)/.test(message)) told.push(`${node}: ${message} ${String(fields?.['name'])}`) }
+    info: (message, fields) => {
+      if (/^a member (?!joined)/.test(message)) told.push(`${node}: ${message} ${String(fields?.['name'])}`)
+    }
   })
   const world = new World({ seed: 'nodes in the overlay', tuning: { meshMembersMax: 40 }, log })
   let dialCount = 0
   /** Nodes with no connection to a, b or c, which hold all replicas and vote on the cluster map. */
   const strangers = (): VirtualNode[] =>
-    world.running().filter((node) => NAMED.every((name) => node.transport?.isConnected(world.node(name).peer) === false))
+    world
+      .running()
+      .filter((node) => NAMED.every((name) => node.transport?.isConnected(world.node(name).peer) === false))
 
   before(async () => {
     const { network } = world
@@ -54,9 +59,15 @@ suite('nodes in the overlay', ({ before, test }) => {
     for (const node of world.running()) {
       const members = node.driver?.members() ?? []
       expect.is(members.filter(({ health }) => health === 'alive').length, COUNT, node.name)
-      expect.ok(members.every(({ memberId }) => memberId !== undefined), `${node.name} knows members without a number`)
+      expect.ok(
+        members.every(({ memberId }) => memberId !== undefined),
+        `${node.name} knows members without a number`
+      )
     }
-    expect.ok(told.every((line) => / (suspected|recovered) /.test(line)), told.join('\n'))
+    expect.ok(
+      told.every((line) => / (suspected|recovered) /.test(line)),
+      told.join('\n')
+    )
     told.length = 0
   })
 
@@ -64,8 +75,16 @@ suite('nodes in the overlay', ({ before, test }) => {
     await world.run(150_000)
     const counts = world.running().map((node) => connectionsOf(world, node).length)
     expect.ok(Math.max(...counts) <= CONNECTIONS_MAX, `connections: ${counts.join(' ')}`)
-    expect.ok(counts.reduce((sum, count) => sum + count) / COUNT > NEIGHBOURS_MAX / 2, `connections: ${counts.join(' ')}`)
-    for (const name of NAMED) for (const other of NAMED) expect.ok(name === other || world.node(name).transport?.isConnected(world.node(other).peer), `${name} and ${other} hold the same partitions`)
+    expect.ok(
+      counts.reduce((sum, count) => sum + count) / COUNT > NEIGHBOURS_MAX / 2,
+      `connections: ${counts.join(' ')}`
+    )
+    for (const name of NAMED)
+      for (const other of NAMED)
+        expect.ok(
+          name === other || world.node(name).transport?.isConnected(world.node(other).peer),
+          `${name} and ${other} hold the same partitions`
+        )
     dialCount = 0
     await world.run(60_000)
     // Once per sync interval (60 s for 60 nodes), each node may dial another one to compare membership records. Nothing else needs new connections.
@@ -90,24 +109,37 @@ suite('nodes in the overlay', ({ before, test }) => {
     expect.ok(used, `${node.name} asked no member`)
     for (let i = 1; i <= 6; i++) {
       await world.run(20_000)
-      expect.ok(node.transport?.isConnected(world.node(used).peer), `${node.name} and ${used} are no longer connected after ${i * 20} s`)
+      expect.ok(
+        node.transport?.isConnected(world.node(used).peer),
+        `${node.name} and ${used} are no longer connected after ${i * 20} s`
+      )
       expect.is((await world.set(node.name, 'again and again', `${i}`)).kind, 'set')
     }
   })
 
   test('a crashed node is dead for all others within seconds, and alive again for all once it is restarted', async () => {
     world.crash('j7')
-    const stateAt = (node: VirtualNode): string | undefined => node.driver?.members().find(({ name }) => name === 'j7')?.health
+    const stateAt = (node: VirtualNode): string | undefined =>
+      node.driver?.members().find(({ name }) => name === 'j7')?.health
     const isDead = await world.until(() => world.running().every((node) => stateAt(node) === 'dead'), 20_000)
     expect.ok(isDead, 'some nodes do not know that j7 is dead')
     told.length = 0
     world.start('j7')
     await world.run(1500)
     const count = connectionsOf(world, world.node('j7')).length
-    expect.ok(count > 0 && count <= 2 * NEIGHBOURS_MAX, `${count} connections at once, of ${COUNT - 1} remembered addresses`)
-    expect.ok(await world.until(() => world.running().every((node) => stateAt(node) === 'alive'), 20_000), 'some nodes do not know that j7 is alive again')
+    expect.ok(
+      count > 0 && count <= 2 * NEIGHBOURS_MAX,
+      `${count} connections at once, of ${COUNT - 1} remembered addresses`
+    )
+    expect.ok(
+      await world.until(() => world.running().every((node) => stateAt(node) === 'alive'), 20_000),
+      'some nodes do not know that j7 is alive again'
+    )
     await world.run(10_000)
-    expect.equal(told.filter((line) => !line.endsWith(' j7')), [])
+    expect.equal(
+      told.filter((line) => !line.endsWith(' j7')),
+      []
+    )
     expect.ok((world.node('j7').driver?.members() ?? []).every(({ health }) => health === 'alive'))
   })
 
@@ -134,7 +166,12 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
   test('connects all of these nodes for the founding, and closes most connections later', async () => {
     for (const name of names) world.add(name, originOf(names))
     for (const name of names) world.start(name)
-    const isFounded = await world.until(() => world.running().length === names.length && world.running().every(({ driver }) => driver?.status().admitted === true), 20_000)
+    const isFounded = await world.until(
+      () =>
+        world.running().length === names.length &&
+        world.running().every(({ driver }) => driver?.status().admitted === true),
+      20_000
+    )
     expect.ok(isFounded, 'the cluster is not founded')
     await world.run(120_000)
     const counts = world.running().map((node) => connectionsOf(world, node).length)
@@ -145,7 +182,14 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
   test('lets all nodes start again at once without every node dialling every other', async () => {
     for (const name of names) world.crash(name, 'nothing')
     for (const name of names) world.start(name)
-    const isWhole = await world.until(() => world.running().length === names.length && world.running().every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === names.length), 20_000)
+    const isWhole = await world.until(
+      () =>
+        world.running().length === names.length &&
+        world
+          .running()
+          .every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === names.length),
+      20_000
+    )
     expect.ok(isWhole, 'some nodes do not know all others')
     expect.is((await world.set('n17', 'k', 'v')).kind, 'set')
     await world.run(10_000)
@@ -178,7 +222,10 @@ suite('idle connections', ({ test }) => {
     const first = idle.check((peer) => peer === one)
     expect.equal(first, peers.slice(1, 9))
     for (const peer of first) idle.disconnected(peer)
-    expect.equal(idle.check((peer) => peer === one), peers.slice(9, 17))
+    expect.equal(
+      idle.check((peer) => peer === one),
+      peers.slice(9, 17)
+    )
   })
 
   test('start a new idle time when the peer reconnects, but not when a dial finds the peer already connected', () => {

@@ -10,26 +10,47 @@ import type { FoundKey, KeySpan } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
-const has = ({ from, to }: KeySpan, key: Uint8Array): boolean => Buffer.compare(key, from) >= 0 && (to === undefined || Buffer.compare(key, to) < 0)
+const has = ({ from, to }: KeySpan, key: Uint8Array): boolean =>
+  Buffer.compare(key, from) >= 0 && (to === undefined || Buffer.compare(key, to) < 0)
 const startsWith = (key: Uint8Array, prefix: Uint8Array): boolean => hex(key).startsWith(hex(prefix))
 
 /** All 156 keys of up to three bytes out of five, sorted. */
-const KEYS = [0, 1, 2].reduce((keys: Buffer[]) => [Buffer.alloc(0), ...[0, 1, 2, 0xfe, 0xff].flatMap((byte) => keys.map((key) => Buffer.of(byte, ...key)))], [Buffer.alloc(0)])
+const KEYS = [0, 1, 2].reduce(
+  (keys: Buffer[]) => [
+    Buffer.alloc(0),
+    ...[0, 1, 2, 0xfe, 0xff].flatMap((byte) => keys.map((key) => Buffer.of(byte, ...key)))
+  ],
+  [Buffer.alloc(0)]
+)
 const anyKey = (random: Prng): Buffer => KEYS[random.below(KEYS.length)] as Buffer
-const sometimes = <Value>(random: Prng, value: Value): Value | undefined => random.below(3) === 0 ? value : undefined
+const sometimes = <Value>(random: Prng, value: Value): Value | undefined => (random.below(3) === 0 ? value : undefined)
 
 suite('spans of keys', ({ test }) => {
   test('hold exactly the keys that have the prefix and lie between the bounds, and these share its prefix', () => {
     const random = new Prng('spans')
     for (let round = 0; round < 800; round++) {
       const prefix = anyKey(random).subarray(0, random.below(4))
-      const [lower, upper] = [0, 1].map(() => sometimes(random, { key: anyKey(random), isIncluded: random.below(2) === 0 }))
+      const [lower, upper] = [0, 1].map(() =>
+        sometimes(random, { key: anyKey(random), isIncluded: random.below(2) === 0 })
+      )
       const span = spanOf({ prefix, lower, upper })
-      const expected = KEYS.filter((key) => startsWith(key, prefix) &&
-        (lower === undefined || Buffer.compare(key, lower.key) + Number(lower.isIncluded) > 0) && (upper === undefined || Buffer.compare(upper.key, key) + Number(upper.isIncluded) > 0))
-      expect.is(KEYS.filter((key) => has(span, key)).map(hex).join(), expected.map(hex).join())
+      const expected = KEYS.filter(
+        (key) =>
+          startsWith(key, prefix) &&
+          (lower === undefined || Buffer.compare(key, lower.key) + Number(lower.isIncluded) > 0) &&
+          (upper === undefined || Buffer.compare(upper.key, key) + Number(upper.isIncluded) > 0)
+      )
+      expect.is(
+        KEYS.filter((key) => has(span, key))
+          .map(hex)
+          .join(),
+        expected.map(hex).join()
+      )
       if (isEmptySpan(span)) expect.is(expected.length, 0)
-      else expect.ok(startsWith(sharedPrefixOf(span), prefix) && expected.every((key) => startsWith(key, sharedPrefixOf(span))))
+      else
+        expect.ok(
+          startsWith(sharedPrefixOf(span), prefix) && expected.every((key) => startsWith(key, sharedPrefixOf(span)))
+        )
     }
   })
 })
@@ -38,19 +59,30 @@ suite('spans of keys', ({ test }) => {
 type Source = readonly FoundKey[]
 
 /** Reads a run as a replica does, but stops early now and then. */
-function read (source: Source, limits: PageLimits, stopAfter: number): PagePart {
+function read(source: Source, limits: PageLimits, stopAfter: number): PagePart {
   const span = spanAfter(limits.span, limits.after, limits.reverse)
   const within = source.filter(({ key }) => has(span, key))
   if (limits.reverse) within.reverse()
   const seen = within.slice(0, Math.min(stopAfter, countOfFullPage(within, limits) ?? Infinity))
-  return { keys: seen.filter(({ value }) => value !== undefined), after: seen.length < within.length ? seen.at(-1)?.key : undefined }
+  return {
+    keys: seen.filter(({ value }) => value !== undefined),
+    after: seen.length < within.length ? seen.at(-1)?.key : undefined
+  }
 }
 
 /** Merges a page of 1,000 out of 20,000 keys in 200 runs. @returns the number of rounds, and how many keys were read */
-function costOf (runOf: (index: number) => number): { rounds: number, readCount: number } {
+function costOf(runOf: (index: number) => number): { rounds: number; readCount: number } {
   const sources = Array.from({ length: 200 }, (): FoundKey[] => [])
-  for (let index = 0; index < 20_000; index++) sources[runOf(index)]?.push({ key: Buffer.of(index >> 8, index & 0xff), revision: toRevision(1), value: Buffer.alloc(0) })
-  const merge = new PageMerge({ span: spanOf({}), after: undefined, reverse: false, countMax: 1000, bytesMax: 1e9 }, sources)
+  for (let index = 0; index < 20_000; index++)
+    sources[runOf(index)]?.push({
+      key: Buffer.of(index >> 8, index & 0xff),
+      revision: toRevision(1),
+      value: Buffer.alloc(0)
+    })
+  const merge = new PageMerge(
+    { span: spanOf({}), after: undefined, reverse: false, countMax: 1000, bytesMax: 1e9 },
+    sources
+  )
   const cost = { rounds: 0, readCount: 0 }
   for (let reads = merge.nextReads(); reads.length > 0; reads = merge.nextReads(), cost.rounds++) {
     for (const each of reads) {
@@ -67,13 +99,25 @@ suite('PageMerge', ({ test }) => {
   test('yields the pages of a plain sorted list, and a beginning of each page after every round', () => {
     const random = new Prng('merge')
     for (let round = 0; round < 250; round++) {
-      const all = KEYS.slice(1).filter(() => random.below(3) > 0).map((key): FoundKey => ({ key, revision: toRevision(1), ...random.below(4) > 0 ? { value: Buffer.alloc(random.below(20)) } : {} }))
+      const all = KEYS.slice(1)
+        .filter(() => random.below(3) > 0)
+        .map((key): FoundKey => ({
+          key,
+          revision: toRevision(1),
+          ...(random.below(4) > 0 ? { value: Buffer.alloc(random.below(20)) } : {})
+        }))
       const sources = Array.from({ length: 1 + random.below(12) }, (): FoundKey[] => [])
       let at = 0
-      for (const found of all) sources[at = random.below(1 + round % 9) === 0 ? random.below(sources.length) : at]?.push(found)
-      const span = spanOf({ lower: sometimes(random, { key: anyKey(random), isIncluded: true }), upper: sometimes(random, { key: anyKey(random), isIncluded: true }) })
+      for (const found of all)
+        sources[(at = random.below(1 + (round % 9)) === 0 ? random.below(sources.length) : at)]?.push(found)
+      const span = spanOf({
+        lower: sometimes(random, { key: anyKey(random), isIncluded: true }),
+        upper: sometimes(random, { key: anyKey(random), isIncluded: true })
+      })
       const reverse = random.below(2) === 0
-      const expected = all.filter(({ key, value }) => value !== undefined && has(span, key)).sort((one, other) => (reverse ? -1 : 1) * compareKeys(one.key, other.key))
+      const expected = all
+        .filter(({ key, value }) => value !== undefined && has(span, key))
+        .sort((one, other) => (reverse ? -1 : 1) * compareKeys(one.key, other.key))
       let after: Uint8Array | undefined
       do {
         const limits = { span, after, reverse, countMax: 1 + random.below(40), bytesMax: random.below(400) }
@@ -86,9 +130,18 @@ suite('PageMerge', ({ test }) => {
           }
           const part = merge.page()
           const certain = page.filter(({ key }) => !has(spanAfter(span, part?.after, reverse), key))
-          if (part?.after !== undefined) expect.ok(part.keys.length === certain.length && part.keys.every((found, index) => found === certain[index]))
+          if (part?.after !== undefined)
+            expect.ok(
+              part.keys.length === certain.length && part.keys.every((found, index) => found === certain[index])
+            )
         }
-        expect.is(merge.page()?.keys.map(({ key }) => hex(key)).join(), page.map(({ key }) => hex(key)).join())
+        expect.is(
+          merge
+            .page()
+            ?.keys.map(({ key }) => hex(key))
+            .join(),
+          page.map(({ key }) => hex(key)).join()
+        )
         after = merge.page()?.after
       } while (after !== undefined)
       expect.is(expected.length, 0)
@@ -97,7 +150,11 @@ suite('PageMerge', ({ test }) => {
 
   test('needs few rounds and reads, whether keys are spread evenly, lie in one run, or come run by run', () => {
     const random = new Prng('spread')
-    const [even, single, clumped] = [costOf(() => random.below(200)), costOf((index) => index < 5000 ? 7 : random.below(200)), costOf((index) => Math.floor(index / 100))]
+    const [even, single, clumped] = [
+      costOf(() => random.below(200)),
+      costOf((index) => (index < 5000 ? 7 : random.below(200))),
+      costOf((index) => Math.floor(index / 100))
+    ]
     expect.ok(even.rounds <= 2 && even.readCount <= 2100, JSON.stringify(even))
     expect.ok(single.rounds <= 2 && single.readCount <= 3100, JSON.stringify(single))
     expect.ok(clumped.rounds <= 7 && clumped.readCount <= 9000, JSON.stringify(clumped))
@@ -105,12 +162,31 @@ suite('PageMerge', ({ test }) => {
 })
 
 suite('ListingCache', ({ test }) => {
-  const read = { bucket: toBucket(1), from: Buffer.from('a'), to: Buffer.from('x'), reverse: false, countMax: 2, bytesMax: 100 }
-  const part = { keys: ['b', 'd'].map((key) => ({ key: Buffer.from(key), revision: toRevision(1) })), after: Buffer.from('d') }
-  const write = (overlay: ValueOverlay, key: string, isSet = true, bucket = 1): void => {
-    overlay.put({ bucket: toBucket(bucket), key: Buffer.from(key), text: key, value: isSet ? { revision: toRevision(2), value: Buffer.alloc(0) } : undefined })
+  const read = {
+    bucket: toBucket(1),
+    from: Buffer.from('a'),
+    to: Buffer.from('x'),
+    reverse: false,
+    countMax: 2,
+    bytesMax: 100
   }
-  const kept = (cache: ListingCache, of = read): string | undefined => cache.get(of, false)?.keys.map(({ key }) => Buffer.from(key).toString()).join('')
+  const part = {
+    keys: ['b', 'd'].map((key) => ({ key: Buffer.from(key), revision: toRevision(1) })),
+    after: Buffer.from('d')
+  }
+  const write = (overlay: ValueOverlay, key: string, isSet = true, bucket = 1): void => {
+    overlay.put({
+      bucket: toBucket(bucket),
+      key: Buffer.from(key),
+      text: key,
+      value: isSet ? { revision: toRevision(2), value: Buffer.alloc(0) } : undefined
+    })
+  }
+  const kept = (cache: ListingCache, of = read): string | undefined =>
+    cache
+      .get(of, false)
+      ?.keys.map(({ key }) => Buffer.from(key).toString())
+      .join('')
   const keep = (cache: ListingCache, of = read, meanwhile = (): void => {}): void => {
     expect.is(cache.begin(of, false), undefined)
     const listing = cache.begin(of, false)
@@ -131,15 +207,23 @@ suite('ListingCache', ({ test }) => {
     expect.is(kept(cache), 'cd')
     overlay.forget()
     expect.is(kept(cache), undefined)
-    keep(cache, read, () => { overlay.forget() })
+    keep(cache, read, () => {
+      overlay.forget()
+    })
     expect.is(kept(cache), undefined)
   })
 
   test('drops the listing that was used longest ago if its memory is full, and one that has taken too many writes', () => {
     const cache = new ListingCache(1500)
     const reads = [2, 3, 4].map((countMax) => ({ ...read, countMax }))
-    for (const each of reads) keep(cache, each, () => { kept(cache) })
-    expect.equal(reads.map((each) => kept(cache, each)), ['bd', undefined, 'bd'])
+    for (const each of reads)
+      keep(cache, each, () => {
+        kept(cache)
+      })
+    expect.equal(
+      reads.map((each) => kept(cache, each)),
+      ['bd', undefined, 'bd']
+    )
     const large = new ListingCache(1e9)
     const overlay = new ValueOverlay(0, large)
     keep(large)
@@ -150,7 +234,12 @@ suite('ListingCache', ({ test }) => {
 
 suite('the cursor of a scan', ({ test }) => {
   const cluster = toClusterId('a'.repeat(32))
-  const subject: ScanSubject = { database: 3, span: spanOf({ prefix: Buffer.from('user') }), reverse: false, order: 'bytes' }
+  const subject: ScanSubject = {
+    database: 3,
+    span: spanOf({ prefix: Buffer.from('user') }),
+    reverse: false,
+    order: 'bytes'
+  }
   const cursor = encodeCursor(cluster, subject, { bucket: toBucket(5), after: Buffer.from('user7') })
 
   test('is safe in a URL, and gives back its place', () => {
@@ -163,7 +252,11 @@ suite('the cursor of a scan', ({ test }) => {
 
   test('is refused if it is changed or cut anywhere', () => {
     for (let at = 0; at < cursor.length; at++) {
-      for (const changed of [cursor.slice(0, at), `${cursor.slice(0, at)}${cursor[at] === 'A' ? 'B' : 'A'}${cursor.slice(at + 1)}`, `${cursor.slice(0, at)} ${cursor.slice(at)}`]) {
+      for (const changed of [
+        cursor.slice(0, at),
+        `${cursor.slice(0, at)}${cursor[at] === 'A' ? 'B' : 'A'}${cursor.slice(at + 1)}`,
+        `${cursor.slice(0, at)} ${cursor.slice(at)}`
+      ]) {
         expect.is(decodeCursor(cluster, subject, changed), NO_CURSOR)
       }
     }
@@ -171,7 +264,13 @@ suite('the cursor of a scan', ({ test }) => {
 
   test('is refused in another cluster, and for another scan', () => {
     expect.is(decodeCursor(toClusterId('b'.repeat(32)), subject, cursor), 'belongs to another cluster')
-    const changes: Array<Partial<ScanSubject>> = [{ database: 4 }, { reverse: true }, { order: 'any' }, { span: spanOf({ prefix: Buffer.from('usex') }) }, { span: { from: subject.span.from, to: undefined } }]
+    const changes: Array<Partial<ScanSubject>> = [
+      { database: 4 },
+      { reverse: true },
+      { order: 'any' },
+      { span: spanOf({ prefix: Buffer.from('usex') }) },
+      { span: { from: subject.span.from, to: undefined } }
+    ]
     for (const change of changes) expect.is(decodeCursor(cluster, { ...subject, ...change }, cursor), OTHER_SCAN)
   })
 })

@@ -3,7 +3,9 @@ import { expect, suite } from '../harness.js'
 
 suite('the time that a master logs', ({ test }) => {
   test('is its estimate, and none while it has none', () => {
-    expect.equal(new PartitionClock({ isKnown: true, timeMs: (nowMs) => 5000 + nowMs }).stamp(4000, 10), { timeMs: 5010 })
+    expect.equal(new PartitionClock({ isKnown: true, timeMs: (nowMs) => 5000 + nowMs }).stamp(4000, 10), {
+      timeMs: 5010
+    })
     expect.is(new PartitionClock({ isKnown: false, timeMs: () => 5000 }).stamp(4000, 10), undefined)
   })
 
@@ -16,6 +18,9 @@ suite('the time that a master logs', ({ test }) => {
       seen.set(nowMs, stamp)
       loggedMs = stamp?.timeMs ?? 0
     }
-    expect.equal([0, 1000, 2000, 3000].map((nowMs) => seen.get(nowMs)), [{ timeMs: 6000, aheadMs: 1000 }, { timeMs: 6500, aheadMs: 500 }, { timeMs: 7000 }, { timeMs: 8000 }])
+    expect.equal(
+      [0, 1000, 2000, 3000].map((nowMs) => seen.get(nowMs)),
+      [{ timeMs: 6000, aheadMs: 1000 }, { timeMs: 6500, aheadMs: 500 }, { timeMs: 7000 }, { timeMs: 8000 }]
+    )
   })
 })

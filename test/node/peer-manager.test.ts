@@ -7,26 +7,34 @@ import { grown } from './scaling-world.js'
 suite('the search for other nodes in the DHT', ({ test, after }) => {
   const { discover } = VirtualTransport.prototype
   let searches = 0
-  VirtualTransport.prototype.discover = () => { searches++ }
-  after(() => { VirtualTransport.prototype.discover = discover })
+  VirtualTransport.prototype.discover = () => {
+    searches++
+  }
+  after(() => {
+    VirtualTransport.prototype.discover = discover
+  })
 
-  test('is not used while all members are reachable, except for one record per node', async () => {
-    const world = new World({ seed: 'peerManager' })
-    for (const name of ['a', 'b', 'c']) {
-      if (name === 'a') world.add(name, { kind: 'lone', partitions: 1, replicas: 3 })
-      else world.add(name, { kind: 'joiner' }, [world.node('a').address])
-      world.start(name)
-      expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000))
-    }
-    searches = 0
-    await world.run(4 * 60_000)
-    expect.is(searches, 0)
-    await world.run(8 * 60_000)
-    expect.is(searches, 3)
-    world.crash('c')
-    await world.run(60_000)
-    expect.ok(searches > 3, 'a node that cannot be reached may be found there')
-  }, { limitMs: 60_000 })
+  test(
+    'is not used while all members are reachable, except for one record per node',
+    async () => {
+      const world = new World({ seed: 'peerManager' })
+      for (const name of ['a', 'b', 'c']) {
+        if (name === 'a') world.add(name, { kind: 'lone', partitions: 1, replicas: 3 })
+        else world.add(name, { kind: 'joiner' }, [world.node('a').address])
+        world.start(name)
+        expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000))
+      }
+      searches = 0
+      await world.run(4 * 60_000)
+      expect.is(searches, 0)
+      await world.run(8 * 60_000)
+      expect.is(searches, 3)
+      world.crash('c')
+      await world.run(60_000)
+      expect.ok(searches > 3, 'a node that cannot be reached may be found there')
+    },
+    { limitMs: 60_000 }
+  )
 })
 
 suite('nodes that have swapped addresses while all were stopped', ({ test }) => {
@@ -46,18 +54,35 @@ suite('nodes that have swapped addresses while all were stopped', ({ test }) => 
       Object.assign(world.node(name), { address: addresses[(i + 1) % names.length], join: [] })
       world.start(name)
     })
-    expect.ok(await world.until(() => names.every((name) => world.node(name).driver?.members().filter(({ health }) => health === 'alive').length === names.length), 30_000))
+    expect.ok(
+      await world.until(
+        () =>
+          names.every(
+            (name) =>
+              world
+                .node(name)
+                .driver?.members()
+                .filter(({ health }) => health === 'alive').length === names.length
+          ),
+        30_000
+      )
+    )
   })
 
   /** Restarts all nodes. The i-th node gets the old address of the node named `formerOwners[i]`. */
-  function restartAt (world: World, formerOwners: string): void {
+  function restartAt(world: World, formerOwners: string): void {
     const addresses = [...formerOwners].map((name) => world.node(name).address)
     const nodes = world.running()
     for (const { name } of nodes) world.crash(name)
-    nodes.forEach((node, i) => { Object.assign(node, { address: addresses[i], join: [] }).start() })
+    nodes.forEach((node, i) => {
+      Object.assign(node, { address: addresses[i], join: [] }).start()
+    })
   }
 
-  const areTogether = (world: World) => (): boolean => world.running().every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === world.nodes.size)
+  const areTogether = (world: World) => (): boolean =>
+    world
+      .running()
+      .every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === world.nodes.size)
 
   test('find each other if they are only two, so that each knows no address but its own', async () => {
     const world = await grown('two swapped', 'ab', 1)
@@ -82,16 +107,27 @@ suite('a running node that gets another address', ({ test }) => {
   test('announces the new address to the others within seconds, so that they can dial it', async () => {
     const world = await grown('readdressed', 'abc', 1)
     world.readdress('c')
-    const known = (): unknown[] => ['a', 'b'].map((name) => world.node(name).driver?.members().find((member) => member.name === 'c')?.multiaddrs)
-    expect.ok(await world.until(() => known().every((addresses) => String(addresses) === world.node('c').address), 10_000), known().join())
+    const known = (): unknown[] =>
+      ['a', 'b'].map(
+        (name) =>
+          world
+            .node(name)
+            .driver?.members()
+            .find((member) => member.name === 'c')?.multiaddrs
+      )
+    expect.ok(
+      await world.until(() => known().every((addresses) => String(addresses) === world.node('c').address), 10_000),
+      known().join()
+    )
   })
 })
 
 suite('nodes that all get new addresses at once', ({ test }) => {
-  const areTogether = (world: World): boolean => world.running().every(({ driver }) => driver?.members().every(({ health }) => health === 'alive'))
+  const areTogether = (world: World): boolean =>
+    world.running().every(({ driver }) => driver?.members().every(({ health }) => health === 'alive'))
 
   /** Each node announces five addresses, and only the last one can be reached. */
-  async function scattered (seed: string): Promise<World> {
+  async function scattered(seed: string): Promise<World> {
     const world = await grown(seed, 'abc', 1, { addresses: 5 })
     for (const name of 'abc') world.readdress(name)
     await world.run(5000)

@@ -1,7 +1,28 @@
-import { SYSTEM_PARTITION, toBatchNumber, toClusterId, toLogIndex, toNodeName, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
+import {
+  SYSTEM_PARTITION,
+  toBatchNumber,
+  toClusterId,
+  toLogIndex,
+  toNodeName,
+  toPartitionId,
+  toRevision,
+  toTerm
+} from '../../src/base/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import {
-  batchKey, encodeBatchNumber, encodeLogStart, encodeReplicaState, encodeRetired, logRange, logStartKey, mapKey, replicaStateKey, retiredKey, systemMapKey, verifiedPayload, withChecksum
+  batchKey,
+  encodeBatchNumber,
+  encodeLogStart,
+  encodeReplicaState,
+  encodeRetired,
+  logRange,
+  logStartKey,
+  mapKey,
+  replicaStateKey,
+  retiredKey,
+  systemMapKey,
+  verifiedPayload,
+  withChecksum
 } from '../../src/disk-format/index.js'
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/persistence/boot.js'
@@ -20,17 +41,39 @@ const partition = toPartitionId(0)
 /** Stores a log as a replica does, each change in a batch of its own. */
 class StoredLog {
   readonly #disk = new NoteDisk()
-  readonly #commit: GroupCommit = new GroupCommit(this.#disk, diskEffects(this.#disk, { flushed: (error) => { this.#commit.complete(error) } }), toBatchNumber(0), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), 0)
+  readonly #commit: GroupCommit = new GroupCommit(
+    this.#disk,
+    diskEffects(this.#disk, {
+      flushed: (error) => {
+        this.#commit.complete(error)
+      }
+    }),
+    toBatchNumber(0),
+    (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }),
+    0
+  )
   readonly #records = new LogRecords(partition, this.#commit, [])
   readonly #content = new ByteMap()
 
-  store ({ from, entries = [], start }: { from?: number, entries?: readonly number[], start?: number }): void {
+  store({ from, entries = [], start }: { from?: number; entries?: readonly number[]; start?: number }): void {
     this.#records.store({
       token: 1,
       hardState: undefined,
       truncateFrom: from === undefined ? undefined : toLogIndex(from),
-      entries: entries.map((index): LogEntry => ({ index: toLogIndex(index), term: toTerm(1), kind: 'noop', payload: Buffer.alloc(0) })),
-      logStart: start === undefined ? undefined : { index: toLogIndex(start), term: toTerm(1), configuration: { index: toLogIndex(0), voters: [], learners: [] } }
+      entries: entries.map((index): LogEntry => ({
+        index: toLogIndex(index),
+        term: toTerm(1),
+        kind: 'noop',
+        payload: Buffer.alloc(0)
+      })),
+      logStart:
+        start === undefined
+          ? undefined
+          : {
+              index: toLogIndex(start),
+              term: toTerm(1),
+              configuration: { index: toLogIndex(0), voters: [], learners: [] }
+            }
     })
     this.#commit.afterUrgentFlush(() => {})
     this.#commit.flush(1000)
@@ -39,14 +82,14 @@ class StoredLog {
   }
 
   /** The indices of the entries in each record on the disk. */
-  get records (): number[][] {
+  get records(): number[][] {
     return this.#content.entries(logRange(partition)).map(({ key, value }) => {
       const payload = verifiedPayload(key, value)
       return payload.length === 0 ? [] : decodeLogEntries(payload).map(({ index }) => index)
     })
   }
 
-  get bytes (): number {
+  get bytes(): number {
     return this.#records.bytes
   }
 }
@@ -76,7 +119,10 @@ suite('a record that cannot be read', ({ test }) => {
     return 'none'
   }
 
-  for (const [name, key] of [['of an unknown kind', Buffer.of(0x40, 0, 0, 0x31)], ['of the cluster map', mapKey()]] as const) {
+  for (const [name, key] of [
+    ['of an unknown kind', Buffer.of(0x40, 0, 0, 0x31)],
+    ['of the cluster map', mapKey()]
+  ] as const) {
     test(`${name} is reported as written by another version if its checksum is right, and as damaged otherwise`, () => {
       const value = withChecksum(key, Buffer.of(0xff))
       expect.match(failureOf(key, value), /^another version .* Start the version that ran here last/)
@@ -85,23 +131,41 @@ suite('a record that cannot be read', ({ test }) => {
     })
   }
 
-  test('of the system partition\'s state is replaced by the node\'s own copy of the map, if that is of the same epoch', () => {
-    const map = foundMap({ clusterId: toClusterId('ab'.repeat(16)), clusterName: '', names: [toNodeName('a')], bound: new Map(), partitionCount: 1, replicaSets: [[0]], replicaCount: 0 })
-    const state = (epoch: number): Buffer => encodeReplicaState(SYSTEM_PARTITION, { appliedIndex: toLogIndex(0), appliedTerm: toTerm(0), revision: toRevision(epoch), keyCount: 0, slice: undefined })
-    const boot = (epoch: number): BootState => loadBoot([
-      { key: mapKey(), value: withChecksum(mapKey(), encodeClusterMap(map)) },
-      { key: systemMapKey(), value: Buffer.alloc(40) },
-      { key: replicaStateKey(SYSTEM_PARTITION), value: state(epoch) }
-    ])
+  test("of the system partition's state is replaced by the node's own copy of the map, if that is of the same epoch", () => {
+    const map = foundMap({
+      clusterId: toClusterId('ab'.repeat(16)),
+      clusterName: '',
+      names: [toNodeName('a')],
+      bound: new Map(),
+      partitionCount: 1,
+      replicaSets: [[0]],
+      replicaCount: 0
+    })
+    const state = (epoch: number): Buffer =>
+      encodeReplicaState(SYSTEM_PARTITION, {
+        appliedIndex: toLogIndex(0),
+        appliedTerm: toTerm(0),
+        revision: toRevision(epoch),
+        keyCount: 0,
+        slice: undefined
+      })
+    const boot = (epoch: number): BootState =>
+      loadBoot([
+        { key: mapKey(), value: withChecksum(mapKey(), encodeClusterMap(map)) },
+        { key: systemMapKey(), value: Buffer.alloc(40) },
+        { key: replicaStateKey(SYSTEM_PARTITION), value: state(epoch) }
+      ])
     expect.is(boot(map.epoch).partitions.get(SYSTEM_PARTITION)?.map?.epoch, map.epoch)
     expect.throws(() => boot(map.epoch + 1), /a record of the node itself is damaged/)
   })
 
   test('of the start of a log does not make the replica look like an earlier replica that was removed', () => {
     const start = encodeLogStart(partition, { index: toLogIndex(90), term: toTerm(3), configuration: undefined })
-    const isRetiredWith = (record: Buffer): boolean | undefined => loadBoot([
-      { key: retiredKey(partition), value: encodeRetired(partition, { index: toLogIndex(17), range: undefined }) }, { key: logStartKey(partition), value: record }
-    ]).partitions.get(partition)?.isRetired
+    const isRetiredWith = (record: Buffer): boolean | undefined =>
+      loadBoot([
+        { key: retiredKey(partition), value: encodeRetired(partition, { index: toLogIndex(17), range: undefined }) },
+        { key: logStartKey(partition), value: record }
+      ]).partitions.get(partition)?.isRetired
     expect.is(isRetiredWith(start), false)
     start[start.length - 1]! ^= 1
     expect.is(isRetiredWith(start), false)

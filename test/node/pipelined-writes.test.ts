@@ -12,15 +12,34 @@ const WRITE_COUNT = 50
 const network = { ...calmLink, dropOneIn: 20 }
 
 /** Sets `KEY` through a node. The write is queued in `order`, just as the HTTP server queues the requests of one connection. */
-function write (world: World, through: string, order: RequestOrder, value: number, answered: (answer: KvAnswer) => void): void {
-  const request = { isSafe: false, key: KEY, waiting: undefined, blocker: undefined, isBegun: false, settled: false, run: (step: () => void) => { step() }, fail: () => {} }
+function write(
+  world: World,
+  through: string,
+  order: RequestOrder,
+  value: number,
+  answered: (answer: KvAnswer) => void
+): void {
+  const request = {
+    isSafe: false,
+    key: KEY,
+    waiting: undefined,
+    blocker: undefined,
+    isBegun: false,
+    settled: false,
+    run: (step: () => void) => {
+      step()
+    },
+    fail: () => {}
+  }
   order.enter(request)
   order.begin(request, KEY, () => {
-    world.node(through).write({ op: 'set', key: KEY, value: Buffer.from(String(value)) }, { timeoutMs: 5000 }, (answer) => {
-      answered(answer)
-      request.settled = true
-      order.leave(request)
-    })
+    world
+      .node(through)
+      .write({ op: 'set', key: KEY, value: Buffer.from(String(value)) }, { timeoutMs: 5000 }, (answer) => {
+        answered(answer)
+        request.settled = true
+        order.leave(request)
+      })
   })
 }
 
@@ -34,15 +53,26 @@ suite('pipelined writes of one key through a slave', ({ test }) => {
       const order = new RequestOrder()
       const answers = new Map<number, KvAnswer>()
       for (let value = 0; value < WRITE_COUNT; value++) {
-        write(world, 'b', order, value, (answer) => { answers.set(value, answer) })
+        write(world, 'b', order, value, (answer) => {
+          answers.set(value, answer)
+        })
         await world.run(2)
         if (value === WRITE_COUNT / 2) world.crash('a')
       }
       expect.ok(await world.until(() => answers.size === WRITE_COUNT, 300_000), 'all are answered')
-      const done = [...answers].flatMap(([value, answer]) => answer.kind === 'set' ? [{ value, revision: answer.revision }] : []).sort((one, other) => one.value - other.value)
-      expect.equal(done.filter(({ revision }, place) => revision <= (done[place - 1]?.revision ?? 0)), [], `round ${round}`)
+      const done = [...answers]
+        .flatMap(([value, answer]) => (answer.kind === 'set' ? [{ value, revision: answer.revision }] : []))
+        .sort((one, other) => one.value - other.value)
+      expect.equal(
+        done.filter(({ revision }, place) => revision <= (done[place - 1]?.revision ?? 0)),
+        [],
+        `round ${round}`
+      )
       const last = await world.get('c', 'k')
-      expect.ok(last.kind === 'value' && Number(Buffer.from(last.value)) >= (done.at(-1)?.value ?? WRITE_COUNT), `round ${round}`)
+      expect.ok(
+        last.kind === 'value' && Number(Buffer.from(last.value)) >= (done.at(-1)?.value ?? WRITE_COUNT),
+        `round ${round}`
+      )
     }
   })
 })

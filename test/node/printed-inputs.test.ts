@@ -4,10 +4,12 @@ import { filled, grown } from './scaling-world.js'
 
 /** Formats an input of a node as text, for logs and comparisons. The callback that answers a client is left out. */
 const print = (input: NodeInput): string =>
-  JSON.stringify(input, (_name, value: unknown) => value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value)
+  JSON.stringify(input, (_name, value: unknown) =>
+    value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value
+  )
 
 /** Runs a small cluster, and returns the inputs that each node receives after its start, in order. */
-async function inputsOf (seed: string): Promise<string[]> {
+async function inputsOf(seed: string): Promise<string[]> {
   const world = await grown(seed, 'abc', 2)
   const printed: string[] = []
   for (const { name, driver } of world.running()) {
@@ -30,6 +32,10 @@ suite('the inputs of a node', ({ test }) => {
     expect.equal(first, second)
     expect.ok(first.length > 100, `${first.length} inputs`)
     expect.ok(first.join() !== other.join())
-    for (const kind of ['write', 'frame', 'flushed', 'peer-disconnected']) expect.ok(first.some((line) => line.includes(`{"kind":"${kind}"`)), kind)
+    for (const kind of ['write', 'frame', 'flushed', 'peer-disconnected'])
+      expect.ok(
+        first.some((line) => line.includes(`{"kind":"${kind}"`)),
+        kind
+      )
   })
 })

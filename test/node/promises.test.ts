@@ -4,13 +4,14 @@ import { World } from '../../sim/world/world.js'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
-function recordOf ({ disk }: VirtualNode): NodeRecord {
+function recordOf({ disk }: VirtualNode): NodeRecord {
   const record = disk.get(nodeKey())
   expect.ok(record)
   return decodeNodeRecord(record)
 }
 
-const masters = (node: VirtualNode): number => node.driver?.partitions().filter(({ role }) => role === 'master').length ?? 0
+const masters = (node: VirtualNode): number =>
+  node.driver?.partitions().filter(({ role }) => role === 'master').length ?? 0
 
 suite('lease promises of an earlier process', ({ test }) => {
   test('bind a node that restarts with leases disabled, but do not bind it again after a further restart', async () => {
@@ -19,7 +20,10 @@ suite('lease promises of an earlier process', ({ test }) => {
     world.start('a')
     expect.ok(await world.until(() => masters(node) === 4, 1000))
     world.crash('a', 'nothing')
-    node.disk.write([{ kind: 'put', key: nodeKey(), value: encodeNodeRecord({ ...recordOf(node), promiseMs: 3000 }) }], () => {})
+    node.disk.write(
+      [{ kind: 'put', key: nodeKey(), value: encodeNodeRecord({ ...recordOf(node), promiseMs: 3000 }) }],
+      () => {}
+    )
     await world.run(100)
     world.start('a')
     await world.run(2900)

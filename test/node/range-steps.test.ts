@@ -8,11 +8,16 @@ import { expect, suite } from '../harness.js'
 
 const self = toMemberId(1)
 const founded = foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: [nodeName(1)], bound: new Map([[nodeName(1), peerOf(1)] as [NodeName, PeerId]]),
-  partitionCount: 2, replicaSets: undefined, replicaCount: 1
+  clusterId: clusterIdOf(1),
+  clusterName: 'test',
+  names: [nodeName(1)],
+  bound: new Map([[nodeName(1), peerOf(1)] as [NodeName, PeerId]]),
+  partitionCount: 2,
+  replicaSets: undefined,
+  replicaCount: 1
 })
 
-function after (map: ClusterMap, ...commands: MapCommand[]): ClusterMap {
+function after(map: ClusterMap, ...commands: MapCommand[]): ClusterMap {
   return commands.reduce((before, command) => {
     const { map: next, outcome } = applyMapCommand(before, command)
     expect.is(outcome, 'changed', JSON.stringify(command))
@@ -20,14 +25,33 @@ function after (map: ClusterMap, ...commands: MapCommand[]): ClusterMap {
   }, map)
 }
 
-const scale = (partitionCount: number): MapCommand => ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 })
+const scale = (partitionCount: number): MapCommand => ({
+  kind: 'scale',
+  partitionCount,
+  placement: undefined,
+  stepCount: 0,
+  sizeBytes: 0
+})
 const sealedAt = { index: toLogIndex(7), term: toTerm(2) }
 
 /** The command that a partition's master (leader) proposes next, if the partition holds the buckets (hash slots) `first` to `last`. */
-const next = (map: ClusterMap, partition: number, first: number, last: number, state: { sealed?: number, mapEpoch?: number } = {}): unknown => nextSliceCommand({
-  self, partition: toPartitionId(partition), map,
-  slice: { ...emptySlice({ first: toBucket(first), last: toBucket(last) }), sealed: state.sealed === undefined ? undefined : toEpoch(state.sealed), mapEpoch: state.mapEpoch === undefined ? undefined : toEpoch(state.mapEpoch) }
-})
+const next = (
+  map: ClusterMap,
+  partition: number,
+  first: number,
+  last: number,
+  state: { sealed?: number; mapEpoch?: number } = {}
+): unknown =>
+  nextSliceCommand({
+    self,
+    partition: toPartitionId(partition),
+    map,
+    slice: {
+      ...emptySlice({ first: toBucket(first), last: toBucket(last) }),
+      sealed: state.sealed === undefined ? undefined : toEpoch(state.sealed),
+      mapEpoch: state.mapEpoch === undefined ? undefined : toEpoch(state.mapEpoch)
+    }
+  })
 
 suite('a master whose partition is to hold other buckets', ({ test }) => {
   test('does nothing if it holds the right buckets, or if the map does not list the partition', () => {
@@ -53,20 +77,44 @@ suite('a master whose partition is to hold other buckets', ({ test }) => {
     const withdrawn = after(sealing, { kind: 'unseal', partition: toPartitionId(1), epoch: toEpoch(3) })
     expect.equal(next(withdrawn, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }), { kind: 'unseal', mapEpoch: 4, seal: 3 })
     const again = after(withdrawn, { kind: 'seal', partition: toPartitionId(1) })
-    expect.equal(next(again, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }), { kind: 'unseal', mapEpoch: 5, seal: 3 }, 'a seal belongs to one attempt only')
+    expect.equal(
+      next(again, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }),
+      { kind: 'unseal', mapEpoch: 5, seal: 3 },
+      'a seal belongs to one attempt only'
+    )
   })
 
   test('absorbs its neighbour once the merge is decided, and never splits it off again because of the same map', () => {
-    const decided = after(founded, scale(1), { kind: 'seal', partition: toPartitionId(1) }, { kind: 'commit-merge', partition: toPartitionId(1), epoch: toEpoch(3), sealedAt })
-    expect.equal(next(decided, 0, 0, 511), { kind: 'absorb', mapEpoch: 4, right: 1, seal: 3, last: 1023, index: 7, term: 2 })
+    const decided = after(
+      founded,
+      scale(1),
+      { kind: 'seal', partition: toPartitionId(1) },
+      { kind: 'commit-merge', partition: toPartitionId(1), epoch: toEpoch(3), sealedAt }
+    )
+    expect.equal(next(decided, 0, 0, 511), {
+      kind: 'absorb',
+      mapEpoch: 4,
+      right: 1,
+      seal: 3,
+      last: 1023,
+      index: 7,
+      term: 2
+    })
     expect.is(next(decided, 0, 0, 1023, { mapEpoch: 4 }), undefined)
-    expect.is(next(decided, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }), undefined, 'a partition whose merge is decided is not unsealed')
+    expect.is(
+      next(decided, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }),
+      undefined,
+      'a partition whose merge is decided is not unsealed'
+    )
     const merged = after(decided, { kind: 'merged', partition: toPartitionId(1), epoch: toEpoch(3) })
     expect.is(next(merged, 0, 0, 1023, { mapEpoch: 4 }), undefined)
   })
 
   test('ignores a map that is older than the one that its log follows', () => {
     expect.is(next(founded, 0, 0, 1023, { mapEpoch: 4 }), undefined)
-    expect.is(next(after(founded, scale(4), { kind: 'split', partitionCount: 4 }), 0, 0, 511, { mapEpoch: 9 }), undefined)
+    expect.is(
+      next(after(founded, scale(4), { kind: 'split', partitionCount: 4 }), 0, 0, 511, { mapEpoch: 9 }),
+      undefined
+    )
   })
 })

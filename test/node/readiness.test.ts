@@ -7,7 +7,10 @@ suite('a node that is cut off from all others', ({ test }) => {
     const world = await grown('cut off', 'abcd', 1)
     for (const name of 'ad') {
       const isReady = (): boolean | undefined => world.node(name).driver?.readiness().ready
-      world.partition([name], [...'abcd'].filter((other) => other !== name))
+      world.partition(
+        [name],
+        [...'abcd'].filter((other) => other !== name)
+      )
       await world.run(40_000)
       expect.is(isReady(), false, name)
       world.network.heal()
@@ -17,7 +20,7 @@ suite('a node that is cut off from all others', ({ test }) => {
   })
 })
 
-function isCaughtUp (world: World, name: string): boolean {
+function isCaughtUp(world: World, name: string): boolean {
   const report = world.node(name).driver?.readiness()
   return report?.ready === true && report.behindCount === 0
 }
@@ -28,10 +31,16 @@ suite('a node that has restarted', ({ test }) => {
     test(`is ready at once, but behind until it has the ${count} values that it missed`, async () => {
       const world = await grown('behind', 'abc', 4, { tuning: { logRetainBytes: 8_000_000, logBytesMin: 1000 } })
       world.crash('c')
-      for (let key = 0; key < count; key++) expect.is((await world.set('a', `key${key}`, 'v'.repeat(100_000), 10_000)).kind, 'set')
-      for (const name of 'ab') world.network.setLink(world.node(name).address, world.node('c').address, { bandwidth: 1_000_000 })
+      for (let key = 0; key < count; key++)
+        expect.is((await world.set('a', `key${key}`, 'v'.repeat(100_000), 10_000)).kind, 'set')
+      for (const name of 'ab')
+        world.network.setLink(world.node(name).address, world.node('c').address, { bandwidth: 1_000_000 })
       world.start('c')
-      const keyCount = (): number => world.node('c').driver?.partitions().reduce((sum, each) => sum + (each.keyCount ?? 0), 0) ?? 0
+      const keyCount = (): number =>
+        world
+          .node('c')
+          .driver?.partitions()
+          .reduce((sum, each) => sum + (each.keyCount ?? 0), 0) ?? 0
       expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 20_000))
       expect.ok(keyCount() < count)
       expect.ok(await world.until(() => isCaughtUp(world, 'c'), 60_000))

@@ -12,35 +12,77 @@ import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 /** The map of a cluster with three members and one partition. @param replicas the members that hold the partition, as indexes from 0 */
-const mapWith = (replicas: readonly number[]): ClusterMap => foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: [1, 2, 3].map(nodeName),
-  bound: new Map([1, 2, 3].map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])), partitionCount: 1, replicaSets: [replicas], replicaCount: 1
-})
+const mapWith = (replicas: readonly number[]): ClusterMap =>
+  foundMap({
+    clusterId: clusterIdOf(1),
+    clusterName: 'test',
+    names: [1, 2, 3].map(nodeName),
+    bound: new Map([1, 2, 3].map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
+    partitionCount: 1,
+    replicaSets: [replicas],
+    replicaCount: 1
+  })
 const map = mapWith([0])
 
 /** A replica on member 2, although the cluster map assigns no replica to that member. */
-function undesired (group: { readonly retiredIndex?: number, readonly isInstalling: boolean, readonly lastLeaderContactMs: number, readonly appliedIndex?: number, readonly commitIndex?: number }, asked: Array<readonly [members: readonly number[], nowMs: number]> = []): Replica {
+function undesired(
+  group: {
+    readonly retiredIndex?: number
+    readonly isInstalling: boolean
+    readonly lastLeaderContactMs: number
+    readonly appliedIndex?: number
+    readonly commitIndex?: number
+  },
+  asked: Array<readonly [members: readonly number[], nowMs: number]> = []
+): Replica {
   const retiredIndex = group.retiredIndex === undefined ? undefined : toLogIndex(group.retiredIndex)
   const configuration = { index: toLogIndex(1), voters: [toMemberId(1)], learners: [] }
   return {
-    partition: toPartitionId(0), failure: undefined, isMaster: false, isDamaged: false, retiredIndex, group: { ...group, configuration }, askIfRemoved: (members: readonly number[], nowMs: number) => { asked.push([members, nowMs]) }
+    partition: toPartitionId(0),
+    failure: undefined,
+    isMaster: false,
+    isDamaged: false,
+    retiredIndex,
+    group: { ...group, configuration },
+    askIfRemoved: (members: readonly number[], nowMs: number) => {
+      asked.push([members, nowMs])
+    }
   } as unknown as Replica
 }
 
 const REPLACE_AFTER_MS = 300_000
 
-function reconcilerWith (retire: (index: number) => void, send: (reports: readonly GroupPlacement[]) => void): Reconciler {
-  return new Reconciler({
-    log: silentLogger,
-    replicas: { retire: (_, index) => { retire(index) }, recoveredGroups: { mayHaveLastKeys: () => false } },
-    health: { isPresent: () => true, isSuspect: () => false, isConnected: () => true },
-    reports: { send }
-  }, { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS })
+function reconcilerWith(
+  retire: (index: number) => void,
+  send: (reports: readonly GroupPlacement[]) => void
+): Reconciler {
+  return new Reconciler(
+    {
+      log: silentLogger,
+      replicas: {
+        retire: (_, index) => {
+          retire(index)
+        },
+        recoveredGroups: { mayHaveLastKeys: () => false }
+      },
+      health: { isPresent: () => true, isSuspect: () => false, isConnected: () => true },
+      reports: { send }
+    },
+    { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS }
+  )
 }
 
 suite('a replica that the map does not place here', ({ test }) => {
   const retired: number[] = []
-  const createReconciler = (): Reconciler => reconcilerWith((index) => { retired.push(index) }, () => { throw new Error('it masters nothing') })
+  const createReconciler = (): Reconciler =>
+    reconcilerWith(
+      (index) => {
+        retired.push(index)
+      },
+      () => {
+        throw new Error('it masters nothing')
+      }
+    )
 
   test('is not deleted while it receives a snapshot, but is deleted when the transfer ends, even if the snapshot failed', () => {
     const reconciler = createReconciler()
@@ -68,36 +110,80 @@ suite('a replica that the map does not place here', ({ test }) => {
     const reconciler = createReconciler()
     const replica = undesired({ isInstalling: false, lastLeaderContactMs: 600 }, asked)
     for (let nowMs = 1000; nowMs < 3000; nowMs += 100) reconciler.tick([replica], 0, map, toMemberId(2), nowMs)
-    expect.equal(asked, [[[1], 1100], [[1], 2100]])
+    expect.equal(asked, [
+      [[1], 1100],
+      [[1], 2100]
+    ])
   })
 })
 
 suite('a master whose slave has no usable copy', ({ test }) => {
   /** The replica on member 1, which is either the master (Raft leader) or damaged. Member 2 is a learner that needs a snapshot but gets none. */
-  const replicaOf = (isMaster: boolean): Replica => ({
-    partition: toPartitionId(0), failure: undefined, isMaster, isDamaged: !isMaster, retiredIndex: undefined, prefer () {},
-    machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
-    group: {
-      configuration: { index: toLogIndex(1), voters: [toMemberId(1)], learners: [toMemberId(2)] }, term: 1, isLeaderReady: true, isConfigurationCommitted: true,
-      isAnyLogLost: false, fullMembers: [], followers: [{ member: toMemberId(2), isLearner: true, hasState: true, mode: 'snapshot', hasOldCopy: false, isBeingFilled: false, silentSinceMs: Infinity }]
-    }
-  }) as unknown as Replica
+  const replicaOf = (isMaster: boolean): Replica =>
+    ({
+      partition: toPartitionId(0),
+      failure: undefined,
+      isMaster,
+      isDamaged: !isMaster,
+      retiredIndex: undefined,
+      prefer() {},
+      machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
+      group: {
+        configuration: { index: toLogIndex(1), voters: [toMemberId(1)], learners: [toMemberId(2)] },
+        term: 1,
+        isLeaderReady: true,
+        isConfigurationCommitted: true,
+        isAnyLogLost: false,
+        fullMembers: [],
+        followers: [
+          {
+            member: toMemberId(2),
+            isLearner: true,
+            hasState: true,
+            mode: 'snapshot',
+            hasOldCopy: false,
+            isBeingFilled: false,
+            silentSinceMs: Infinity
+          }
+        ]
+      }
+    }) as unknown as Replica
 
   const reportedAt = (steps: ReadonlyArray<readonly [isMaster: boolean, nowMs: number]>): readonly number[] => {
     const times: number[] = []
     let nowMs = 0
-    const reconciler = reconcilerWith(() => {}, (reports) => { if (reports.some(({ unusable }) => unusable !== undefined)) times.push(nowMs) })
+    const reconciler = reconcilerWith(
+      () => {},
+      (reports) => {
+        if (reports.some(({ unusable }) => unusable !== undefined)) times.push(nowMs)
+      }
+    )
     const placed = mapWith([0, 1])
-    for (const [isMaster, atMs] of steps) reconciler.tick([replicaOf(isMaster)], 0, placed, toMemberId(1), nowMs = atMs)
+    for (const [isMaster, atMs] of steps)
+      reconciler.tick([replicaOf(isMaster)], 0, placed, toMemberId(1), (nowMs = atMs))
     return times
   }
 
   test('reports the unusable copy after replaceAfterMs', () => {
-    expect.equal(reportedAt([[true, 1000], [true, 2000], [true, 1000 + REPLACE_AFTER_MS]]), [1000 + REPLACE_AFTER_MS])
+    expect.equal(
+      reportedAt([
+        [true, 1000],
+        [true, 2000],
+        [true, 1000 + REPLACE_AFTER_MS]
+      ]),
+      [1000 + REPLACE_AFTER_MS]
+    )
   })
 
   test('does not count time during which it was not the master', () => {
-    expect.equal(reportedAt([[true, 1000], [false, 2000], [true, 1000 + REPLACE_AFTER_MS]]), [])
+    expect.equal(
+      reportedAt([
+        [true, 1000],
+        [false, 2000],
+        [true, 1000 + REPLACE_AFTER_MS]
+      ]),
+      []
+    )
   })
 })
 
@@ -106,28 +192,47 @@ suite('the report that is sent when a learner is added', ({ test }) => {
   const reportsAfterAdding = (): MasterReports => {
     const reports = new MasterReports(65_536)
     const group = {
-      configuration: { index: 5, voters: [1], learners: [] as number[] }, term: 1, isLeaderReady: true, isConfigurationCommitted: true, isAnyLogLost: false, fullMembers: [], followers: []
+      configuration: { index: 5, voters: [1], learners: [] as number[] },
+      term: 1,
+      isLeaderReady: true,
+      isConfigurationCommitted: true,
+      isAnyLogLost: false,
+      fullMembers: [],
+      followers: []
     }
     const replica = {
-      partition: toPartitionId(0), isMaster: true, prefer () {}, machine: { slice: undefined, sliceVersion: 0, keyCount: 0 }, group,
+      partition: toPartitionId(0),
+      isMaster: true,
+      prefer() {},
+      machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
+      group,
       changeConfiguration: ({ member }: { readonly member: number }) => {
         group.configuration = { index: 6, voters: [1], learners: [member] } // in force as soon as it is in the log
         return { kind: 'accepted' }
       }
     } as unknown as Replica
-    reconcilerWith(() => {}, (sent) => { for (const report of sent) reports.take(report, toMemberId(1), 1000) }).tick([replica], 0, placed, toMemberId(1), 1000)
+    reconcilerWith(
+      () => {},
+      (sent) => {
+        for (const report of sent) reports.take(report, toMemberId(1), 1000)
+      }
+    ).tick([replica], 0, placed, toMemberId(1), 1000)
     expect.equal(reports.of(toPartitionId(0))?.learners, [2])
     return reports
   }
 
   test('does not let the copy count as made', () => {
     const reports = reportsAfterAdding()
-    const reportOf: Parameters<typeof missingCopies>[0]['reportOf'] = (partition) => reports.of(partition) ?? { voters: placed.systemVoters, learners: [] }
+    const reportOf: Parameters<typeof missingCopies>[0]['reportOf'] = (partition) =>
+      reports.of(partition) ?? { voters: placed.systemVoters, learners: [] }
     expect.is(missingCopies({ map: placed, toRepair: new Set(), reportOf, isAwaited: () => true }), 1)
   })
 
   test('does not let a second large move begin', () => {
-    const placer = new CopyPlacer({ reports: reportsAfterAdding(), attendance: { isPresent: () => true } } as unknown as CopyPlacerParts)
+    const placer = new CopyPlacer({
+      reports: reportsAfterAdding(),
+      attendance: { isPresent: () => true }
+    } as unknown as CopyPlacerParts)
     expect.not.ok(placer.throttle(placed, placed.partitions)(placed.partitions, [toMemberId(3)]))
   })
 })
@@ -137,18 +242,40 @@ suite('a new master', ({ test }) => {
   // that answers passes this check.
   test('keeps an old copy until the new one has the log up to the last change of the replicas', () => {
     const steps: string[] = []
-    const reconciler = reconcilerWith(() => {}, () => {})
+    const reconciler = reconcilerWith(
+      () => {},
+      () => {}
+    )
     const follower = (member: number, matchIndex: number): object => ({
-      member: toMemberId(member), matchIndex: toLogIndex(matchIndex), isLearner: true, isCaughtUp: true, hasState: true, mode: 'replicate', answeredMs: 1000, silentSinceMs: 1000
+      member: toMemberId(member),
+      matchIndex: toLogIndex(matchIndex),
+      isLearner: true,
+      isCaughtUp: true,
+      hasState: true,
+      mode: 'replicate',
+      answeredMs: 1000,
+      silentSinceMs: 1000
     })
-    const replicaWith = (matchIndex: number): Replica => ({
-      partition: toPartitionId(0), isMaster: true, prefer () {}, machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
-      changeConfiguration: ({ kind, member }: { readonly kind: string, readonly member: number }) => { steps.push(`${kind} ${member}`); return { kind: 'accepted' } },
-      group: {
-        configuration: { index: toLogIndex(5), voters: [toMemberId(1)], learners: [toMemberId(2), toMemberId(3)] }, term: 1, isLeaderReady: true, isConfigurationCommitted: true,
-        isAnyLogLost: false, fullMembers: [], followers: [follower(2, 9), follower(3, matchIndex)]
-      }
-    }) as unknown as Replica
+    const replicaWith = (matchIndex: number): Replica =>
+      ({
+        partition: toPartitionId(0),
+        isMaster: true,
+        prefer() {},
+        machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
+        changeConfiguration: ({ kind, member }: { readonly kind: string; readonly member: number }) => {
+          steps.push(`${kind} ${member}`)
+          return { kind: 'accepted' }
+        },
+        group: {
+          configuration: { index: toLogIndex(5), voters: [toMemberId(1)], learners: [toMemberId(2), toMemberId(3)] },
+          term: 1,
+          isLeaderReady: true,
+          isConfigurationCommitted: true,
+          isAnyLogLost: false,
+          fullMembers: [],
+          followers: [follower(2, 9), follower(3, matchIndex)]
+        }
+      }) as unknown as Replica
     reconciler.tick([replicaWith(1)], 0, mapWith([0, 2]), toMemberId(1), 1000)
     expect.equal(steps, [])
     reconciler.tick([replicaWith(5)], 0, mapWith([0, 2]), toMemberId(1), 1100)

@@ -1,4 +1,13 @@
-import { BUCKET_COUNT, Prng, toBucket, toEpoch, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
+import {
+  BUCKET_COUNT,
+  Prng,
+  toBucket,
+  toEpoch,
+  toLogIndex,
+  toMemberId,
+  toPartitionId,
+  toTerm
+} from '../../src/base/index.js'
 import type { BucketRange, MemberId } from '../../src/base/index.js'
 import { foundMap, partitionById } from '../../src/cluster-map/index.js'
 import { Recovery } from '../../src/node/rebalancing/recovery.js'
@@ -6,18 +15,32 @@ import type { ClusterMap, GroupCopy, MapCommand } from '../../protocols/cluster/
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
-const mapOf = (partitionCount: number): ClusterMap => foundMap({
-  clusterId: clusterIdOf(1), clusterName: 'test', names: [1, 2, 3, 4].map(nodeName), bound: new Map([1, 2, 3, 4].map((each) => [nodeName(each), peerOf(each)])),
-  partitionCount, replicaSets: undefined, replicaCount: 3
-})
+const mapOf = (partitionCount: number): ClusterMap =>
+  foundMap({
+    clusterId: clusterIdOf(1),
+    clusterName: 'test',
+    names: [1, 2, 3, 4].map(nodeName),
+    bound: new Map([1, 2, 3, 4].map((each) => [nodeName(each), peerOf(each)])),
+    partitionCount,
+    replicaSets: undefined,
+    replicaCount: 3
+  })
 const MAP = mapOf(4)
 const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]
 
 /** A reported copy of a partition whose voters are member 1 and the lost members. */
 const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy => ({
-  partition: toPartitionId(partition), term: toTerm(1), lastTerm: toTerm(1), lastIndex: toLogIndex(lastIndex), hasState: true, isMaster: false, isBarred: false, mapEpoch: undefined,
-  voters: [toMemberId(1), ...LOST], range
+  partition: toPartitionId(partition),
+  term: toTerm(1),
+  lastTerm: toTerm(1),
+  lastIndex: toLogIndex(lastIndex),
+  hasState: true,
+  isMaster: false,
+  isBarred: false,
+  mapEpoch: undefined,
+  voters: [toMemberId(1), ...LOST],
+  range
 })
 
 const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartitionId(partition))?.range ?? ALL
@@ -28,60 +51,149 @@ const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartiti
  */
 const decided = (...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] => decidedOn({}, ...copies)
 
-function decidedOn ({ map = MAP, lost = LOST, dies }: { readonly map?: ClusterMap, readonly lost?: readonly MemberId[], readonly dies?: MemberId }, ...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] {
-  const recovery = new Recovery({
-    cluster: { map, selfMember: undefined, mayLackNewerMap: false },
-    replicas: { all: [], recoverMap: () => {} },
-    health: { isPresent: (member) => !gone.has(member), isRunning: () => true },
-    relay: { send: (_, message) => { if (message.kind === 'copies-request') id = message.id; return true } }
-  }, new Prng('recovery'))
+function decidedOn(
+  {
+    map = MAP,
+    lost = LOST,
+    dies
+  }: { readonly map?: ClusterMap; readonly lost?: readonly MemberId[]; readonly dies?: MemberId },
+  ...copies: ReadonlyArray<readonly GroupCopy[]>
+): unknown[] {
+  const recovery = new Recovery(
+    {
+      cluster: { map, selfMember: undefined, mayLackNewerMap: false },
+      replicas: { all: [], recoverMap: () => {} },
+      health: { isPresent: (member) => !gone.has(member), isRunning: () => true },
+      relay: {
+        send: (_, message) => {
+          if (message.kind === 'copies-request') id = message.id
+          return true
+        }
+      }
+    },
+    new Prng('recovery')
+  )
   const gone = new Set<MemberId>()
   let id = 0
   const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost, groups: [] }
   recovery.isOpen(map, command, 0)
-  copies.forEach((held, place) => { recovery.reply(toMemberId(place + 1), { kind: 'copies-reply', id, epoch: toEpoch(1), copies: held }, 0) })
+  copies.forEach((held, place) => {
+    recovery.reply(toMemberId(place + 1), { kind: 'copies-reply', id, epoch: toEpoch(1), copies: held }, 0)
+  })
   if (dies !== undefined) gone.add(dies)
   recovery.isOpen(map, command, 1)
-  return recovery.complete(map, command).groups.map(({ partition, recovery: { member, isEmpty, lastBucket } }): unknown[] => [partition, member, isEmpty ? 'empty' : lastBucket])
+  return recovery
+    .complete(map, command)
+    .groups.map(({ partition, recovery: { member, isEmpty, lastBucket } }): unknown[] => [
+      partition,
+      member,
+      isEmpty ? 'empty' : lastBucket
+    ])
 }
 
 suite('the copies that partitions continue from after a recovery', ({ test }) => {
   test('are older than a split if the right half has no copy of its own', () => {
-    expect.equal(decided([copy(0, ALL)], []), [[0, 1, 255], [1, 1, 511], [2, 1, 767], [3, 1, 1023]])
-    expect.equal(decided([copy(0, ALL)], [copy(2, rangeOf(2))]), [[0, 1, 255], [1, 1, 511], [2, 2, 767], [3, 1, 1023]])
-    expect.equal(decided([copy(0, ALL)], [copy(0, rangeOf(0), 20)]), [[0, 2, 255], [1, 1, 511], [2, 1, 767], [3, 1, 1023]], 'the newest copy of the left half lacks the others')
+    expect.equal(decided([copy(0, ALL)], []), [
+      [0, 1, 255],
+      [1, 1, 511],
+      [2, 1, 767],
+      [3, 1, 1023]
+    ])
+    expect.equal(decided([copy(0, ALL)], [copy(2, rangeOf(2))]), [
+      [0, 1, 255],
+      [1, 1, 511],
+      [2, 2, 767],
+      [3, 1, 1023]
+    ])
+    expect.equal(
+      decided([copy(0, ALL)], [copy(0, rangeOf(0), 20)]),
+      [
+        [0, 2, 255],
+        [1, 1, 511],
+        [2, 1, 767],
+        [3, 1, 1023]
+      ],
+      'the newest copy of the left half lacks the others'
+    )
   })
 
   test('are the newest of the copies that are older than a split', () => {
-    expect.equal(decided([copy(0, ALL)], [copy(2, { first: toBucket(512), last: toBucket(1023) })]), [[0, 1, 255], [1, 1, 511], [2, 2, 767], [3, 2, 1023]])
+    expect.equal(decided([copy(0, ALL)], [copy(2, { first: toBucket(512), last: toBucket(1023) })]), [
+      [0, 1, 255],
+      [1, 1, 511],
+      [2, 2, 767],
+      [3, 2, 1023]
+    ])
   })
 
   test('are also chosen if each partition has a single bucket', () => {
-    const [both, right] = [{ first: toBucket(0), last: toBucket(1) }, { first: toBucket(1), last: toBucket(1) }]
-    expect.equal(decidedOn({ map: mapOf(BUCKET_COUNT) }, [copy(0, both)], [copy(1, right)]).slice(0, 2), [[0, 1, 0], [1, 2, 1]])
+    const [both, right] = [
+      { first: toBucket(0), last: toBucket(1) },
+      { first: toBucket(1), last: toBucket(1) }
+    ]
+    expect.equal(decidedOn({ map: mapOf(BUCKET_COUNT) }, [copy(0, both)], [copy(1, right)]).slice(0, 2), [
+      [0, 1, 0],
+      [1, 2, 1]
+    ])
   })
 
   test('include the right neighbour if the copy has absorbed it, but not if the copy is only older than the split', () => {
     const left = { first: toBucket(0), last: toBucket(511) }
-    const merging = { ...MAP, partitions: MAP.partitions.map((each) => each.id === 1 ? { ...each, merge: { epoch: toEpoch(5), sealedAt: { index: toLogIndex(9), term: toTerm(1) } } } : each) }
-    const first = (mapEpoch: number): unknown[] => decidedOn({ map: merging }, [{ ...copy(0, left), mapEpoch: toEpoch(mapEpoch) }], [copy(1, rangeOf(1))]).slice(0, 2)
-    expect.equal(first(6), [[0, 1, 511], [2, 1, 'empty']])
-    expect.equal(first(4), [[0, 1, 255], [1, 2, 511]])
+    const merging = {
+      ...MAP,
+      partitions: MAP.partitions.map((each) =>
+        each.id === 1
+          ? { ...each, merge: { epoch: toEpoch(5), sealedAt: { index: toLogIndex(9), term: toTerm(1) } } }
+          : each
+      )
+    }
+    const first = (mapEpoch: number): unknown[] =>
+      decidedOn({ map: merging }, [{ ...copy(0, left), mapEpoch: toEpoch(mapEpoch) }], [copy(1, rangeOf(1))]).slice(
+        0,
+        2
+      )
+    expect.equal(first(6), [
+      [0, 1, 511],
+      [2, 1, 'empty']
+    ])
+    expect.equal(first(4), [
+      [0, 1, 255],
+      [1, 2, 511]
+    ])
   })
 
   test('can be on several members if they are older than a merge; new partitions then get the keys that the first copy lacks', () => {
-    const [left, right] = [{ first: toBucket(0), last: toBucket(511) }, { first: toBucket(512), last: toBucket(1023) }]
-    expect.equal(decidedOn({ map: mapOf(1) }, [copy(0, left)], [copy(1, right)]), [[0, 1, 511], [1, 2, 1023]])
+    const [left, right] = [
+      { first: toBucket(0), last: toBucket(511) },
+      { first: toBucket(512), last: toBucket(1023) }
+    ]
+    expect.equal(decidedOn({ map: mapOf(1) }, [copy(0, left)], [copy(1, right)]), [
+      [0, 1, 511],
+      [1, 2, 1023]
+    ])
     expect.equal(decidedOn({ map: mapOf(1) }, [copy(0, left), copy(1, right)], [copy(1, right)]), [[0, 1, 1023]])
-    expect.equal(decidedOn({ map: mapOf(1) }, [copy(1, right)], [copy(0, rangeOf(0))]), [[0, 2, 511], [1, 1, 1023]], 'the second quarter is lost')
+    expect.equal(
+      decidedOn({ map: mapOf(1) }, [copy(1, right)], [copy(0, rangeOf(0))]),
+      [
+        [0, 2, 511],
+        [1, 1, 1023]
+      ],
+      'the second quarter is lost'
+    )
   })
 
   test('are not chosen for groups that still have a master and will split, but for partitions whose only copy is older than a split', () => {
     const whole = [1, 2].map(() => [{ ...copy(0, ALL), voters: [1, 2, 3].map(toMemberId), isMaster: true }])
     expect.equal(decided(...whole), [])
-    const continuing = [1, 2].map(() => [{ ...copy(0, rangeOf(0), 20), voters: [1, 2, 4].map(toMemberId), isMaster: true }])
+    const continuing = [1, 2].map(() => [
+      { ...copy(0, rangeOf(0), 20), voters: [1, 2, 4].map(toMemberId), isMaster: true }
+    ])
     const older = [{ ...copy(0, ALL), voters: [1, 2, 3].map(toMemberId) }]
-    expect.equal(decidedOn({ lost: [toMemberId(4)] }, ...continuing, older), [[1, 3, 511], [2, 3, 767], [3, 3, 1023]])
+    expect.equal(decidedOn({ lost: [toMemberId(4)] }, ...continuing, older), [
+      [1, 3, 511],
+      [2, 3, 767],
+      [3, 3, 1023]
+    ])
   })
 
   test('are not copies that were reported before the members last changed, because the group may have been recovered elsewhere since', () => {
@@ -95,16 +207,31 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
   test('are not chosen from old reports if a group may have elected a master since, however long the recovery has waited for other facts', () => {
     let id = 0
     const present = new Set([1, 2, 3, 4].map(toMemberId))
-    const recovery = new Recovery({
-      cluster: { map: MAP, selfMember: undefined, mayLackNewerMap: false },
-      replicas: { all: [], recoverMap: () => {} },
-      health: { isPresent: (member) => present.has(member), isRunning: (member) => member !== toMemberId(4) },
-      relay: { send: (_, message) => { if (message.kind === 'copies-request') id = message.id; return true } }
-    }, new Prng('old reports'))
+    const recovery = new Recovery(
+      {
+        cluster: { map: MAP, selfMember: undefined, mayLackNewerMap: false },
+        replicas: { all: [], recoverMap: () => {} },
+        health: { isPresent: (member) => present.has(member), isRunning: (member) => member !== toMemberId(4) },
+        relay: {
+          send: (_, message) => {
+            if (message.kind === 'copies-request') id = message.id
+            return true
+          }
+        }
+      },
+      new Prng('old reports')
+    )
     const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost: [toMemberId(4)], groups: [] }
     const report = (master: number, nowMs: number): void => {
       for (const member of [1, 2, 3]) {
-        const copies = member === 3 ? [] : MAP.partitions.map((each): GroupCopy => ({ ...copy(each.id, each.range), voters: [1, 2, 4].map(toMemberId), isMaster: member === master }))
+        const copies =
+          member === 3
+            ? []
+            : MAP.partitions.map((each): GroupCopy => ({
+                ...copy(each.id, each.range),
+                voters: [1, 2, 4].map(toMemberId),
+                isMaster: member === master
+              }))
         recovery.reply(toMemberId(member), { kind: 'copies-reply', id, epoch: toEpoch(1), copies }, nowMs)
       }
     }
@@ -125,7 +252,11 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
   })
 
   test('are also chosen if all voters are running, but too few of them may vote', () => {
-    const ofFirst = (...barred: readonly boolean[]): unknown[] => decidedOn({ lost: [toMemberId(4)] }, ...barred.map((isBarred) => [{ ...copy(0, rangeOf(0)), voters: [1, 2, 3].map(toMemberId), isBarred }]))[0] as unknown[]
+    const ofFirst = (...barred: readonly boolean[]): unknown[] =>
+      decidedOn(
+        { lost: [toMemberId(4)] },
+        ...barred.map((isBarred) => [{ ...copy(0, rangeOf(0)), voters: [1, 2, 3].map(toMemberId), isBarred }])
+      )[0] as unknown[]
     expect.equal(ofFirst(false, true, true), [0, 1, 255])
     expect.equal(ofFirst(false, false, true).slice(0, 1), [1], 'it elects a master')
   })

@@ -1,4 +1,18 @@
-import { emptySlice, Prng, silentLogger, SYSTEM_PARTITION, toBatchNumber, toBucket, toClusterId, toEpoch, toLogIndex, toMemberId, toNodeName, toPartitionId, toTerm } from '../../src/base/index.js'
+import {
+  emptySlice,
+  Prng,
+  silentLogger,
+  SYSTEM_PARTITION,
+  toBatchNumber,
+  toBucket,
+  toClusterId,
+  toEpoch,
+  toLogIndex,
+  toMemberId,
+  toNodeName,
+  toPartitionId,
+  toTerm
+} from '../../src/base/index.js'
 import type { PartitionId } from '../../src/base/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import { ALL_BUCKETS, ALL_FRONT, batchKey, encodeBatchNumber } from '../../src/disk-format/index.js'
@@ -16,10 +30,25 @@ import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
 const PARTITION = toPartitionId(0)
-const found = (partitionCount: number): ClusterMap => foundMap({ clusterId: toClusterId('ab'.repeat(16)), clusterName: '', names: ['a', 'b'].map(toNodeName), bound: new Map(), partitionCount, replicaSets: Array.from({ length: partitionCount }, () => [0]), replicaCount: 0 })
+const found = (partitionCount: number): ClusterMap =>
+  foundMap({
+    clusterId: toClusterId('ab'.repeat(16)),
+    clusterName: '',
+    names: ['a', 'b'].map(toNodeName),
+    bound: new Map(),
+    partitionCount,
+    replicaSets: Array.from({ length: partitionCount }, () => [0]),
+    replicaCount: 0
+  })
 const FOUNDING = found(1)
 /** A cluster map in which the partition has lost all its copies, and starts again empty on this node. */
-const RECOVERED: ClusterMap = { ...FOUNDING, partitions: FOUNDING.partitions.map((placed) => ({ ...placed, recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: true } })) }
+const RECOVERED: ClusterMap = {
+  ...FOUNDING,
+  partitions: FOUNDING.partitions.map((placed) => ({
+    ...placed,
+    recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: true }
+  }))
+}
 
 /** The replicas of a node that has just started, on a fake disk that completes range deletions only when the test calls `settle`. */
 class Started {
@@ -28,28 +57,73 @@ class Started {
   readonly #deletions: Array<() => void> = []
   readonly #commit: GroupCommit
 
-  constructor (map: ClusterMap, boots: Map<PartitionId, PartitionBoot>) {
+  constructor(map: ClusterMap, boots: Map<PartitionId, PartitionBoot>) {
     const disk = {
-      batchBytesMax: 1000, get: () => undefined, write: (_operations: unknown, done: (error: undefined) => void) => { done(undefined) },
-      clear: (_range: unknown, done: (error: undefined) => void) => { this.#deletions.push(() => { done(undefined) }) },
-      readRanges () {},
-      snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
+      batchBytesMax: 1000,
+      get: () => undefined,
+      write: (_operations: unknown, done: (error: undefined) => void) => {
+        done(undefined)
+      },
+      clear: (_range: unknown, done: (error: undefined) => void) => {
+        this.#deletions.push(() => {
+          done(undefined)
+        })
+      },
+      readRanges() {},
+      snapshot: () => {
+        throw new Error('not used')
+      },
+      freeBytes: () => 1,
+      room: () => 'ample' as const
     }
     const effects = diskEffects(disk, {
-      flushed (error) { commit.complete(error) },
-      completed: (done) => { if (done.kind === 'retired-range-cleared') this.replicas.retired.clearRanges(done.partition, done.rest) }
+      flushed(error) {
+        commit.complete(error)
+      },
+      completed: (done) => {
+        if (done.kind === 'retired-range-cleared') this.replicas.retired.clearRanges(done.partition, done.rest)
+      }
     })
-    const commit: GroupCommit = new GroupCommit(disk, effects, toBatchNumber(1), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), 0)
-    const start = (): void => { this.replicas.start(map, SELF, boots, 0) }
-    const owner = { ...noQueueServices, sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart: start, isMajorityPresent: () => true }
+    const commit: GroupCommit = new GroupCommit(
+      disk,
+      effects,
+      toBatchNumber(1),
+      (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }),
+      0
+    )
+    const start = (): void => {
+      this.replicas.start(map, SELF, boots, 0)
+    }
+    const owner = {
+      ...noQueueServices,
+      sendToMember() {},
+      snapshotWanted() {},
+      applied() {},
+      mapApplied() {},
+      resliced() {},
+      replicasMayStart: start,
+      isMajorityPresent: () => true
+    }
     this.#commit = commit
-    this.replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
+    this.replicas = new ReplicaSet(
+      {
+        commit,
+        disk,
+        effects,
+        sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+        overlay: new ValueOverlay(),
+        log: silentLogger
+      },
+      owner,
+      { tuning: defaultTuning, promisedMs: 0 },
+      new Prng('recovered groups')
+    )
     start()
     commit.flush(0)
   }
 
   /** Completes all pending disk writes and deletions, and any further ones that they trigger. */
-  settle (): void {
+  settle(): void {
     this.#commit.flush(0)
     while (this.#deletions.length > 0) {
       this.#deletions.shift()?.()
@@ -71,37 +145,62 @@ suite('a recovery on a node that has just started', ({ test }) => {
 
 suite('a second recovery', ({ test }) => {
   test('continues a partition with all its buckets, even if it has just absorbed one that an earlier recovery continued here', () => {
-    const { partitions: [left, right], ...map } = found(2)
+    const {
+      partitions: [left, right],
+      ...map
+    } = found(2)
     if (left === undefined || right === undefined) throw new Error('the map has two partitions')
-    const started = new Started({
-      ...map,
-      systemVoters: [toMemberId(2)],
-      partitions: [
-        { ...left, recovery: { member: SELF, term: toTerm(2 ** 21), isEmpty: false, lastBucket: right.range.last } },
-        { ...right, recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: false }, merge: { epoch: toEpoch(7), sealedAt: { index: toLogIndex(9), term: toTerm(3) } } }
-      ]
-    }, new Map([[left.id, { ...emptyPartition, slice: emptySlice(ALL_BUCKETS) }]]))
+    const started = new Started(
+      {
+        ...map,
+        systemVoters: [toMemberId(2)],
+        partitions: [
+          { ...left, recovery: { member: SELF, term: toTerm(2 ** 21), isEmpty: false, lastBucket: right.range.last } },
+          {
+            ...right,
+            recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: false },
+            merge: { epoch: toEpoch(7), sealedAt: { index: toLogIndex(9), term: toTerm(3) } }
+          }
+        ]
+      },
+      new Map([[left.id, { ...emptyPartition, slice: emptySlice(ALL_BUCKETS) }]])
+    )
     started.settle()
     const { replicas } = started
-    expect.equal(replicas.all.map(({ partition }) => partition), [left.id])
+    expect.equal(
+      replicas.all.map(({ partition }) => partition),
+      [left.id]
+    )
     expect.ok((replicas.get(left.id)?.group.term ?? 0) >= 2 ** 21)
   })
 })
 
 suite('a replica with damaged records', ({ test }) => {
   test('does not keep the node from starting if its partition was merged into another one, and is deleted', () => {
-    const { partitions: [left, right], ...map } = found(2)
+    const {
+      partitions: [left, right],
+      ...map
+    } = found(2)
     if (left === undefined || right === undefined) throw new Error('the map has two partitions')
-    const started = new Started({ ...map, systemVoters: [toMemberId(2)], partitions: [{ ...left, range: ALL_BUCKETS }] }, new Map([[right.id, { ...emptyPartition, slice: emptySlice(right.range), failure: 'damaged' }]]))
+    const started = new Started(
+      { ...map, systemVoters: [toMemberId(2)], partitions: [{ ...left, range: ALL_BUCKETS }] },
+      new Map([[right.id, { ...emptyPartition, slice: emptySlice(right.range), failure: 'damaged' }]])
+    )
     started.settle()
-    expect.equal(started.replicas.all.map(({ partition }) => partition), [left.id])
+    expect.equal(
+      started.replicas.all.map(({ partition }) => partition),
+      [left.id]
+    )
   })
 })
 
 suite('a recovery of the cluster map', ({ test }) => {
   test('is not remembered if a snapshot of the map is just arriving: this node would begin a second map once it gives up its copy', () => {
     const group = { ...emptyPartition.group, installing: true }
-    const started = new Started({ ...FOUNDING, systemVoters: [toMemberId(2)] }, new Map([[SYSTEM_PARTITION, { ...emptyPartition, group }]]))
+    const started = new Started(
+      { ...FOUNDING, systemVoters: [toMemberId(2)] },
+      new Map([[SYSTEM_PARTITION, { ...emptyPartition, group }]])
+    )
     const { replicas } = started
     const replica = replicas.get(SYSTEM_PARTITION)
     expect.ok(replica)

@@ -8,7 +8,7 @@ import { complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 const KEY_COUNT = 40
 
 /** A cluster that lost all nodes but `a`, and was forced to go on without them (`recover`). New nodes `x` and `y` then joined and got replicas. */
-async function survivedBy (seed: string): Promise<World> {
+async function survivedBy(seed: string): Promise<World> {
   const world = await grown(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
   await world.run(3000)
   for (const name of 'bcd') world.lose(name)
@@ -25,41 +25,58 @@ async function survivedBy (seed: string): Promise<World> {
 }
 
 /** The partitions that had lost all copies and started again on `a`, without data. @param isPlaced whether `a` still has a replica of them */
-function continuedEmpty (world: World, isPlaced: boolean): readonly PartitionId[] {
+function continuedEmpty(world: World, isPlaced: boolean): readonly PartitionId[] {
   const { members, partitions } = mapOn(world, 'a')
   const self = members.find(({ name }) => name === 'a')?.id
-  const found = partitions.filter(({ recovery, replicas }) => recovery?.isEmpty === true && recovery.member === self && replicas.some((member) => member === self) === isPlaced)
+  const found = partitions.filter(
+    ({ recovery, replicas }) =>
+      recovery?.isEmpty === true && recovery.member === self && replicas.some((member) => member === self) === isPlaced
+  )
   expect.ok(found.length > 0, JSON.stringify(partitions))
   return found.map(({ id }) => id)
 }
 
 suite('a partition that was recovered without any copy', ({ test }) => {
-  test('does not start empty again on the same node if the vote record of its replica there is damaged', async () => {
-    const world = await survivedBy('recovered twice')
-    const found = continuedEmpty(world, true)
-    for (const name of 'axy') world.crash(name, 'nothing')
-    for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
-    world.start('a')
-    await world.run(3000)
-    for (let i = 0; i < KEY_COUNT; i++) expect.is.not((await world.get('a', `key ${i}`, { timeoutMs: 20 })).kind, 'missing', `key ${i}`)
-    for (const name of 'xy') world.start(name)
-    for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.get('a', `key ${i}`, { timeoutMs: 20_000 })).kind, 'value', `key ${i}`)
-  }, { limitMs: 60_000 })
+  test(
+    'does not start empty again on the same node if the vote record of its replica there is damaged',
+    async () => {
+      const world = await survivedBy('recovered twice')
+      const found = continuedEmpty(world, true)
+      for (const name of 'axy') world.crash(name, 'nothing')
+      for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
+      world.start('a')
+      await world.run(3000)
+      for (let i = 0; i < KEY_COUNT; i++)
+        expect.is.not((await world.get('a', `key ${i}`, { timeoutMs: 20 })).kind, 'missing', `key ${i}`)
+      for (const name of 'xy') world.start(name)
+      for (let i = 0; i < KEY_COUNT; i++)
+        expect.is((await world.get('a', `key ${i}`, { timeoutMs: 20_000 })).kind, 'value', `key ${i}`)
+    },
+    { limitMs: 60_000 }
+  )
 
-  test('does not start empty again on the node where it was recovered, if its replica has since moved away and left a damaged vote record there', async () => {
-    const world = await survivedBy('recovered and moved')
-    const found = continuedEmpty(world, false)
-    world.crash('a', 'nothing')
-    for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
-    world.start('a')
-    let hasBegunAgain = false
-    await world.until(() => {
-      hasBegunAgain ||= world.node('a').driver?.partitions().some(({ id, role }) => found.includes(id) && role !== 'none') === true
-      return false
-    }, 3000)
-    expect.is(hasBegunAgain, false)
-    await complete(world, 'a', KEY_COUNT)
-  }, { limitMs: 60_000 })
+  test(
+    'does not start empty again on the node where it was recovered, if its replica has since moved away and left a damaged vote record there',
+    async () => {
+      const world = await survivedBy('recovered and moved')
+      const found = continuedEmpty(world, false)
+      world.crash('a', 'nothing')
+      for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
+      world.start('a')
+      let hasBegunAgain = false
+      await world.until(() => {
+        hasBegunAgain ||=
+          world
+            .node('a')
+            .driver?.partitions()
+            .some(({ id, role }) => found.includes(id) && role !== 'none') === true
+        return false
+      }, 3000)
+      expect.is(hasBegunAgain, false)
+      await complete(world, 'a', KEY_COUNT)
+    },
+    { limitMs: 60_000 }
+  )
 })
 
 suite('a cluster map that is recovered twice, each time without a copy of its log', ({ test }) => {

@@ -12,49 +12,81 @@ const DEPARTED_US = 2_000_000
 const pick = <Value>(random: Prng, values: readonly Value[]): Value => values[random.below(values.length)] as Value
 
 /** Asks a node to recover the cluster without the nodes in `lost`, which are lost for good. @returns why it refused, or undefined if it did not */
-export async function recover (world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
+export async function recover(world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
-  world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => { answer = [given] })
+  world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => {
+    answer = [given]
+  })
   expect.ok(await world.until(() => answer !== undefined, 40_000), 'there is an answer')
   return answer?.[0]
 }
 
 /** Waits until each of these nodes knows a master of every partition, then writes through each node. */
-export async function takesWrites (world: World, names: readonly string[]): Promise<void> {
+export async function takesWrites(world: World, names: readonly string[]): Promise<void> {
   const isWhole = (): boolean => names.every((name) => world.node(name).driver?.status().partitions.masterless === 0)
-  expect.ok(await world.until(isWhole, 60_000), `partitions without a master: ${JSON.stringify(names.map((name) => world.node(name).driver?.partitions().filter(({ master }) => master === undefined)))}`)
-  for (const name of names) for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
+  expect.ok(
+    await world.until(isWhole, 60_000),
+    `partitions without a master: ${JSON.stringify(
+      names.map((name) =>
+        world
+          .node(name)
+          .driver?.partitions()
+          .filter(({ master }) => master === undefined)
+      )
+    )}`
+  )
+  for (const name of names)
+    for (let i = 0; i < KEY_COUNT; i++)
+      expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
 }
 
 /** Asks node `at` to make member `name` leave the cluster. @returns why the node refused, or undefined if it did not */
-export async function leave (world: World, at: string, name: string): Promise<KvErrorDetail | undefined> {
+export async function leave(world: World, at: string, name: string): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
-  world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => { answer = [given] })
+  world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
+    answer = [given]
+  })
   expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
   return answer?.[0]
 }
 
 /** Writes through a node every 10 ms until stopped. @returns the keys whose writes were acknowledged, and a function that stops writing */
-function writeOn (world: World, at: string): { readonly acknowledged: ReadonlySet<string>, readonly stop: () => void } {
+function writeOn(world: World, at: string): { readonly acknowledged: ReadonlySet<string>; readonly stop: () => void } {
   const acknowledged = new Set<string>()
   let isOver = false
   const write = (count: number): void => {
     const key = `meanwhile ${count}`
-    world.node(at).driver?.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(key) }, { timeoutMs: 2000 }, ({ kind }) => { if (kind === 'set') acknowledged.add(key) })
-    if (!isOver) world.events.after(10_000, () => { write(count + 1) })
+    world
+      .node(at)
+      .driver?.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(key) }, { timeoutMs: 2000 }, ({ kind }) => {
+        if (kind === 'set') acknowledged.add(key)
+      })
+    if (!isOver)
+      world.events.after(10_000, () => {
+        write(count + 1)
+      })
   }
   write(0)
-  return { acknowledged, stop: () => { isOver = true } }
+  return {
+    acknowledged,
+    stop: () => {
+      isOver = true
+    }
+  }
 }
 
-async function joins (world: World, name: string, through: readonly string[]): Promise<void> {
-  world.add(name, { kind: 'joiner' }, through.map((each) => world.node(each).address))
+async function joins(world: World, name: string, through: readonly string[]): Promise<void> {
+  world.add(
+    name,
+    { kind: 'joiner' },
+    through.map((each) => world.node(each).address)
+  )
   world.start(name)
   await isReady(world, name)
 }
 
 /** Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from the cluster map. */
-export async function joinedAfterLoss (seed: string): Promise<World> {
+export async function joinedAfterLoss(seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1, { tuning: { replaceAfterMs: 5000 } })
   world.lose('c')
   await world.run(20_000)
@@ -68,16 +100,18 @@ export async function joinedAfterLoss (seed: string): Promise<World> {
 }
 
 /** Waits until all these nodes have the same cluster map. If two nodes acted as coordinator (the map's leader), the maps would stay different. */
-export async function agree (world: World, names: readonly string[]): Promise<void> {
+export async function agree(world: World, names: readonly string[]): Promise<void> {
   const maps = (): string[] => names.map((name) => JSON.stringify(mapOn(world, name)))
   expect.ok(await world.until(() => new Set(maps()).size === 1, 20_000), `one map: ${[...new Set(maps())].join('\n')}`)
 }
 
 /** Keys of which at least one of these nodes has a copy. */
-async function heldKeys (world: World, names: readonly string[]): Promise<Set<string>> {
+async function heldKeys(world: World, names: readonly string[]): Promise<Set<string>> {
   const held = new Set<string>()
   for (const name of names) {
-    for (let i = 0; i < KEY_COUNT && world.node(name).isUp; i++) if ((await world.get(name, `key ${i}`, { consistency: 'local', timeoutMs: 200 })).kind === 'value') held.add(`key ${i}`)
+    for (let i = 0; i < KEY_COUNT && world.node(name).isUp; i++)
+      if ((await world.get(name, `key ${i}`, { consistency: 'local', timeoutMs: 200 })).kind === 'value')
+        held.add(`key ${i}`)
   }
   return held
 }
@@ -87,32 +121,42 @@ async function heldKeys (world: World, names: readonly string[]): Promise<Set<st
  * machines. Afterwards every key with a remaining copy must be readable, all partitions must take writes, and the cluster must tolerate as many
  * failures as before.
  */
-export async function recoveryLife (seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
+export async function recoveryLife(seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
   const random = new Prng(`recovery ${seed}`)
   const names = [...NAMES.slice(0, random.between(2, NAMES.length))]
   const partitions = 2 ** random.below(4)
   const world = await grown(seed, names.join(''), partitions, { tuning: { replaceAfterMs: 20_000 }, ...options })
-  world.onDeparted = ({ name }) => { world.events.after(DEPARTED_US, () => { if (world.node(name).isUp) world.crash(name) }) }
-  for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set(pick(random, names), `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
+  world.onDeparted = ({ name }) => {
+    world.events.after(DEPARTED_US, () => {
+      if (world.node(name).isUp) world.crash(name)
+    })
+  }
+  for (let i = 0; i < KEY_COUNT; i++)
+    expect.is((await world.set(pick(random, names), `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
   if (random.below(3) === 0) {
     await ask(world, pick(random, names), 2 ** random.below(5))
     await world.run(random.between(0, 3000))
   }
   let leaver: string | undefined = pick(random, names)
-  if (random.below(3) > 0 || await leave(world, pick(random, names), leaver) !== undefined) leaver = undefined
+  if (random.below(3) > 0 || (await leave(world, pick(random, names), leaver)) !== undefined) leaver = undefined
   else await world.run(random.between(0, 1000))
 
   const late = leaver === undefined && names.length > 4 && random.below(3) === 0 ? pick(random, names) : undefined
-  if (late !== undefined) { // `late` is down while a new member joins, so its copies and its map fall behind those of the others
+  if (late !== undefined) {
+    // `late` is down while a new member joins, so its copies and its map fall behind those of the others
     world.crash(late, 'nothing')
-    await joins(world, 'new', names.filter((name) => name !== late))
+    await joins(
+      world,
+      'new',
+      names.filter((name) => name !== late)
+    )
   }
   const members = names.filter((name) => name === late || (world.node(name).isUp && !world.node(name).hasDeparted))
   if (members.length < 2) return // one of the two nodes has left the cluster
   const lost = members.filter(() => random.below(2) === 0)
   if (lost.length === members.length) lost.pop()
   if (lost.length === 0) lost.push(members[0] as string)
-  const left = [...members.filter((name) => !lost.includes(name)), ...late === undefined ? [] : ['new']]
+  const left = [...members.filter((name) => !lost.includes(name)), ...(late === undefined ? [] : ['new'])]
   // In some runs the lost nodes are cut off, not crashed. This is not done while a member is leaving, because each side might then remove the other
   // side's members from its map. A node takes a newer map only from members of its own map, so the lost nodes might never learn that they were
   // declared lost.
@@ -133,16 +177,23 @@ export async function recoveryLife (seed: string, options: Partial<WorldOptions>
   // A leaving member continues to leave, unless all other members are lost.
   const staying = left.length === 1 ? left : left.filter((name) => name !== leaver)
   const [asked, other] = [pick(random, staying), pick(random, staying)]
-  const away = mapOn(world, asked).members.map(({ name }) => name).filter((name) => lost.includes(name) || !world.node(name).isUp)
+  const away = mapOn(world, asked)
+    .members.map(({ name }) => name)
+    .filter((name) => lost.includes(name) || !world.node(name).isUp)
   const { acknowledged, stop } = writeOn(world, asked) // partitions that still have a quorum take writes
   world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {}) // two operators may ask for a recovery at the same time
   let refusal = await recover(world, asked, away)
-  if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(refusal))) { // the answer says to try again after a minute
+  if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(refusal))) {
+    // the answer says to try again after a minute
     await world.run(60_000)
     refusal = await recover(world, asked, away)
   }
-  expect.ok(refusal === undefined || refusal.code === 'member_unknown' || (away.length === 0 && refusal.code === 'bad_request'), JSON.stringify(refusal))
-  if (random.below(2) === 0) { // a node restarts just after the recovery
+  expect.ok(
+    refusal === undefined || refusal.code === 'member_unknown' || (away.length === 0 && refusal.code === 'bad_request'),
+    JSON.stringify(refusal)
+  )
+  if (random.below(2) === 0) {
+    // a node restarts just after the recovery
     await world.run(random.below(200))
     const name = pick(random, staying)
     world.crash(name, 'nothing')
@@ -150,14 +201,23 @@ export async function recoveryLife (seed: string, options: Partial<WorldOptions>
   }
   await takesWrites(world, staying)
   stop()
-  for (const key of [...held, ...acknowledged]) expect.is((await world.get(pick(random, staying), key, { timeoutMs: 20_000 })).kind, 'value', `${key}, of which there was a copy`)
+  for (const key of [...held, ...acknowledged])
+    expect.is(
+      (await world.get(pick(random, staying), key, { timeoutMs: 20_000 })).kind,
+      'value',
+      `${key}, of which there was a copy`
+    )
 
-  if (isCutOff || random.below(2) === 0) { // the nodes that were declared lost return
+  if (isCutOff || random.below(2) === 0) {
+    // the nodes that were declared lost return
     const running = lost.find((name) => world.node(name).isUp)
     if (running !== undefined && random.below(2) === 0) await ask(world, running, 2 ** random.below(5))
     world.network.heal()
     for (const name of lost) world.startIfStopped(name)
-    expect.ok(await world.until(() => lost.every((name) => world.node(name).hasDeparted || !world.node(name).isUp), 30_000), 'nodes that were declared lost learn it')
+    expect.ok(
+      await world.until(() => lost.every((name) => world.node(name).hasDeparted || !world.node(name).isUp), 30_000),
+      'nodes that were declared lost learn it'
+    )
     await takesWrites(world, staying)
   }
   const all = [...staying]
@@ -168,9 +228,20 @@ export async function recoveryLife (seed: string, options: Partial<WorldOptions>
     all.push(successor)
   }
   const tolerance = names.length < 3 ? 0 : 1
-  const isSafe = (): boolean => all.every((name) => (world.node(name).driver?.status().failureTolerance ?? 0) >= tolerance) && mapOn(world, staying[0] as string).members.every(({ leaving }) => !leaving)
-  expect.ok(await world.until(isSafe, 120_000), `as safe as before: ${JSON.stringify(all.map((name) => world.node(name).driver?.status().failureTolerance))}`)
-  expect.ok(await world.until(() => !['running', 'cancelling'].includes(mapOn(world, staying[0] as string).plan?.state ?? ''), 120_000), 'the plan ends')
+  const isSafe = (): boolean =>
+    all.every((name) => (world.node(name).driver?.status().failureTolerance ?? 0) >= tolerance) &&
+    mapOn(world, staying[0] as string).members.every(({ leaving }) => !leaving)
+  expect.ok(
+    await world.until(isSafe, 120_000),
+    `as safe as before: ${JSON.stringify(all.map((name) => world.node(name).driver?.status().failureTolerance))}`
+  )
+  expect.ok(
+    await world.until(
+      () => !['running', 'cancelling'].includes(mapOn(world, staying[0] as string).plan?.state ?? ''),
+      120_000
+    ),
+    'the plan ends'
+  )
   await takesWrites(world, all)
   await agree(world, all)
 }

@@ -15,21 +15,31 @@ const BANDWIDTH = 1_000_000
 const WRITES_EVERY_MS = [250, 20]
 
 suite('a slave that needs a snapshot', ({ test }) => {
-  test('catches up while clients write: writes are slowed down before its copy is given up', async () => {
-    for (const everyMs of WRITES_EVERY_MS) await becomesWhole(everyMs)
-  }, { limitMs: 120_000 })
+  test(
+    'catches up while clients write: writes are slowed down before its copy is given up',
+    async () => {
+      for (const everyMs of WRITES_EVERY_MS) await becomesWhole(everyMs)
+    },
+    { limitMs: 120_000 }
+  )
 
-  async function becomesWhole (everyMs: number): Promise<void> {
+  async function becomesWhole(everyMs: number): Promise<void> {
     const world = new World({ seed: 'refilled slave', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000 } })
     const groups = Array.from({ length: 16 }, () => NAMES)
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 16, groups }))
     for (const name of NAMES) world.start(name)
     expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 30_000))
-    const set = async (key: number): Promise<void> => { expect.is((await world.set('a', `{one}${key}`, VALUE, 10_000)).kind, 'set', `at ${world.nowMs} ms`) }
+    const set = async (key: number): Promise<void> => {
+      expect.is((await world.set('a', `{one}${key}`, VALUE, 10_000)).kind, 'set', `at ${world.nowMs} ms`)
+    }
     for (let key = 0; key < KEYS; key++) await set(key)
     world.crash('c')
     for (let key = 0; key < MISSED; key++) await set(key)
-    const place = world.node('a').driver?.partitions().findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
+    const place =
+      world
+        .node('a')
+        .driver?.partitions()
+        .findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
     const reportOf = (name: string): Partial<PartitionReport> => world.node(name).driver?.partitions()[place] ?? {}
     world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: BANDWIDTH })
     world.start('c')
@@ -39,7 +49,11 @@ suite('a slave that needs a snapshot', ({ test }) => {
       const { role: next, appliedIndex = 0 } = reportOf('c')
       if (next === 'installing' && role !== 'installing') installs++
       role = next
-      return installs > 0 && role === 'slave' && appliedIndex + LOG_BYTES / VALUE.length >= (reportOf('a').appliedIndex ?? Infinity)
+      return (
+        installs > 0 &&
+        role === 'slave' &&
+        appliedIndex + LOG_BYTES / VALUE.length >= (reportOf('a').appliedIndex ?? Infinity)
+      )
     }
     const endMs = world.nowMs + 90_000
     let isWhole = false // whether the slave has its snapshot, and all entries that it still lacks fit into `LOG_BYTES`
@@ -47,11 +61,15 @@ suite('a slave that needs a snapshot', ({ test }) => {
       await set(key)
       isWhole = await world.until(checkCaughtUp, everyMs)
     }
-    for (let key = 0; isWhole && key < KEYS; key++) { // the slave must stay caught up
+    for (let key = 0; isWhole && key < KEYS; key++) {
+      // the slave must stay caught up
       await set(key)
       await world.until(checkCaughtUp, everyMs)
     }
-    expect.ok(isWhole, `${installs} times its state was replaced, and it is ${role} at ${reportOf('c').appliedIndex} of ${reportOf('a').appliedIndex}`)
+    expect.ok(
+      isWhole,
+      `${installs} times its state was replaced, and it is ${role} at ${reportOf('c').appliedIndex} of ${reportOf('a').appliedIndex}`
+    )
     expect.is(installs, 1)
   }
 })

@@ -16,10 +16,17 @@ const LOG_BYTES = 20_000
 const BOUND_BYTES = 5 * LOG_BYTES
 
 const roleOfC = (world: World): string | undefined => world.node('c').driver?.partitions()[0]?.role
-const logBytes = (world: World): number => world.node('c').disk.entries(logRange(toPartitionId(0))).reduce((sum, { value }) => sum + value.length, 0)
+const logBytes = (world: World): number =>
+  world
+    .node('c')
+    .disk.entries(logRange(toPartitionId(0)))
+    .reduce((sum, { value }) => sum + value.length, 0)
 
-async function startCluster (): Promise<World> {
-  const world = new World({ seed: 'long log', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10, smallPartitionBytes: 100 } })
+async function startCluster(): Promise<World> {
+  const world = new World({
+    seed: 'long log',
+    tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10, smallPartitionBytes: 100 }
+  })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
   for (const name of NAMES) world.start(name)
   expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000))
@@ -28,7 +35,7 @@ async function startCluster (): Promise<World> {
 }
 
 /** Waits until node c has a state (its applied data), then makes one disk read fail, so that c gives up that state and needs a snapshot. */
-async function failRead (world: World): Promise<void> {
+async function failRead(world: World): Promise<void> {
   const { disk } = world.node('c')
   expect.ok(await world.until(() => roleOfC(world) === 'slave', 60_000))
   await world.run(3000)
@@ -42,7 +49,13 @@ suite('a replica whose state cannot be read', ({ test }) => {
   test('gets a new state at once the first time, and later after longer and longer delays', () => {
     const refills = new Refills()
     expect.is(refills.isDue(0), true)
-    for (const [failedMs, delayMs] of [[1000, 0], [2000, 5000], [8000, 30_000], [40_000, 300_000], [350_000, 300_000]] as const) {
+    for (const [failedMs, delayMs] of [
+      [1000, 0],
+      [2000, 5000],
+      [8000, 30_000],
+      [40_000, 300_000],
+      [350_000, 300_000]
+    ] as const) {
       refills.begin(failedMs)
       expect.equal([refills.isDue(failedMs + delayMs - 1), refills.isDue(failedMs + delayMs)], [false, true])
     }
@@ -51,7 +64,10 @@ suite('a replica whose state cannot be read', ({ test }) => {
   test('does not wait any longer once its log is full', () => {
     const refills = new Refills()
     for (const nowMs of [0, 1000]) refills.begin(nowMs)
-    expect.equal([refills.accepts(2000, false), refills.accepts(2000, true), refills.accepts(2000, false)], [false, true, true])
+    expect.equal(
+      [refills.accepts(2000, false), refills.accepts(2000, true), refills.accepts(2000, false)],
+      [false, true, true]
+    )
   })
 
   test('keeps its delay from growing while delays are cut short', () => {
@@ -76,7 +92,11 @@ suite('a replica that has to wait five minutes for a new state', ({ test }) => {
   test('gets it earlier if its log outgrows the space for logs, because it keeps all entries until then', async () => {
     const world = await startCluster()
     for (let failure = 1; failure <= 4; failure++) await failRead(world)
-    for (const endMs = world.nowMs + 120_000; world.nowMs < endMs && roleOfC(world) === 'installing'; await world.run(250)) {
+    for (
+      const endMs = world.nowMs + 120_000;
+      world.nowMs < endMs && roleOfC(world) === 'installing';
+      await world.run(250)
+    ) {
       expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
     }
     expect.is(roleOfC(world), 'slave', `its log has ${logBytes(world)} bytes`)
@@ -85,14 +105,18 @@ suite('a replica that has to wait five minutes for a new state', ({ test }) => {
 
 suite('a replica without a state that no snapshot reaches', ({ test }) => {
   /** Enough writes to fill the space for logs ten times. */
-  const WRITE_COUNT = 10 * LOG_BYTES / VALUE.length
+  const WRITE_COUNT = (10 * LOG_BYTES) / VALUE.length
 
   /** Makes every snapshot transfer fail. Returns a function that undoes this. */
-  function loseSnapshots (world: World): () => void {
+  function loseSnapshots(world: World): () => void {
     const { network } = world
     const open = network.openSnapshot.bind(network)
-    network.openSnapshot = (_sender, _frames, done) => { done('a simulated loss') }
-    return () => { network.openSnapshot = open }
+    network.openSnapshot = (_sender, _frames, done) => {
+      done('a simulated loss')
+    }
+    return () => {
+      network.openSnapshot = open
+    }
   }
 
   test('gets no more entries once its log is full, while the others accept all writes', async () => {
@@ -115,7 +139,8 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
     world.crash('b')
     let answer = await world.set('a', 'key', VALUE)
     expect.is(answer.kind, 'set', 'its log still counts towards the quorum')
-    for (let count = 0; count < WRITE_COUNT && answer.kind === 'set'; count++) answer = await world.set('a', 'key', VALUE)
+    for (let count = 0; count < WRITE_COUNT && answer.kind === 'set'; count++)
+      answer = await world.set('a', 'key', VALUE)
     expect.ok(logBytes(world) < BOUND_BYTES, `its log has ${logBytes(world)} bytes`)
     expect.is(answer.kind === 'failed' && answer.detail.code, 'overloaded')
     expect.is((await world.get('a', 'key')).kind, 'value')
@@ -135,7 +160,11 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
     world.node('c').disk.availableBytes = LOG_BYTES
     deliverSnapshots()
     expect.is(await world.until(() => roleOfC(world) === 'slave', 10_000), false)
-    expect.is((await world.delete('a', 'no such key')).kind, 'failed', 'such deletions could fill the log without a limit')
+    expect.is(
+      (await world.delete('a', 'no such key')).kind,
+      'failed',
+      'such deletions could fill the log without a limit'
+    )
     while (count > 0) expect.is((await world.delete('a', `key ${--count}`)).kind, 'delete')
     expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
   })

@@ -15,10 +15,12 @@ type Step = NodeInput | number
 const copy = <Data>(data: Data): Data => deserialize(serialize(data)) as Data
 
 const print = (effect: NodeEffect): string =>
-  JSON.stringify(effect, (_name, value: unknown) => value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value)
+  JSON.stringify(effect, (_name, value: unknown) =>
+    value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value
+  )
 
 /** Replaces each method of the node's disk, transport and wall clock with a call of `read`, which gets the original call. */
-function withReads (ports: NodePorts, read: <Result>(original: () => Result) => Result): NodePorts {
+function withReads(ports: NodePorts, read: <Result>(original: () => Result) => Result): NodePorts {
   const { disk, transport, wallClock } = ports
   return {
     ...ports,
@@ -49,28 +51,32 @@ class Recording {
   #isRunning = false
 
   /** A main loop that records into this object. */
-  get Driver (): typeof NodeDriver {
+  get Driver(): typeof NodeDriver {
     const [begin, run, note] = [this.#begin.bind(this), this.#run.bind(this), this.#note.bind(this)]
-    const started = (): void => { this.#isRunning = false }
+    const started = (): void => {
+      this.#isRunning = false
+    }
     return class extends NodeDriver {
-      constructor (...start: Start) {
+      constructor(...start: Start) {
         super(...begin(start))
         started()
       }
 
-      override input (input: NodeInput): void {
+      override input(input: NodeInput): void {
         note(input)
         super.input(input)
       }
 
-      override turn (nowMs: number): void {
+      override turn(nowMs: number): void {
         note(nowMs)
-        run(() => { super.turn(nowMs) })
+        run(() => {
+          super.turn(nowMs)
+        })
       }
     }
   }
 
-  #begin ([options, boot, ports, nowMs]: Start): Start {
+  #begin([options, boot, ports, nowMs]: Start): Start {
     this.#start = [options, copy(boot), ports, nowMs]
     this.#isRunning = true
     const recorded = withReads(ports, (original) => {
@@ -85,40 +91,52 @@ class Recording {
     return [options, boot, { ...recorded, effects: { ask } }, nowMs]
   }
 
-  #run (turn: () => void): void {
+  #run(turn: () => void): void {
     this.#isRunning = true
     turn()
     this.#isRunning = false
   }
 
-  #note (step: Step): void {
-    if (!this.#isRunning) this.steps.push(copy(typeof step !== 'number' && 'answer' in step ? { ...step, answer: undefined as never } : step))
+  #note(step: Step): void {
+    if (!this.#isRunning)
+      this.steps.push(
+        copy(typeof step !== 'number' && 'answer' in step ? { ...step, answer: undefined as never } : step)
+      )
   }
 
   /** Runs the steps on a new node that has no disk and no network. @returns the effects that this node asks for */
-  replay (steps = this.steps): string[] {
+  replay(steps = this.steps): string[] {
     expect.ok(this.#start)
     const [options, boot, ports, nowMs] = this.#start
     const effects: string[] = []
     const reads = copy(this.#reads).values()
-    const driver = new NodeDriver(options, copy(boot), {
-      ...withReads(ports, () => reads.next().value as never),
-      effects: { ask (effect) { effects.push(print(effect)) } },
-      scheduler: { requestTurn () {}, whenSent () {}, wakeAt () {} },
-      log: silentLogger,
-      fatal () {},
-      departed () {}
-    }, nowMs)
+    const driver = new NodeDriver(
+      options,
+      copy(boot),
+      {
+        ...withReads(ports, () => reads.next().value as never),
+        effects: {
+          ask(effect) {
+            effects.push(print(effect))
+          }
+        },
+        scheduler: { requestTurn() {}, whenSent() {}, wakeAt() {} },
+        log: silentLogger,
+        fatal() {},
+        departed() {}
+      },
+      nowMs
+    )
     for (const step of copy(steps)) {
       if (typeof step === 'number') driver.turn(step)
-      else driver.input('answer' in step ? { ...step, answer () {} } : step)
+      else driver.input('answer' in step ? { ...step, answer() {} } : step)
     }
     return effects
   }
 }
 
 /** Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some copies move to it. */
-async function record (): Promise<readonly Recording[]> {
+async function record(): Promise<readonly Recording[]> {
   const world = new World({ seed: 'replay' })
   const recordings: Recording[] = []
   const start = async (name: string): Promise<void> => {
@@ -135,7 +153,10 @@ async function record (): Promise<readonly Recording[]> {
   expect.is(await ask(world, 'a', 4), undefined)
   await ends(world)
   await start('d')
-  expect.ok(await world.until(() => world.running().every(({ driver }) => driver?.status().partitions.replicas === 3), 60_000), 'the copies are spread')
+  expect.ok(
+    await world.until(() => world.running().every(({ driver }) => driver?.status().partitions.replicas === 3), 60_000),
+    'the copies are spread'
+  )
   await world.run(1000)
   return recordings
 }
@@ -146,7 +167,11 @@ suite('the recorded inputs of a node', ({ test }) => {
   test('can be replayed without disk and network, and cause the same effects in the same order', async () => {
     const recordings = await (recorded ??= record())
     for (const recording of recordings) expect.equal(recording.replay(), recording.effects)
-    const completions = new Set(recordings.flatMap(({ steps }) => steps.flatMap((step) => typeof step !== 'number' && step.kind === 'work-done' ? [step.completion.kind] : [])))
+    const completions = new Set(
+      recordings.flatMap(({ steps }) =>
+        steps.flatMap((step) => (typeof step !== 'number' && step.kind === 'work-done' ? [step.completion.kind] : []))
+      )
+    )
     expect.equal([...completions].sort(), ['old-range-cleared', 'retired-range-cleared', 'snapshot-sent'])
   })
 
@@ -154,7 +179,12 @@ suite('the recorded inputs of a node', ({ test }) => {
     const [recording] = await (recorded ??= record())
     expect.ok(recording)
     const write = recording.steps.findIndex((step) => typeof step !== 'number' && step.kind === 'write')
-    const untilWrite = recording.steps.slice(0, recording.steps.findIndex((step, at) => at > write && typeof step === 'number') + 1)
-    expect.ok(recording.replay(untilWrite).join() !== recording.replay(untilWrite.filter((_, at) => at !== write)).join())
+    const untilWrite = recording.steps.slice(
+      0,
+      recording.steps.findIndex((step, at) => at > write && typeof step === 'number') + 1
+    )
+    expect.ok(
+      recording.replay(untilWrite).join() !== recording.replay(untilWrite.filter((_, at) => at !== write)).join()
+    )
   })
 })

@@ -8,15 +8,22 @@ import { called } from './store-world.js'
 const key = Buffer.from('n')
 const add: Operation = { op: 'add', key, by: 1n }
 
-async function traced (world: World, at: string, operation: Operation, timeoutMs = 20_000): Promise<RequestTrace> {
+async function traced(world: World, at: string, operation: Operation, timeoutMs = 20_000): Promise<RequestTrace> {
   const traces: RequestTrace[] = []
-  const options: StoreOptions = { timeoutMs, onTrace: (trace) => { traces.push(trace) } }
-  await called<TransactionAnswer>(world, at, (store, answer) => { store.transact({ database: 0, checks: [], operations: [operation], onFailure: 'abort' }, options, answer) })
+  const options: StoreOptions = {
+    timeoutMs,
+    onTrace: (trace) => {
+      traces.push(trace)
+    }
+  }
+  await called<TransactionAnswer>(world, at, (store, answer) => {
+    store.transact({ database: 0, checks: [], operations: [operation], onFailure: 'abort' }, options, answer)
+  })
   expect.is(traces.length, 1)
   return traces[0] as RequestTrace
 }
 
-function masterOf (world: World): { readonly name: string, readonly term: number | undefined } {
+function masterOf(world: World): { readonly name: string; readonly term: number | undefined } {
   const reports = world.running().map(({ name, driver }) => ({ name, report: driver?.partitions()[0] }))
   const { name = '', report } = reports.find(({ report }) => report?.role === 'master') ?? {}
   return { name, term: report?.term }
@@ -29,7 +36,10 @@ suite('the trace of a request', ({ test }) => {
     for (const at of 'abcd') {
       const { node, hops, replica } = await traced(world, at, add)
       const last = hops.at(-1)
-      expect.equal([node, last?.node, last?.failure, replica?.master, replica?.term, replica?.voters], [at, master.name, undefined, master.name, master.term, 3])
+      expect.equal(
+        [node, last?.node, last?.failure, replica?.master, replica?.term, replica?.voters],
+        [at, master.name, undefined, master.name, master.term, 3]
+      )
       expect.ok(replica !== undefined && last !== undefined && replica.acknowledgements >= 2 && replica.ms > 0)
       expect.is(last.ms > replica.ms + 0.001, at !== master.name, 'only a forwarded request spends time on the way')
       const read = await traced(world, at, { op: 'get', key })
@@ -43,7 +53,10 @@ suite('the trace of a request', ({ test }) => {
     const [at = '', other = ''] = ['a', 'b', 'c'].filter((name) => name !== frozen)
     world.pause(frozen, 100_000_000)
     const { hops, replica } = await traced(world, at, add)
-    expect.equal([hops[0]?.node, typeof hops[0]?.failure, hops.at(-1)?.failure, replica?.acknowledgements], [frozen, 'string', undefined, 2])
+    expect.equal(
+      [hops[0]?.node, typeof hops[0]?.failure, hops.at(-1)?.failure, replica?.acknowledgements],
+      [frozen, 'string', undefined, 2]
+    )
     expect.ok(replica?.master === at || replica?.master === other)
     world.pause(other, 100_000_000)
     const failed = await traced(world, at, add, 100)

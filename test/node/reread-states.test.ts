@@ -11,7 +11,7 @@ const origin = namedOrigin(NAMES, { partitions: 1, groups: [NAMES] })
 const roleOf = (world: World, name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
 
 /** Three nodes, of which c was away for so long that it gets the state as a snapshot. */
-async function behind (seed: string): Promise<World> {
+async function behind(seed: string): Promise<World> {
   const world = new World({ seed, tuning: { logRetainBytes: 1024, logBytesMin: 1024, lazyFlushMs: 10 } })
   for (const name of NAMES) world.add(name, origin)
   for (const name of NAMES) world.start(name)
@@ -24,7 +24,7 @@ async function behind (seed: string): Promise<World> {
 }
 
 /** Makes a read fail at c while a and b are down. c must keep running and wait until another node sends the state. */
-async function failsAlone (world: World): Promise<void> {
+async function failsAlone(world: World): Promise<void> {
   const { disk } = world.node('c')
   for (const name of ['a', 'b']) world.crash(name)
   disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -35,7 +35,7 @@ async function failsAlone (world: World): Promise<void> {
   expect.is(world.node('c').fatal, undefined)
 }
 
-async function expectFilled (world: World): Promise<void> {
+async function expectFilled(world: World): Promise<void> {
   expect.is(roleOf(world, 'c'), 'installing', 'there is no state that its log continues')
   for (const name of ['a', 'b']) world.start(name)
   expect.ok(await world.until(() => roleOf(world, 'c') === 'slave', 30_000))
@@ -66,11 +66,19 @@ suite('a state that cannot be read', ({ test }) => {
 suite('two disks of three that were rolled back', ({ test }) => {
   test('are contradicted by the third node at every heartbeat, but this is logged only once a minute', async () => {
     const lines: string[] = []
-    const say = (message: string): void => { lines.push(message) }
-    const world = new World({ seed: 'contradicted', tuning: { probeIntervalMs: 10_000 }, log: () => ({ debug: say, info: say, warn: say, error: say }) })
+    const say = (message: string): void => {
+      lines.push(message)
+    }
+    const world = new World({
+      seed: 'contradicted',
+      tuning: { probeIntervalMs: 10_000 },
+      log: () => ({ debug: say, info: say, warn: say, error: say })
+    })
     for (const name of NAMES) world.add(name, origin)
     for (const name of NAMES) world.start(name)
-    expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000))
+    expect.ok(
+      await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000)
+    )
     await world.run(1000)
     const images = ['a', 'b'].map((name) => [name, world.node(name).disk.image()] as const)
     for (let i = 0; i < 10; i++) expect.is((await world.set('a', `key ${i}`, 'lost')).kind, 'set')

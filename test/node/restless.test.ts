@@ -6,7 +6,12 @@ suite('members that crash soon after each start', ({ test }) => {
   const tuning = { replaceAfterMs: 20_000 }
 
   /** Crashes and restarts a node repeatedly, until `isEnough` returns true or `limitMs` has passed. @returns false if the time ran out */
-  const crashing = async (world: World, name: string, spell: { upMs: number, downMs: number, limitMs: number }, isEnough = (): boolean => false): Promise<boolean> => {
+  const crashing = async (
+    world: World,
+    name: string,
+    spell: { upMs: number; downMs: number; limitMs: number },
+    isEnough = (): boolean => false
+  ): Promise<boolean> => {
     for (const endMs = world.nowMs + spell.limitMs; world.nowMs < endMs;) {
       world.crash(name, 'nothing')
       await world.run(spell.downMs)
@@ -20,10 +25,16 @@ suite('members that crash soon after each start', ({ test }) => {
   /** Whether the cluster map assigns this member a replica of any partition, or a vote in the Raft group that replicates the map. */
   const isPlaced = (world: World, name: string): boolean => {
     const { members, systemVoters, partitions } = mapOn(world, 'a')
-    return [...systemVoters, ...partitions.flatMap(({ replicas }) => replicas)].some((id) => members.some((member) => member.id === id && member.name === name))
+    return [...systemVoters, ...partitions.flatMap(({ replicas }) => replicas)].some((id) =>
+      members.some((member) => member.id === id && member.name === name)
+    )
   }
 
-  for (const [upMs, downMs] of [[1000, 3000], [500, 1500], [1500, 100]] as const) {
+  for (const [upMs, downMs] of [
+    [1000, 3000],
+    [500, 1500],
+    [1500, 100]
+  ] as const) {
     test(`lose their copies to others if they are up for ${upMs} ms and down for ${downMs} ms, although the failure detector never declares them dead`, async () => {
       const world = await grown(`restless ${upMs}`, 'abcd', 4, { tuning })
       expect.ok(await crashing(world, 'c', { upMs, downMs, limitMs: 60_000 }, () => !isPlaced(world, 'c')))
@@ -59,6 +70,9 @@ suite('members that crash soon after each start', ({ test }) => {
     await world.run(10_000)
     world.lose('b')
     const isMended = (): boolean => !isPlaced(world, 'b') && !isPlaced(world, 'c')
-    expect.ok(await crashing(world, 'c', { upMs: 3000, downMs: 1000, limitMs: 300_000 }, isMended), JSON.stringify(mapOn(world, 'a').partitions))
+    expect.ok(
+      await crashing(world, 'c', { upMs: 3000, downMs: 1000, limitMs: 300_000 }, isMended),
+      JSON.stringify(mapOn(world, 'a').partitions)
+    )
   })
 })

@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
 
 /** Completes every deletion immediately, and adds its range to `cleared`. */
 const clearingAtOnce = (retired: () => RetiredReplicas, cleared: KeyRange[]): Effects => ({
-  ask (effect) {
+  ask(effect) {
     if (effect.kind !== 'clear-range' || effect.completion.kind !== 'retired-range-cleared') return
     cleared.push(effect.range)
     retired().clearRanges(effect.completion.partition, effect.completion.rest)
@@ -19,23 +19,46 @@ suite('replicas that were removed from this node', ({ test }) => {
   test('are deleted only once, even after a restart, because another replica may have their buckets afterwards', () => {
     const partition = toPartitionId(3)
     const range = { first: toBucket(0), last: toBucket(511) }
-    const records: Array<{ readonly key: Uint8Array, readonly value: Uint8Array }> = []
+    const records: Array<{ readonly key: Uint8Array; readonly value: Uint8Array }> = []
     const cleared: KeyRange[] = []
     const owners = new BucketOwners()
     let flushed = (): void => {}
     const former: RetiredReplicas = new RetiredReplicas({
-      commit: { put: (key: Uint8Array, value: Uint8Array) => { records.push({ key, value }) }, afterUrgentFlush: (call: () => void) => { flushed = call } } as unknown as GroupCommit,
+      commit: {
+        put: (key: Uint8Array, value: Uint8Array) => {
+          records.push({ key, value })
+        },
+        afterUrgentFlush: (call: () => void) => {
+          flushed = call
+        }
+      } as unknown as GroupCommit,
       effects: clearingAtOnce(() => former, cleared),
-      sides: { now: ALL_FRONT }, buckets: owners, owner: { replicasMayStart () {} }, isPlacedHere: () => false
+      sides: { now: ALL_FRONT },
+      buckets: owners,
+      owner: { replicasMayStart() {} },
+      isPlacedHere: () => false
     })
     const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     former.retire(partition, toLogIndex(17), hardState, range)
-    expect.is(cleared.length, 0, 'the record of the retirement comes first: without it, a restart would find half of the data')
+    expect.is(
+      cleared.length,
+      0,
+      'the record of the retirement comes first: without it, a restart would find half of the data'
+    )
     flushed()
     expect.is(cleared.length, 3, 'its log, its sessions and its buckets')
     expect.is(owners.at(toBucket(7)), undefined)
-    expect.equal(records.map(({ key }) => Buffer.compare(key, retiredKey(partition))), [0, 0])
-    expect.equal(records.map(({ value }) => decodeRetired(partition, value)), [{ index: 17, range }, { index: 17, range: undefined }])
+    expect.equal(
+      records.map(({ key }) => Buffer.compare(key, retiredKey(partition))),
+      [0, 0]
+    )
+    expect.equal(
+      records.map(({ value }) => decodeRetired(partition, value)),
+      [
+        { index: 17, range },
+        { index: 17, range: undefined }
+      ]
+    )
   })
 
   test('are replaced only after the last deletion, if a split deletes their buckets while their log is still being deleted', () => {
@@ -44,9 +67,21 @@ suite('replicas that were removed from this node', ({ test }) => {
     const flushes: Array<() => void> = []
     let startCount = 0
     const former: RetiredReplicas = new RetiredReplicas({
-      commit: { put () {}, afterUrgentFlush: (call: () => void) => { flushes.push(call) } } as unknown as GroupCommit,
+      commit: {
+        put() {},
+        afterUrgentFlush: (call: () => void) => {
+          flushes.push(call)
+        }
+      } as unknown as GroupCommit,
       effects: clearingAtOnce(() => former, []),
-      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), owner: { replicasMayStart () { startCount++ } }, isPlacedHere: () => false
+      sides: { now: ALL_FRONT },
+      buckets: new BucketOwners(),
+      owner: {
+        replicasMayStart() {
+          startCount++
+        }
+      },
+      isPlacedHere: () => false
     })
     former.retire(partition, toLogIndex(0), hardState, undefined)
     former.retire(partition, toLogIndex(0), hardState, { first: toBucket(0), last: toBucket(511) })
@@ -62,11 +97,29 @@ suite('replicas that were removed from this node', ({ test }) => {
     const [moved, damaged] = [toPartitionId(3), toPartitionId(4)]
     const awaited: boolean[] = []
     const former: RetiredReplicas = new RetiredReplicas({
-      commit: { put () {}, afterUrgentFlush: (call: () => void) => { call() } } as unknown as GroupCommit,
-      effects: { ask (effect) { if (effect.kind === 'clear-range') awaited.push(effect.isAwaited()) } },
-      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), owner: { replicasMayStart () {} }, isPlacedHere: (partition) => partition === damaged
+      commit: {
+        put() {},
+        afterUrgentFlush: (call: () => void) => {
+          call()
+        }
+      } as unknown as GroupCommit,
+      effects: {
+        ask(effect) {
+          if (effect.kind === 'clear-range') awaited.push(effect.isAwaited())
+        }
+      },
+      sides: { now: ALL_FRONT },
+      buckets: new BucketOwners(),
+      owner: { replicasMayStart() {} },
+      isPlacedHere: (partition) => partition === damaged
     })
-    for (const partition of [moved, damaged]) former.retire(partition, toLogIndex(0), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
+    for (const partition of [moved, damaged])
+      former.retire(
+        partition,
+        toLogIndex(0),
+        { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) },
+        undefined
+      )
     expect.equal(awaited, [false, true])
   })
 })

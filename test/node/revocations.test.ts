@@ -12,60 +12,109 @@ import { transact, valueAt } from './store-world.js'
 const KEY = Buffer.from('password')
 const SET = { op: 'set', key: KEY, value: Buffer.from('planted') } as const
 
-const tokenOf = (name: string, secret: string): MapToken =>
-  ({ name, hash: Buffer.from(secret).toString('hex').padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: true, read: [], write: [], databases: [] })
+const tokenOf = (name: string, secret: string): MapToken => ({
+  name,
+  hash: Buffer.from(secret).toString('hex').padStart(64, '0'),
+  createdAtMs: 1,
+  expiresAtMs: undefined,
+  isAdmin: true,
+  read: [],
+  write: [],
+  databases: []
+})
 
 /** Makes a call, and tells the code of its failure, or undefined. */
 type Call = (api: NodeApi, options: CallOptions, ended: ChangeCallback) => void
 
-const told = (ended: ChangeCallback) => (answer: { readonly kind: string, readonly detail?: KvErrorDetail }): void => { ended(answer.detail) }
-const add = (name: string, secret = name): Call => (api, options, ended) => { api.changeTokens({ kind: 'add', token: tokenOf(name, secret) }, options, ended) }
-const revoke = (name: string): Call => (api, options, ended) => { api.changeTokens({ kind: 'revoke', name }, options, ended) }
-const get: Call = (api, options, ended) => { api.get(KEY, { ...options, consistency: 'linearizable' }, told(ended)) }
-const set: Call = (api, options, ended) => { api.write(SET, options, told(ended)) }
+const told =
+  (ended: ChangeCallback) =>
+  (answer: { readonly kind: string; readonly detail?: KvErrorDetail }): void => {
+    ended(answer.detail)
+  }
+const add =
+  (name: string, secret = name): Call =>
+  (api, options, ended) => {
+    api.changeTokens({ kind: 'add', token: tokenOf(name, secret) }, options, ended)
+  }
+const revoke =
+  (name: string): Call =>
+  (api, options, ended) => {
+    api.changeTokens({ kind: 'revoke', name }, options, ended)
+  }
+const get: Call = (api, options, ended) => {
+  api.get(KEY, { ...options, consistency: 'linearizable' }, told(ended))
+}
+const set: Call = (api, options, ended) => {
+  api.write(SET, options, told(ended))
+}
 
 const STORE_CALLS: Readonly<Record<string, Call>> = {
   get,
   set,
-  transact: (api, options, ended) => { api.store.transact({ database: 0, checks: [], operations: [SET], onFailure: 'abort' }, options, told(ended)) },
-  scan: (api, options, ended) => { api.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 }, options, told(ended)) },
-  backup: (api, options, ended) => { api.store.snapshot({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended)) },
-  count: (api, options, ended) => { api.store.count(0, options, told(ended)) },
-  clear: (api, options, ended) => { api.store.clear({ database: 'all' }, options, told(ended)) },
-  'clear a prefix': (api, options, ended) => { api.store.clear({ database: 0, prefix: KEY }, options, told(ended)) }
+  transact: (api, options, ended) => {
+    api.store.transact({ database: 0, checks: [], operations: [SET], onFailure: 'abort' }, options, told(ended))
+  },
+  scan: (api, options, ended) => {
+    api.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 }, options, told(ended))
+  },
+  backup: (api, options, ended) => {
+    api.store.snapshot({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended))
+  },
+  count: (api, options, ended) => {
+    api.store.count(0, options, told(ended))
+  },
+  clear: (api, options, ended) => {
+    api.store.clear({ database: 'all' }, options, told(ended))
+  },
+  'clear a prefix': (api, options, ended) => {
+    api.store.clear({ database: 0, prefix: KEY }, options, told(ended))
+  }
 }
 
 /** Makes the calls together. @param token the name of the token, which the node judges by its own map @returns `done`, or the codes of the errors */
-async function outcomes (world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
+async function outcomes(world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
-  const lapse = (): KvErrorDetail | undefined => api.accessList()?.tokens?.some(({ name }) => name === token) === true ? undefined : { code: 'unauthorized', reason: 'revoked' }
-  const requester: Requester | undefined = token === undefined ? undefined : { client: ownHolder(), lapse, hasToken: true }
+  const lapse = (): KvErrorDetail | undefined =>
+    api.accessList()?.tokens?.some(({ name }) => name === token) === true
+      ? undefined
+      : { code: 'unauthorized', reason: 'revoked' }
+  const requester: Requester | undefined =
+    token === undefined ? undefined : { client: ownHolder(), lapse, hasToken: true }
   expect.is(requester?.lapse?.(), undefined, `${at} lets the token in`)
   const found = new Map<number, string>()
-  for (const [index, call] of calls.entries()) call(api, { timeoutMs: 4000, requester }, (failure) => { found.set(index, failure?.code ?? 'done') })
+  for (const [index, call] of calls.entries())
+    call(api, { timeoutMs: 4000, requester }, (failure) => {
+      found.set(index, failure?.code ?? 'done')
+    })
   expect.ok(await world.until(() => found.size === calls.length, 10_000), 'there are answers')
   return calls.map((_call, index) => found.get(index) as string)
 }
 
 /** A cluster in which `deaf` has missed the revocation of the token `web`, and gets no news of the map for another second. */
-async function afterMissedRevocation (names: string, deaf: string): Promise<World> {
+async function afterMissedRevocation(names: string, deaf: string): Promise<World> {
   const world = await grown(`missed ${deaf}`, names, 1)
   expect.equal(await outcomes(world, 'a', [add('web'), add('app')]), ['done', 'done'])
   await world.run(500)
   world.network.isLost = (_from, to, channel) => to === world.node(deaf).peer && channel === 'cluster'
   expect.equal(await outcomes(world, 'a', [revoke('web')]), ['done'])
   await transact(world, 'a', [{ ...SET, value: Buffer.from('new') }])
-  world.events.after(1_000_000, () => { world.network.isLost = () => false })
+  world.events.after(1_000_000, () => {
+    world.network.isLost = () => false
+  })
   return world
 }
 
 suite('a node that has missed a revocation', ({ test }) => {
-  for (const [what, deaf] of [['with a replica', 'c'], ['without a replica', 'd']] as const) {
+  for (const [what, deaf] of [
+    ['with a replica', 'c'],
+    ['without a replica', 'd']
+  ] as const) {
     test(`carries out no call of the store for that token, ${what}`, async () => {
       const world = await afterMissedRevocation(deaf === 'c' ? 'abc' : 'abcd', deaf)
       expect.is(world.node(deaf).driver?.status().partitions.replicas, deaf === 'c' ? 1 : 0)
       // The master's refusal of a write may wait for the map for so long that the write is given up.
-      for (const outcome of await outcomes(world, deaf, Object.values(STORE_CALLS), 'web')) expect.match(outcome, /^(unauthorized|write_unknown)$/)
+      for (const outcome of await outcomes(world, deaf, Object.values(STORE_CALLS), 'web'))
+        expect.match(outcome, /^(unauthorized|write_unknown)$/)
       expect.is(await valueAt(world, 'a', 'password'), 'new')
     })
   }
@@ -73,7 +122,9 @@ suite('a node that has missed a revocation', ({ test }) => {
   test('changes nothing in the cluster for that token', async () => {
     const world = await afterMissedRevocation('abc', 'c')
     const { epoch } = mapOn(world, 'a')
-    const scale: Call = (api, options, ended) => { api.scale(2, options, ended) }
+    const scale: Call = (api, options, ended) => {
+      api.scale(2, options, ended)
+    }
     expect.equal(await outcomes(world, 'c', [revoke('app'), scale], 'web'), ['change_unknown', 'change_unknown'])
     await world.run(1000)
     expect.is(mapOn(world, 'a').epoch, epoch)
@@ -83,8 +134,13 @@ suite('a node that has missed a revocation', ({ test }) => {
     const world = await afterMissedRevocation('abc', 'c')
     world.partition(['a', 'b'], ['c'])
     await world.run(60_000)
-    const recover: Call = (api, options, ended) => { api.recover(['a', 'b'], options, ended) }
-    expect.equal([await outcomes(world, 'c', [recover], 'web'), await outcomes(world, 'c', [recover])], [['change_refused'], ['done']])
+    const recover: Call = (api, options, ended) => {
+      api.recover(['a', 'b'], options, ended)
+    }
+    expect.equal(
+      [await outcomes(world, 'c', [recover], 'web'), await outcomes(world, 'c', [recover])],
+      [['change_refused'], ['done']]
+    )
   })
 
   test('serves other tokens as soon as it has caught up', async () => {
@@ -98,12 +154,13 @@ suite('a revocation', ({ test }) => {
     const world = await grown('unconfirmed', 'abc', 4, { replicas: 1 })
     await outcomes(world, 'a', [add('web')])
     world.crash('c')
-    for (let round = 0; round < 2; round++) expect.equal(await outcomes(world, 'a', [revoke('web')]), ['revocation_unconfirmed'])
+    for (let round = 0; round < 2; round++)
+      expect.equal(await outcomes(world, 'a', [revoke('web')]), ['revocation_unconfirmed'])
     world.start('c')
     expect.equal(await outcomes(world, 'a', [revoke('web')]), ['token_unknown'])
   })
 
-  test('is fetched from a partition\'s master if the map has no quorum', async () => {
+  test("is fetched from a partition's master if the map has no quorum", async () => {
     const world = await grown('no coordinator', 'abc', 4, { replicas: 1 })
     await outcomes(world, 'a', [add('web'), add('app')])
     const own = mapOn(world, 'a').members.find(({ name }) => name === 'b')?.id
@@ -116,13 +173,20 @@ suite('a revocation', ({ test }) => {
     world.partition(['b'], ['c'])
     world.start('c')
     expect.ok(await world.until(() => world.node('c').driver !== undefined, 1000))
-    world.events.after(100_000, () => { world.network.heal() })
-    const write: Call = (api, options, ended) => { api.write({ ...SET, key }, options, told(ended)) }
-    expect.equal([await outcomes(world, 'c', [write], 'web'), await valueAt(world, 'c', key.toString())], [['unauthorized'], 'missing'])
+    world.events.after(100_000, () => {
+      world.network.heal()
+    })
+    const write: Call = (api, options, ended) => {
+      api.write({ ...SET, key }, options, told(ended))
+    }
+    expect.equal(
+      [await outcomes(world, 'c', [write], 'web'), await valueAt(world, 'c', key.toString())],
+      [['unauthorized'], 'missing']
+    )
     expect.equal(await outcomes(world, 'c', [write], 'app'), ['done'])
   })
 
-  test('of an administrator\'s own token is answered as done', async () => {
+  test("of an administrator's own token is answered as done", async () => {
     const world = await grown('own', 'abc', 2)
     for (const at of 'abc') {
       await outcomes(world, at, [add(at)])
@@ -130,13 +194,14 @@ suite('a revocation', ({ test }) => {
     }
   })
 
-  test('delays no request by a lost frame, even if the coordinator\'s news comes late', async () => {
+  test("delays no request by a lost frame, even if the coordinator's news comes late", async () => {
     const world = await grown('late news', 'abc', 1)
     await outcomes(world, 'a', [add('web')])
     const [slave, master] = [world.node('c'), world.node('a')]
     const isNews = (): boolean => master.driver?.accessList()?.tokens === undefined
     let hasLost = false
-    world.network.isLost = (_from, to, channel) => to === slave.peer && channel === 'cluster' && isNews() && !hasLost && (hasLost = true)
+    world.network.isLost = (_from, to, channel) =>
+      to === slave.peer && channel === 'cluster' && isNews() && !hasLost && (hasLost = true)
     let [longestUs, isOver] = [0, false]
     const write = (): void => {
       const beganUs = world.events.nowUs
@@ -154,7 +219,10 @@ suite('a revocation', ({ test }) => {
 })
 
 suite('a revocation by name', ({ test }) => {
-  for (const [what, before] of [['made', []], ['replaced', [add('web')]]] as const) {
+  for (const [what, before] of [
+    ['made', []],
+    ['replaced', [add('web')]]
+  ] as const) {
     test(`does not succeed, nor find no token, at a node that was down while the token was ${what}`, async () => {
       const world = await grown(what, 'abc', 1)
       await outcomes(world, 'a', before)
@@ -164,7 +232,10 @@ suite('a revocation by name', ({ test }) => {
       expect.equal(await outcomes(world, 'a', [add('web', 'another secret')]), ['done'])
       world.start('c')
       await world.until(() => world.node('c').driver !== undefined, 1000)
-      expect.equal([await outcomes(world, 'c', [revoke('web')]), await outcomes(world, 'c', [revoke('web')])], [['change_refused'], ['done']])
+      expect.equal(
+        [await outcomes(world, 'c', [revoke('web')]), await outcomes(world, 'c', [revoke('web')])],
+        [['change_refused'], ['done']]
+      )
       expect.is(mapOn(world, 'a').tokens, undefined)
     })
   }

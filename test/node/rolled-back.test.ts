@@ -23,7 +23,11 @@ suite('disks that are rolled back before any other node knows how much they had'
     world.network.heal()
     return world
   }
-  const tolerances = (world: World): string => world.running().map(({ driver }) => driver?.status().failureTolerance).join()
+  const tolerances = (world: World): string =>
+    world
+      .running()
+      .map(({ driver }) => driver?.status().failureTolerance)
+      .join()
 
   test('both slaves get the whole state from a master that still leads, and nothing is lost', async () => {
     const world = await rolledBack('both slaves', 'bc')
@@ -39,17 +43,31 @@ suite('disks that are rolled back before any other node knows how much they had'
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
     const copies = (name: string): number | undefined => world.node(name).driver?.status().partitions.replicas
-    expect.ok(await world.until(() => copies('d') === 1 && world.node('a').driver?.status().failureTolerance === 1, 60_000), tolerances(world))
+    expect.ok(
+      await world.until(() => copies('d') === 1 && world.node('a').driver?.status().failureTolerance === 1, 60_000),
+      tolerances(world)
+    )
     await world.run(10_000)
     expect.is(copies('c'), 1)
     expect.is(world.node('c').driver?.partitions()[0]?.role, 'failed')
-    expect.is(world.running().map(({ driver }) => driver?.status().partitions.masterless).join(), '0,0,0,0', 'the partition has a master, whatever the kept copy knows')
+    expect.is(
+      world
+        .running()
+        .map(({ driver }) => driver?.status().partitions.masterless)
+        .join(),
+      '0,0,0,0',
+      'the partition has a master, whatever the kept copy knows'
+    )
     expect.ok(await world.until(() => tolerances(world) === '1,1,1,1', 60_000), tolerances(world))
   })
 
   test('the only node that still has some acknowledged writes keeps and reports them, and does not count for the failure tolerance', async () => {
     const world = await rolledBack('all but one', 'ab')
-    const historyAt = (name: string): string | undefined => world.node(name).driver?.readiness().checks.find((check) => check.name === 'history')?.detail
+    const historyAt = (name: string): string | undefined =>
+      world
+        .node(name)
+        .driver?.readiness()
+        .checks.find((check) => check.name === 'history')?.detail
     expect.ok(await world.until(() => historyAt('c') !== undefined, 30_000), JSON.stringify(mapOn(world, 'c')))
     expect.match(historyAt('c') ?? '', 'partitions lack: 0')
     expect.is(historyAt('a'), undefined)

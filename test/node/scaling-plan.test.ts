@@ -4,21 +4,42 @@ import { applyMapCommand, foundMap } from '../../src/cluster-map/index.js'
 import { planSteps } from '../../src/node/rebalancing/plan-steps.js'
 import type { PlannedPartition } from '../../src/node/rebalancing/plan-steps.js'
 import { Scaling } from '../../src/node/rebalancing/scaling.js'
-import type { ClusterMap, ClusterShape, GroupPlacement, MapCommand, PlanStep, ScalePlan } from '../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterShape,
+  GroupPlacement,
+  MapCommand,
+  PlanStep,
+  ScalePlan
+} from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { scalingMap } from '../protocols/samples.js'
 
 const members = (...ids: number[]): MemberId[] => ids.map(toMemberId)
 
-function partitions (...replicas: number[][]): PlannedPartition[] {
+function partitions(...replicas: number[][]): PlannedPartition[] {
   const bucketCount = BUCKET_COUNT / replicas.length
-  return replicas.map((ids, place) => ({ firstBucket: place * bucketCount, bucketCount, replicas: members(...ids), sizeBytes: 1000 }))
+  return replicas.map((ids, place) => ({
+    firstBucket: place * bucketCount,
+    bucketCount,
+    replicas: members(...ids),
+    sizeBytes: 1000
+  }))
 }
 
-const placed = (partitionCount: number, replicaCount: number): ClusterShape => ({ partitionCount, replicaCount, groups: [] })
-const grouped = (partitionCount: number, ...groups: number[][]): ClusterShape => ({ partitionCount, replicaCount: 0, groups: groups.map((group) => members(...group)) })
-const text = ({ kind, partition, from, to, bytes }: PlanStep): string => `${kind} ${partition} ${from.join('')}→${to.join('')} ${bytes}`
+const placed = (partitionCount: number, replicaCount: number): ClusterShape => ({
+  partitionCount,
+  replicaCount,
+  groups: []
+})
+const grouped = (partitionCount: number, ...groups: number[][]): ClusterShape => ({
+  partitionCount,
+  replicaCount: 0,
+  groups: groups.map((group) => members(...group))
+})
+const text = ({ kind, partition, from, to, bytes }: PlanStep): string =>
+  `${kind} ${partition} ${from.join('')}→${to.join('')} ${bytes}`
 
 suite('the steps of a plan', ({ test }) => {
   test('are none if everything is as desired', () => {
@@ -28,23 +49,39 @@ suite('the steps of a plan', ({ test }) => {
 
   test('for more partitions split the partitions without moving a byte, then move half of the replicas', () => {
     expect.equal(planSteps(partitions([1, 2]), grouped(4, [1, 2], [3, 4]), []).map(text), [
-      'split 0 12→12 0', 'split 0 12→12 0', 'split 1 12→12 0', 'move 1 12→34 500', 'move 3 12→34 500'
+      'split 0 12→12 0',
+      'split 0 12→12 0',
+      'split 1 12→12 0',
+      'move 1 12→34 500',
+      'move 3 12→34 500'
     ])
   })
 
   test('for fewer partitions move two neighbours to the same members and merge them, one pair after another', () => {
     expect.equal(planSteps(partitions([1, 2], [3, 4], [1, 2], [3, 4]), grouped(2, [1, 2], [3, 4]), []).map(text), [
-      'move 1 34→12 2000', 'merge 0 12→12 0', 'move 2 12→34 2000', 'merge 1 34→34 0'
+      'move 1 34→12 2000',
+      'merge 0 12→12 0',
+      'move 2 12→34 2000',
+      'merge 1 34→34 0'
     ])
     const steps = planSteps(partitions([1, 2, 3], [2, 3, 4], [3, 4, 1], [4, 1, 2]), placed(1, 3), members(1, 2, 3, 4))
-    expect.equal(steps.map(({ kind }) => kind), ['move', 'merge', 'move', 'merge', 'move', 'merge'])
-    expect.is(steps.reduce((sum, { bytes }) => sum + bytes, 0), 1000 + 1000 + 2000)
+    expect.equal(
+      steps.map(({ kind }) => kind),
+      ['move', 'merge', 'move', 'merge', 'move', 'merge']
+    )
+    expect.is(
+      steps.reduce((sum, { bytes }) => sum + bytes, 0),
+      1000 + 1000 + 2000
+    )
   })
 
   test('merge the smallest partitions first if an earlier plan ended halfway, because both halves of a merge must have the same size', () => {
     const half: PlannedPartition = { firstBucket: 0, bucketCount: 512, replicas: members(1, 2, 3), sizeBytes: 1000 }
     const quarters = [512, 768].map((firstBucket): PlannedPartition => ({ ...half, firstBucket, bucketCount: 256 }))
-    expect.equal(planSteps([half, ...quarters], placed(1, 3), members(1, 2, 3)).map(text), ['merge 1 123→123 0', 'merge 0 123→123 0'])
+    expect.equal(planSteps([half, ...quarters], placed(1, 3), members(1, 2, 3)).map(text), [
+      'merge 1 123→123 0',
+      'merge 0 123→123 0'
+    ])
   })
 
   test('lead from 1 to 1024 partitions and back', () => {
@@ -60,30 +97,82 @@ suite('a plan that waits', ({ test }) => {
   test('for a partition that lost its quorum while it was being copied, says so, and is cancelled', () => {
     const [lost, ...others] = members(1, 2, 3, 4) as [MemberId, ...MemberId[]]
     const names = [1, 2, 3, 4].map(nodeName)
-    const founded = foundMap({ clusterId: clusterIdOf(1), clusterName: 'test', names, bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])), partitionCount: 1, replicaSets: undefined, replicaCount: 2 })
-    const placed = applyMapCommand(founded, { kind: 'place', partition: toPartitionId(0), from: [lost], to: others.slice(1) }).map
-    const { map } = applyMapCommand(placed, { kind: 'scale', partitionCount: 2, placement: undefined, stepCount: 0, sizeBytes: 0 })
+    const founded = foundMap({
+      clusterId: clusterIdOf(1),
+      clusterName: 'test',
+      names,
+      bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])),
+      partitionCount: 1,
+      replicaSets: undefined,
+      replicaCount: 2
+    })
+    const placed = applyMapCommand(founded, {
+      kind: 'place',
+      partition: toPartitionId(0),
+      from: [lost],
+      to: others.slice(1)
+    }).map
+    const { map } = applyMapCommand(placed, {
+      kind: 'scale',
+      partitionCount: 2,
+      placement: undefined,
+      stepCount: 0,
+      sizeBytes: 0
+    })
     const isPresent = (member: MemberId): boolean => member !== lost
     const isAwaited = (_map: unknown, member: MemberId): boolean => isPresent(member)
-    const scaling = new Scaling({
-      reports: { of: (partition) => ({ partition, term: toTerm(1), index: toLogIndex(1), voters: [lost], learners: others, mapEpoch: map.epoch, slice: undefined, master: lost, receivedMs: 0 }), isSettled: () => false },
-      attendance: { isPresent, isAwaited },
-      problems: { isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' },
-      placement: { candidates: () => others, placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-    }, 10_000)
+    const scaling = new Scaling(
+      {
+        reports: {
+          of: (partition) => ({
+            partition,
+            term: toTerm(1),
+            index: toLogIndex(1),
+            voters: [lost],
+            learners: others,
+            mapEpoch: map.epoch,
+            slice: undefined,
+            master: lost,
+            receivedMs: 0
+          }),
+          isSettled: () => false
+        },
+        attendance: { isPresent, isAwaited },
+        problems: { isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' },
+        placement: {
+          candidates: () => others,
+          placeCopies: () => [],
+          keepingVotes: (_map, _partition, chosen) => chosen,
+          takeBackCheck: () => () => undefined,
+          throttle: () => () => true
+        }
+      },
+      10_000
+    )
     const commandsAt = (nowMs: number): readonly MapCommand[] => scaling.nextCommands(map, map.plan as ScalePlan, nowMs)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 500) expect.equal(commandsAt(nowMs), [])
     expect.is(scaling.view(map, 9500).waitingFor, 'partition 0 has no quorum')
-    expect.equal(commandsAt(10_000), [{ kind: 'cancel', epoch: map.plan?.epoch, reason: 'it waited too long: partition 0 has no quorum' }])
+    expect.equal(commandsAt(10_000), [
+      { kind: 'cancel', epoch: map.plan?.epoch, reason: 'it waited too long: partition 0 has no quorum' }
+    ])
   })
 })
 
 /** A cluster with two members and two partitions that are to be merged. Each member has a copy of both partitions. */
-function mergingPair (): { readonly first: MemberId, readonly second: MemberId, readonly begun: ClusterMap } {
+function mergingPair(): { readonly first: MemberId; readonly second: MemberId; readonly begun: ClusterMap } {
   const [first, second] = members(1, 2) as [MemberId, MemberId]
   const names = [1, 2].map(nodeName)
-  let map = foundMap({ clusterId: clusterIdOf(1), clusterName: 'test', names, bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])), partitionCount: 2, replicaSets: undefined, replicaCount: 2 })
-  for (const { id, replicas } of map.partitions) map = applyMapCommand(map, { kind: 'place', partition: id, from: replicas, to: [first, second] }).map
+  let map = foundMap({
+    clusterId: clusterIdOf(1),
+    clusterName: 'test',
+    names,
+    bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])),
+    partitionCount: 2,
+    replicaSets: undefined,
+    replicaCount: 2
+  })
+  for (const { id, replicas } of map.partitions)
+    map = applyMapCommand(map, { kind: 'place', partition: id, from: replicas, to: [first, second] }).map
   map = applyMapCommand(map, { kind: 'scale', partitionCount: 1, placement: undefined, stepCount: 0, sizeBytes: 0 }).map
   return { first, second, begun: map }
 }
@@ -93,19 +182,44 @@ suite('a merge', ({ test }) => {
     const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
-    const scaling = new Scaling({
-      reports: {
-        of: (partition) => {
-          const { range, merge } = map.partitions.find(({ id }) => id === partition) ?? {}
-          const seal = merge && { epoch: merge.epoch, at: { index: toLogIndex(1), term: toTerm(1) }, unconfirmed: [second] }
-          return range && { partition, term: toTerm(1), index: toLogIndex(1), voters: [first], learners: [second], mapEpoch: map.epoch, slice: { range, keyCount: 0, sizeBytes: 0, seal }, master: first, receivedMs: 0 }
+    const scaling = new Scaling(
+      {
+        reports: {
+          of: (partition) => {
+            const { range, merge } = map.partitions.find(({ id }) => id === partition) ?? {}
+            const seal = merge && {
+              epoch: merge.epoch,
+              at: { index: toLogIndex(1), term: toTerm(1) },
+              unconfirmed: [second]
+            }
+            return (
+              range && {
+                partition,
+                term: toTerm(1),
+                index: toLogIndex(1),
+                voters: [first],
+                learners: [second],
+                mapEpoch: map.epoch,
+                slice: { range, keyCount: 0, sizeBytes: 0, seal },
+                master: first,
+                receivedMs: 0
+              }
+            )
+          },
+          isSettled: ({ merge }) => merge === undefined
         },
-        isSettled: ({ merge }) => merge === undefined
+        attendance: { isPresent: () => true, isAwaited: () => true },
+        problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+        placement: {
+          candidates: () => [first, second],
+          placeCopies: () => [],
+          keepingVotes: (_map, _partition, chosen) => chosen,
+          takeBackCheck: () => () => undefined,
+          throttle: () => () => true
+        }
       },
-      attendance: { isPresent: () => true, isAwaited: () => true },
-      problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-      placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-    }, stallMsMax)
+      stallMsMax
+    )
     let sealCount = 0
     let nowMs = 0
     for (; map.plan?.state === 'running' && nowMs < 3 * stallMsMax; nowMs += 500) {
@@ -123,36 +237,77 @@ suite('a merge', ({ test }) => {
     const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
-    const scaling = new Scaling({
-      reports: {
-        of: (partition) => {
-          const range = map.partitions.find(({ id }) => id === partition)?.range
-          return range && { partition, term: toTerm(1), index: toLogIndex(1), voters: [first], learners: [second], incomplete: [second], mapEpoch: map.epoch, slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined }, master: first, receivedMs: 0 }
+    const scaling = new Scaling(
+      {
+        reports: {
+          of: (partition) => {
+            const range = map.partitions.find(({ id }) => id === partition)?.range
+            return (
+              range && {
+                partition,
+                term: toTerm(1),
+                index: toLogIndex(1),
+                voters: [first],
+                learners: [second],
+                incomplete: [second],
+                mapEpoch: map.epoch,
+                slice: { range, keyCount: 0, sizeBytes: 0, seal: undefined },
+                master: first,
+                receivedMs: 0
+              }
+            )
+          },
+          isSettled: () => true
         },
-        isSettled: () => true
+        attendance: { isPresent: () => true, isAwaited: () => true },
+        problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+        placement: {
+          candidates: () => [first, second],
+          placeCopies: () => [],
+          keepingVotes: (_map, _partition, chosen) => chosen,
+          takeBackCheck: () => () => undefined,
+          throttle: () => () => true
+        }
       },
-      attendance: { isPresent: () => true, isAwaited: () => true },
-      problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-      placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-    }, stallMsMax)
-    for (let nowMs = 0; nowMs < 2 * stallMsMax; nowMs += 500) expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
+      stallMsMax
+    )
+    for (let nowMs = 0; nowMs < 2 * stallMsMax; nowMs += 500)
+      expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
   })
 
   // Found by the simulator (--leases 401449): a new coordinator's only report on the left partition dated from before the split that created the
   // right one. That report showed the hash buckets of both, so the coordinator considered the merge complete, and the right partition's buckets had
   // no owner.
-  test('is complete once the left partition\'s master has reported it since the decision; the same range from before the split does not count', () => {
+  test("is complete once the left partition's master has reported it since the decision; the same range from before the split does not count", () => {
     const merged = (mapEpoch: number): boolean => {
       const report: GroupPlacement = {
-        partition: toPartitionId(0), term: toTerm(1), index: toLogIndex(0), voters: members(1, 2), learners: [], mapEpoch: toEpoch(mapEpoch),
+        partition: toPartitionId(0),
+        term: toTerm(1),
+        index: toLogIndex(0),
+        voters: members(1, 2),
+        learners: [],
+        mapEpoch: toEpoch(mapEpoch),
         slice: { range: { first: toBucket(0), last: toBucket(511) }, keyCount: 0, sizeBytes: 0, seal: undefined }
       }
-      const scaling = new Scaling({
-        reports: { of: (partition) => partition === report.partition ? { ...report, master: toMemberId(1), receivedMs: 0 } : undefined, isSettled: () => true },
-        attendance: { isPresent: () => true, isAwaited: () => true },
-        problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-        placement: { candidates: () => [], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-      }, 1000)
+      const scaling = new Scaling(
+        {
+          reports: {
+            of: (partition) =>
+              partition === report.partition ? { ...report, master: toMemberId(1), receivedMs: 0 } : undefined,
+            isSettled: () => true
+          },
+          attendance: { isPresent: () => true, isAwaited: () => true },
+          problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
+          placement: {
+            candidates: () => [],
+            placeCopies: () => [],
+            keepingVotes: (_map, _partition, chosen) => chosen,
+            takeBackCheck: () => () => undefined,
+            throttle: () => () => true
+          }
+        },
+        1000
+      )
       return scaling.nextCommands(scalingMap, scalingMap.plan as ScalePlan, 0).some(({ kind }) => kind === 'merged')
     }
     expect.equal([3, 5].map(merged), [false, true])

@@ -7,7 +7,14 @@ import type { Scans } from '../../src/node/store/scans.js'
 import type { StoreParts } from '../../src/node/store/store-parts.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
+import type {
+  ClearAnswer,
+  ClearRequest,
+  CountAnswer,
+  ScanAnswer,
+  ScanRequest,
+  StoreOptions
+} from '../../src/ports/index.js'
 import type { CountQuery, Expiry, LoggedWrite, Operation, QueryResult, StoreResult } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -17,31 +24,74 @@ import { called, transact } from './store-world.js'
 /** Keys are written as latin1 text, which has the order of their bytes. */
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 const textOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1')
-const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(4, '0')}`)
-const told = (answer: ScanAnswer | ClearAnswer | CountAnswer): string => answer.kind === 'failed' ? `${answer.detail.code}: ${describeKvError(answer.detail)}` : answer.kind
+const numbered = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(4, '0')}`)
+const told = (answer: ScanAnswer | ClearAnswer | CountAnswer): string =>
+  answer.kind === 'failed' ? `${answer.detail.code}: ${describeKvError(answer.detail)}` : answer.kind
 
 /** Sets each key, to itself unless there is a `value`. */
-async function fill (world: World, keys: readonly string[], { database = 0, value, expiry }: { database?: number, value?: Uint8Array, expiry?: Expiry } = {}): Promise<void> {
+async function fill(
+  world: World,
+  keys: readonly string[],
+  { database = 0, value, expiry }: { database?: number; value?: Uint8Array; expiry?: Expiry } = {}
+): Promise<void> {
   const groups: Operation[][] = []
   for (const key of keys.map(bytes)) {
     const group = groups.at(-1) ?? []
-    const operation: Operation = { op: 'set', key, value: value ?? key, ...expiry && { expiry } }
-    if (value === undefined && group[0] !== undefined && group.length < 128 && bucketOf(group[0].key, database) === bucketOf(key, database)) group.push(operation)
+    const operation: Operation = { op: 'set', key, value: value ?? key, ...(expiry && { expiry }) }
+    if (
+      value === undefined &&
+      group[0] !== undefined &&
+      group.length < 128 &&
+      bucketOf(group[0].key, database) === bucketOf(key, database)
+    )
+      group.push(operation)
     else groups.push([operation])
   }
   const kinds: string[] = []
-  for (const operations of groups) world.node('a').driver?.store.transact({ database, checks: [], onFailure: 'abort', operations }, { timeoutMs: 20_000 }, ({ kind }) => { kinds.push(kind) })
+  for (const operations of groups)
+    world
+      .node('a')
+      .driver?.store.transact(
+        { database, checks: [], onFailure: 'abort', operations },
+        { timeoutMs: 20_000 },
+        ({ kind }) => {
+          kinds.push(kind)
+        }
+      )
   await world.until(() => kinds.length === groups.length, 30_000)
   expect.is(kinds.filter((kind) => kind === 'committed').length, groups.length)
 }
 
-const scan = (world: World, at: string, request: Partial<ScanRequest>, options: Partial<StoreOptions> = {}): Promise<ScanAnswer> =>
-  called(world, at, (store, answer) => { store.scan({ database: 0, reverse: false, order: 'bytes', withValues: false, limit: 100, ...request }, { timeoutMs: 20_000, ...options }, answer) })
-const clear = (world: World, at: string, request: ClearRequest, timeoutMs = 20_000): Promise<ClearAnswer> => called(world, at, (store, answer) => { store.clear(request, { timeoutMs }, answer) })
-const count = (world: World, at: string, database: number): Promise<CountAnswer> => called(world, at, (store, answer) => { store.count(database, { timeoutMs: 20_000 }, answer) })
+const scan = (
+  world: World,
+  at: string,
+  request: Partial<ScanRequest>,
+  options: Partial<StoreOptions> = {}
+): Promise<ScanAnswer> =>
+  called(world, at, (store, answer) => {
+    store.scan(
+      { database: 0, reverse: false, order: 'bytes', withValues: false, limit: 100, ...request },
+      { timeoutMs: 20_000, ...options },
+      answer
+    )
+  })
+const clear = (world: World, at: string, request: ClearRequest, timeoutMs = 20_000): Promise<ClearAnswer> =>
+  called(world, at, (store, answer) => {
+    store.clear(request, { timeoutMs }, answer)
+  })
+const count = (world: World, at: string, database: number): Promise<CountAnswer> =>
+  called(world, at, (store, answer) => {
+    store.count(database, { timeoutMs: 20_000 }, answer)
+  })
 
 /** The keys of all pages of a scan. Each page is asked of the next running node. */
-async function pages (world: World, request: Partial<ScanRequest>, between = (_cursor: string): Promise<void> | void => {}, options: Partial<StoreOptions> = {}): Promise<string[][]> {
+async function pages(
+  world: World,
+  request: Partial<ScanRequest>,
+  between = (_cursor: string): Promise<void> | void => {},
+  options: Partial<StoreOptions> = {}
+): Promise<string[][]> {
   const found: string[][] = []
   for (let { cursor } = request; ;) {
     const nodes = world.running()
@@ -54,10 +104,13 @@ async function pages (world: World, request: Partial<ScanRequest>, between = (_c
   }
 }
 
-const inPagesOf = (limit: number, keys: readonly string[]): string[][] => Array.from({ length: Math.max(1, Math.ceil(keys.length / limit)) }, (_, at) => keys.slice(at * limit, (at + 1) * limit))
+const inPagesOf = (limit: number, keys: readonly string[]): string[][] =>
+  Array.from({ length: Math.max(1, Math.ceil(keys.length / limit)) }, (_, at) =>
+    keys.slice(at * limit, (at + 1) * limit)
+  )
 
 /** Counts the calls that read ranges of the nodes' disks, and the ranges in them. `onRead` is called at the start of each. */
-function watchReads (world: World, onRead = (_name: string): void => {}): { calls: number, ranges: number } {
+function watchReads(world: World, onRead = (_name: string): void => {}): { calls: number; ranges: number } {
   const counts = { calls: 0, ranges: 0 }
   for (const { disk, name } of world.running()) {
     const read = disk.readRanges.bind(disk)
@@ -71,43 +124,85 @@ function watchReads (world: World, onRead = (_name: string): void => {}): { call
   return counts
 }
 
-const ODD_KEYS = ['\0', 'k', 'k\xff', 'k\xff\xff', 'l', '\xfe', '\xff', '\xff\0', '\xff\x01', '\xff\x02a', '\xff\xff', '\xff'.repeat(1024)]
+const ODD_KEYS = [
+  '\0',
+  'k',
+  'k\xff',
+  'k\xff\xff',
+  'l',
+  '\xfe',
+  '\xff',
+  '\xff\0',
+  '\xff\x01',
+  '\xff\x02a',
+  '\xff\xff',
+  '\xff'.repeat(1024)
+]
 const KEYS = [...numbered('k', 150), ...numbered('k00{tag}', 80), ...ODD_KEYS].sort()
 let shared: Promise<World> | undefined
 /** Four nodes with four partitions, so that no node has them all. The databases 0 and 1 have `KEYS`, and 1025 shares a bucket with 1. */
-const filledWorld = (): Promise<World> => shared ??= (async () => {
-  const world = await grown('scans', 'abcd', 4)
-  for (const database of [0, 1]) await fill(world, KEYS, { database })
-  await fill(world, ['other'], { database: 1025, expiry: { kind: 'after', ms: 3_600_000 } })
-  return world
-})()
+const filledWorld = (): Promise<World> =>
+  (shared ??= (async () => {
+    const world = await grown('scans', 'abcd', 4)
+    for (const database of [0, 1]) await fill(world, KEYS, { database })
+    await fill(world, ['other'], { database: 1025, expiry: { kind: 'after', ms: 3_600_000 } })
+    return world
+  })())
 
 suite('a scan', ({ test }) => {
   test('has full pages with the keys of a sorted list, for any prefix, bounds, direction and order', async () => {
     const world = await filledWorld()
     const random = new Prng('requests')
-    const someKey = (): string => (random.below(4) === 0 ? ODD_KEYS[random.below(ODD_KEYS.length)] : KEYS[random.below(KEYS.length)]) ?? ''
+    const someKey = (): string =>
+      (random.below(4) === 0 ? ODD_KEYS[random.below(ODD_KEYS.length)] : KEYS[random.below(KEYS.length)]) ?? ''
     for (let round = 0; round < 40; round++) {
       const prefix = round < 8 ? '' : someKey().slice(0, random.below(10))
-      const [lower, upper] = [0, 1].map(() => round >= 8 && random.below(3) === 0 ? { text: someKey(), isIncluded: random.below(2) === 0 } : undefined)
-      const [database, reverse, order, limit] = [round & 1, (round & 2) > 0, round & 4 ? 'any' as const : 'bytes' as const, 5 + random.below(80)]
-      const expected = KEYS.filter((key) => key.startsWith(prefix) &&
-        (lower === undefined || key > lower.text || (lower.isIncluded && key === lower.text)) && (upper === undefined || key < upper.text || (upper.isIncluded && key === upper.text)))
+      const [lower, upper] = [0, 1].map(() =>
+        round >= 8 && random.below(3) === 0 ? { text: someKey(), isIncluded: random.below(2) === 0 } : undefined
+      )
+      const [database, reverse, order, limit] = [
+        round & 1,
+        (round & 2) > 0,
+        round & 4 ? ('any' as const) : ('bytes' as const),
+        5 + random.below(80)
+      ]
+      const expected = KEYS.filter(
+        (key) =>
+          key.startsWith(prefix) &&
+          (lower === undefined || key > lower.text || (lower.isIncluded && key === lower.text)) &&
+          (upper === undefined || key < upper.text || (upper.isIncluded && key === upper.text))
+      )
       if (reverse) expected.reverse()
-      if (order === 'any') expected.sort((one, other) => bucketOf(bytes(one), database) - bucketOf(bytes(other), database))
-      const [from, to] = [lower, upper].map((bound) => bound && { key: bytes(bound.text), isIncluded: bound.isIncluded })
-      expect.equal(await pages(world, { database, prefix: bytes(prefix), lower: from, upper: to, reverse, order, limit }), inPagesOf(limit, expected), `round ${round}`)
+      if (order === 'any')
+        expected.sort((one, other) => bucketOf(bytes(one), database) - bucketOf(bytes(other), database))
+      const [from, to] = [lower, upper].map(
+        (bound) => bound && { key: bytes(bound.text), isIncluded: bound.isIncluded }
+      )
+      expect.equal(
+        await pages(world, { database, prefix: bytes(prefix), lower: from, upper: to, reverse, order, limit }),
+        inPagesOf(limit, expected),
+        `round ${round}`
+      )
     }
   })
 
   test('gives values only on request, revisions and expiry always, and sees a write that was just answered', async () => {
     const world = await filledWorld()
-    const written = await transact(world, 'a', [{ op: 'set', key: bytes('x'), value: bytes('1'), expiry: { kind: 'at', ms: 2 ** 45 } }], { database: 7 })
+    const written = await transact(
+      world,
+      'a',
+      [{ op: 'set', key: bytes('x'), value: bytes('1'), expiry: { kind: 'at', ms: 2 ** 45 } }],
+      { database: 7 }
+    )
     expect.ok(written.kind === 'committed')
-    const shown = (page: ScanAnswer): unknown => page.kind === 'page' && page.keys.map((found) => ({ ...found, key: textOf(found.key), value: found.value && textOf(found.value) }))
+    const shown = (page: ScanAnswer): unknown =>
+      page.kind === 'page' &&
+      page.keys.map((found) => ({ ...found, key: textOf(found.key), value: found.value && textOf(found.value) }))
     const found = { key: 'x', revision: written.revision, expiresAtMs: 2 ** 45, value: undefined }
     for (const at of 'bcd') expect.equal(shown(await scan(world, at, { database: 7 })), [found])
-    expect.equal(shown(await scan(world, 'b', { database: 7, withValues: true }, { consistency: 'local' })), [{ ...found, value: '1' }])
+    expect.equal(shown(await scan(world, 'b', { database: 7, withValues: true }, { consistency: 'local' })), [
+      { ...found, value: '1' }
+    ])
   })
 
   test('reads one range for a whole tag, and for a database above 0', async () => {
@@ -121,14 +216,22 @@ suite('a scan', ({ test }) => {
   test('is refused with the field and its value if an argument or the cursor is bad', async () => {
     const [world, other] = [await filledWorld(), await grown('other cluster', 'a', 1)]
     await fill(other, ['k1', 'k2'])
-    const [own = '', foreign = ''] = [await scan(world, 'a', { limit: 1 }), await scan(other, 'a', { limit: 1 })].map((page) => page.kind === 'page' ? page.cursor : '')
+    const [own = '', foreign = ''] = [await scan(world, 'a', { limit: 1 }), await scan(other, 'a', { limit: 1 })].map(
+      (page) => (page.kind === 'page' ? page.cursor : '')
+    )
     const cases: Array<[Partial<ScanRequest>, string]> = [
-      [{ limit: 0 }, 'limit: 0 is not'], [{ limit: 10_001 }, 'limit: 10001 is not'], [{ database: 65_536 }, 'db: 65536 is not'], [{ prefix: Buffer.alloc(1025) }, 'prefix: it has 1025 bytes'],
-      [{ cursor: 'nonsense' }, 'cursor: "nonsense" is not a cursor'], [{ cursor: foreign }, `cursor: "${foreign}" belongs to another cluster`],
-      [{ cursor: own, reverse: true }, `cursor: "${own}" belongs to a scan with another`], [{ hasNumericCursor: true }, 'order: a numeric cursor needs'],
+      [{ limit: 0 }, 'limit: 0 is not'],
+      [{ limit: 10_001 }, 'limit: 10001 is not'],
+      [{ database: 65_536 }, 'db: 65536 is not'],
+      [{ prefix: Buffer.alloc(1025) }, 'prefix: it has 1025 bytes'],
+      [{ cursor: 'nonsense' }, 'cursor: "nonsense" is not a cursor'],
+      [{ cursor: foreign }, `cursor: "${foreign}" belongs to another cluster`],
+      [{ cursor: own, reverse: true }, `cursor: "${own}" belongs to a scan with another`],
+      [{ hasNumericCursor: true }, 'order: a numeric cursor needs'],
       [{ hasNumericCursor: true, order: 'any', cursor: String(2 ** 53) }, 'cursor: "9007199254740992" is not a cursor']
     ]
-    for (const [request, message] of cases) expect.match(told(await scan(world, 'b', request)), `bad_request: ${message}`)
+    for (const [request, message] of cases)
+      expect.match(told(await scan(world, 'b', request)), `bad_request: ${message}`)
     expect.match(told(await count(world, 'b', -1)), 'bad_request: db: -1 is not')
     expect.match(told(await clear(world, 'b', { database: 0.5 })), 'bad_request: db: 0.5 is not')
   })
@@ -138,19 +241,26 @@ suite('a scan', ({ test }) => {
     const keys = numbered('k', 80)
     await fill(world, keys)
     const random = new Prng('restless')
-    for (const [partitions, order] of [[4, 'any'], [1, 'bytes']] as const) {
+    for (const [partitions, order] of [
+      [4, 'any'],
+      [1, 'bytes']
+    ] as const) {
       expect.is(await ask(world, 'a', partitions), undefined)
       const [victim, epochs] = ['bcd'.charAt(random.below(3)), new Set<number>()]
       let pageCount = 0
-      const found = (await pages(world, { order, limit: 5 }, async () => {
-        if (++pageCount === 6) world.crash(victim, 'everything')
-        if (pageCount === 9) world.start(victim)
-        if (pageCount === 9) await isReady(world, victim)
-        const key = bytes(`${keys[random.below(keys.length)]}+`)
-        await transact(world, 'a', [pageCount % 2 === 0 ? { op: 'set', key, value: key } : { op: 'delete', key }])
-        await world.run(random.below(150))
-        epochs.add(mapOn(world, 'a').epoch)
-      })).flat().filter((key) => !key.endsWith('+'))
+      const found = (
+        await pages(world, { order, limit: 5 }, async () => {
+          if (++pageCount === 6) world.crash(victim, 'everything')
+          if (pageCount === 9) world.start(victim)
+          if (pageCount === 9) await isReady(world, victim)
+          const key = bytes(`${keys[random.below(keys.length)]}+`)
+          await transact(world, 'a', [pageCount % 2 === 0 ? { op: 'set', key, value: key } : { op: 'delete', key }])
+          await world.run(random.below(150))
+          epochs.add(mapOn(world, 'a').epoch)
+        })
+      )
+        .flat()
+        .filter((key) => !key.endsWith('+'))
       expect.equal(order === 'any' ? found.sort() : found, keys)
       expect.ok(epochs.size > 1, 'the map has changed during the scan')
       await ends(world)
@@ -163,7 +273,13 @@ suite('a scan', ({ test }) => {
     await fill(world, keys)
     for (const { disk } of world.running()) {
       const read = disk.readRanges.bind(disk)
-      disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(30_000, () => { done(found) }) }) }
+      disk.readRanges = (reads, done) => {
+        read(reads, (found) => {
+          world.events.after(30_000, () => {
+            done(found)
+          })
+        })
+      }
     }
     for (const partitions of [4, 1]) {
       expect.is(await ask(world, 'a', partitions), undefined)
@@ -177,7 +293,10 @@ suite('a scan', ({ test }) => {
 
   test('does not read on in buckets that its partition has given away between two rounds', async () => {
     const world = await grown('split between rounds', 'a', 1)
-    const tag = numbered('{', 20).map((each) => `${each}}`).find((each) => bucketOf(bytes(each)) >= 512) ?? ''
+    const tag =
+      numbered('{', 20)
+        .map((each) => `${each}}`)
+        .find((each) => bucketOf(bytes(each)) >= 512) ?? ''
     const keys = [...numbered(tag, 40), ...numbered('~', 40)]
     await fill(world, [tag])
     await clear(world, 'a', { database: 0 }) // only the partition with the tag's bucket knows its generation
@@ -185,9 +304,23 @@ suite('a scan', ({ test }) => {
     await world.run(3000)
     const { disk } = world.node('a')
     const read = disk.readRanges.bind(disk)
-    disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(300_000, () => { done(found) }) }) }
+    disk.readRanges = (reads, done) => {
+      read(reads, (found) => {
+        world.events.after(300_000, () => {
+          done(found)
+        })
+      })
+    }
     const answers: ScanAnswer[] = []
-    world.node('a').driver?.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: false, limit: 40 }, { timeoutMs: 20_000 }, (page) => { answers.push(page) })
+    world
+      .node('a')
+      .driver?.store.scan(
+        { database: 0, reverse: false, order: 'bytes', withValues: false, limit: 40 },
+        { timeoutMs: 20_000 },
+        (page) => {
+          answers.push(page)
+        }
+      )
     await world.run(10)
     expect.is(await ask(world, 'a', 2), undefined)
     await world.until(() => answers.length > 0, 20_000)
@@ -205,14 +338,18 @@ suite('a scan', ({ test }) => {
     disk.readRanges = (reads, done) => {
       if (reads[0]?.from[4] === 2) return // the order by expiry is never read, so the keys stay on the disk
       readCount++
-      read(reads, (found) => { world.events.after(delayUs, () => { done(found) }) })
+      read(reads, (found) => {
+        world.events.after(delayUs, () => {
+          done(found)
+        })
+      })
     }
     await world.run(1100)
     await transact(world, 'a', [{ op: 'get', key: bytes('k2999') }], { database: 1 })
     const counted = await count(world, 'a', 1)
     expect.is(counted.kind === 'count' && counted.keyCount, 3002)
     for (const order of ['bytes', 'any'] as const) {
-      [readCount, delayUs] = [0, 0]
+      ;[readCount, delayUs] = [0, 0]
       expect.equal(await pages(world, { database: 1, order, limit: 2 }), [['a', 'z']])
       expect.ok(readCount <= 9, `${readCount} reads`)
       delayUs = 60_000
@@ -227,7 +364,10 @@ suite('a scan', ({ test }) => {
     await fill(world, keys, { value: Buffer.alloc(1024 * 1024) })
     await world.run(3000)
     expect.equal(await pages(world, { withValues: true }), inPagesOf(4, keys))
-    expect.equal((await pages(world, { withValues: true, order: 'any' })).map((page) => page.length), [4, 4, 4, 4, 4, 2])
+    expect.equal(
+      (await pages(world, { withValues: true, order: 'any' })).map((page) => page.length),
+      [4, 4, 4, 4, 4, 2]
+    )
     expect.equal(await pages(world, {}), [keys])
   })
 
@@ -237,7 +377,13 @@ suite('a scan', ({ test }) => {
     for (const some of inPagesOf(6, keys)) await fill(world, some, { value: Buffer.alloc(1024 * 1024) })
     const { disk } = world.node('a')
     const read = disk.readRanges.bind(disk)
-    disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(60_000, () => { done(found) }) }) }
+    disk.readRanges = (reads, done) => {
+      read(reads, (found) => {
+        world.events.after(60_000, () => {
+          done(found)
+        })
+      })
+    }
     const reads = watchReads(world)
     expect.equal((await pages(world, {})).flat(), keys)
     expect.ok(reads.calls <= 16, `${reads.calls} reads of up to 8 MiB for 64 MiB`)
@@ -250,12 +396,17 @@ suite('a scan', ({ test }) => {
     const request = { database: 1, prefix: bytes('k'), withValues: true }
     const listed = async (more: Partial<ScanRequest>): Promise<string[]> => {
       const page = await scan(world, 'b', { ...request, ...more })
-      return page.kind === 'page' ? page.keys.map(({ key, value }) => `${textOf(key)}=${textOf(value ?? key)}`) : [told(page)]
+      return page.kind === 'page'
+        ? page.keys.map(({ key, value }) => `${textOf(key)}=${textOf(value ?? key)}`)
+        : [told(page)]
     }
     const model = new Map(keys.map((key) => [key, key]))
     const check = async (): Promise<void> => {
-      const expected = [...model].sort(([one], [other]) => one < other ? -1 : 1).map((pair) => pair.join('='))
-      expect.equal([await listed({}), await listed({ reverse: true, limit: 10 })], [expected, expected.toReversed().slice(0, 10)])
+      const expected = [...model].sort(([one], [other]) => (one < other ? -1 : 1)).map((pair) => pair.join('='))
+      expect.equal(
+        [await listed({}), await listed({ reverse: true, limit: 10 })],
+        [expected, expected.toReversed().slice(0, 10)]
+      )
     }
     await check()
     await check()
@@ -264,7 +415,16 @@ suite('a scan', ({ test }) => {
       const key = `k00${random.below(50)}`
       if (random.below(3) === 0) model.delete(key)
       else model.set(key, String(round))
-      await transact(world, 'a', [model.has(key) ? { op: 'set', key: bytes(key), value: bytes(String(round)) } : { op: 'delete', key: bytes(key) }], { database: 1 })
+      await transact(
+        world,
+        'a',
+        [
+          model.has(key)
+            ? { op: 'set', key: bytes(key), value: bytes(String(round)) }
+            : { op: 'delete', key: bytes(key) }
+        ],
+        { database: 1 }
+      )
       await check()
     }
     expect.ok(reads.calls < 30, `${reads.calls} reads of the disk for 120 pages`)
@@ -277,18 +437,29 @@ suite('a scan', ({ test }) => {
   })
 
   test('that comes from memory keeps to the bytes that one turn may answer, also after waiting for other scans', async () => {
-    const world = await grown('many listings', 'a', 1, { tuning: { valueCacheBytes: 1024 * 1024, turnReadBytesMax: 25_000 } })
+    const world = await grown('many listings', 'a', 1, {
+      tuning: { valueCacheBytes: 1024 * 1024, turnReadBytesMax: 25_000 }
+    })
     await fill(world, ['k'], { database: 1, value: Buffer.alloc(10_000) })
     const { driver } = world.node('a')
     expect.ok(driver)
     const turn = driver.turn.bind(driver)
     let turnCount = 0
-    driver.turn = (nowMs) => { turnCount++; turn(nowMs) }
+    driver.turn = (nowMs) => {
+      turnCount++
+      turn(nowMs)
+    }
     // At first the page is not in memory, and up to 8 reads of the disk may end in one turn.
     for (const countMax of [3 + 8, 3]) {
       const turns: number[] = []
       for (let at = 0; at < 60; at++) {
-        driver.store.scan({ database: 1, reverse: false, order: 'bytes', withValues: true, limit: 100 }, { timeoutMs: 5000 }, ({ kind }) => { if (kind === 'page') turns.push(turnCount) })
+        driver.store.scan(
+          { database: 1, reverse: false, order: 'bytes', withValues: true, limit: 100 },
+          { timeoutMs: 5000 },
+          ({ kind }) => {
+            if (kind === 'page') turns.push(turnCount)
+          }
+        )
       }
       expect.ok(await world.until(() => turns.length === 60, 5000))
       const most = Math.max(...turns.map((each) => turns.filter((other) => other === each).length))
@@ -320,7 +491,16 @@ suite('a scan', ({ test }) => {
     const keys = [...numbered('k', 30), ...numbered('{tag}', 30)].sort()
     await fill(world, keys)
     const request = { order: 'any', hasNumericCursor: true, limit: 7, cursor: '0' } as const
-    expect.equal((await pages(world, request, (cursor) => { expect.ok(Number.isSafeInteger(Number(cursor)) && cursor !== '0', cursor) })).flat().sort(), keys)
+    expect.equal(
+      (
+        await pages(world, request, (cursor) => {
+          expect.ok(Number.isSafeInteger(Number(cursor)) && cursor !== '0', cursor)
+        })
+      )
+        .flat()
+        .sort(),
+      keys
+    )
     const tagged = { ...request, prefix: bytes('{tag}') }
     const first = await scan(world, 'c', tagged)
     expect.ok(first.kind === 'page')
@@ -344,13 +524,26 @@ suite('a clear', ({ test }) => {
     expect.equal(await count(world, 'b', 0), { kind: 'count', keyCount: 80, sizeBytes: 800 })
     expect.equal(await clear(world, 'b', { database: 0, prefix: bytes('k') }), { kind: 'cleared', keyCount: 40 })
     expect.equal(await clear(world, 'c', { database: 1, prefix: bytes('k') }), { kind: 'cleared', keyCount: 2100 })
-    expect.equal([await pages(world, {}), await pages(world, { database: 1 })], [[numbered('j', 40)], [numbered('j', 10)]])
+    expect.equal(
+      [await pages(world, {}), await pages(world, { database: 1 })],
+      [[numbered('j', 40)], [numbered('j', 10)]]
+    )
     expect.equal(await clear(world, 'd', { database: 0 }), { kind: 'cleared', keyCount: 40 })
     await fill(world, ['j0001', 'new', '\xff'])
     expect.equal(await pages(world, {}), [['j0001', 'new', '\xff']])
-    expect.equal([await count(world, 'a', 0), await count(world, 'a', 1)], [{ kind: 'count', keyCount: 3, sizeBytes: 18 }, { kind: 'count', keyCount: 10, sizeBytes: 100 }])
+    expect.equal(
+      [await count(world, 'a', 0), await count(world, 'a', 1)],
+      [
+        { kind: 'count', keyCount: 3, sizeBytes: 18 },
+        { kind: 'count', keyCount: 10, sizeBytes: 100 }
+      ]
+    )
     expect.equal(await clear(world, 'a', { database: 'all' }), { kind: 'cleared', keyCount: 14 })
-    for (const database of [0, 1, 2]) expect.equal([await pages(world, { database }), await count(world, 'c', database)], [[[]], { kind: 'count', keyCount: 0, sizeBytes: 0 }])
+    for (const database of [0, 1, 2])
+      expect.equal(
+        [await pages(world, { database }), await count(world, 'c', database)],
+        [[[]], { kind: 'count', keyCount: 0, sizeBytes: 0 }]
+      )
   })
 
   test('counts each key once, while masters fail and partitions split and merge', async () => {
@@ -361,7 +554,10 @@ suite('a clear', ({ test }) => {
       for (let round = 0; round < 6 || mapOn(world, 'a').plan?.state !== 'done'; round++) {
         await fill(world, keys)
         const victim = round < 6 && round % 2 === 1 ? 'bcd'.charAt(round >> 1) : undefined
-        if (victim !== undefined) world.events.after(300 * round, () => { world.crash(victim, 'everything') })
+        if (victim !== undefined)
+          world.events.after(300 * round, () => {
+            world.crash(victim, 'everything')
+          })
         expect.equal(await clear(world, 'a', { database: 0 }), { kind: 'cleared', keyCount: keys.length })
         expect.equal(await pages(world, { order: 'any' }), [[]])
         await world.run(50)
@@ -374,22 +570,44 @@ suite('a clear', ({ test }) => {
 
   test('goes on where a partition ends that is smaller than the map says', async () => {
     const cleared: number[] = []
-    const command = (_bucket: Bucket, { buckets }: LoggedWrite & { op: 'clear' }, _options: StoreOptions, done: (answer: { result: StoreResult }) => void): void => {
+    const command = (
+      _bucket: Bucket,
+      { buckets }: LoggedWrite & { op: 'clear' },
+      _options: StoreOptions,
+      done: (answer: { result: StoreResult }) => void
+    ): void => {
       const last = toBucket(Math.min(buckets.last, buckets.first + 99))
       for (let bucket: number = buckets.first; bucket <= last; bucket++) cleared.push(bucket)
-      queueMicrotask(() => { done({ result: { kind: 'cleared', revision: toRevision(1), keyCount: 1, last } }) })
+      queueMicrotask(() => {
+        done({ result: { kind: 'cleared', revision: toRevision(1), keyCount: 1, last } })
+      })
     }
-    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { command }, listings: new Listings({ map: undefined }), turn: { nowMs: 0 } } as unknown as StoreParts
-    const answer = await new Promise((resolve) => { new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 }) })
+    const parts = {
+      cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
+      gateway: { command },
+      listings: new Listings({ map: undefined }),
+      turn: { nowMs: 0 }
+    } as unknown as StoreParts
+    const answer = await new Promise((resolve) => {
+      new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 })
+    })
     expect.equal(answer, { kind: 'cleared', keyCount: 12 })
-    expect.equal(cleared.sort((one, other) => one - other), Array.from({ length: 1024 }, (_, bucket) => bucket))
+    expect.equal(
+      cleared.sort((one, other) => one - other),
+      Array.from({ length: 1024 }, (_, bucket) => bucket)
+    )
   })
 
   test('never looks for the keys of a prefix with a local read, which could miss some', () => {
     const asked: string[] = []
-    const page: Scans['page'] = (_request, { options }) => { asked.push(options?.consistency ?? 'linearizable') }
+    const page: Scans['page'] = (_request, { options }) => {
+      asked.push(options?.consistency ?? 'linearizable')
+    }
     const parts = { cluster: { map: {}, level: 2 }, turn: { nowMs: 0 } } as unknown as StoreParts
-    new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({ database: 0, prefix: bytes('k') })
+    new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({
+      database: 0,
+      prefix: bytes('k')
+    })
     expect.equal(asked, ['linearizable'])
   })
 
@@ -398,7 +616,10 @@ suite('a clear', ({ test }) => {
     await fill(world, numbered('k', 40))
     world.crash('b', 'nothing')
     await world.run(3000)
-    expect.match(told(await clear(world, 'a', { database: 0 }, 2000)), /^write_unknown: .*at least \d+ keys were cleared, but others may be left/)
+    expect.match(
+      told(await clear(world, 'a', { database: 0 }, 2000)),
+      /^write_unknown: .*at least \d+ keys were cleared, but others may be left/
+    )
     expect.match(told(await scan(world, 'a', {}, { timeoutMs: 2000 })), /^(no_quorum|read_timeout)/)
     expect.match(told(await count(world, 'a', 0)), /^(no_quorum|read_timeout)/)
   })
@@ -406,11 +627,28 @@ suite('a clear', ({ test }) => {
 
 suite('a count', ({ test }) => {
   test('goes on where a partition ends that is smaller than the map says', async () => {
-    const query = (_bucket: Bucket, { buckets }: CountQuery, _options: StoreOptions, done: (answer: { result: QueryResult }) => void): void => {
+    const query = (
+      _bucket: Bucket,
+      { buckets }: CountQuery,
+      _options: StoreOptions,
+      done: (answer: { result: QueryResult }) => void
+    ): void => {
       const last = toBucket(Math.min(buckets.last, buckets.first + 99))
-      queueMicrotask(() => { done({ result: { kind: 'count', keyCount: last - buckets.first + 1, sizeBytes: 0, last } }) })
+      queueMicrotask(() => {
+        done({ result: { kind: 'count', keyCount: last - buckets.first + 1, sizeBytes: 0, last } })
+      })
     }
-    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { query }, listings: new Listings({ map: undefined }), turn: { nowMs: 0 } } as unknown as StoreParts
-    expect.equal(await new Promise((resolve) => { countKeys(parts, 0, { timeoutMs: 1000 }, resolve) }), { kind: 'count', keyCount: 1024, sizeBytes: 0 })
+    const parts = {
+      cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 },
+      gateway: { query },
+      listings: new Listings({ map: undefined }),
+      turn: { nowMs: 0 }
+    } as unknown as StoreParts
+    expect.equal(
+      await new Promise((resolve) => {
+        countKeys(parts, 0, { timeoutMs: 1000 }, resolve)
+      }),
+      { kind: 'count', keyCount: 1024, sizeBytes: 0 }
+    )
   })
 })

@@ -17,7 +17,7 @@ const originOf = (names: readonly string[], partitions: number, configuration?: 
   namedOrigin(names, { partitions, groups: [names], ...(configuration === undefined ? {} : { configuration }) })
 
 /** Three running nodes of one group; the first is the master of every partition. */
-async function three (seed: string, partitions = 2, options: Partial<WorldOptions> = {}): Promise<World> {
+async function three(seed: string, partitions = 2, options: Partial<WorldOptions> = {}): Promise<World> {
   const world = new World({ seed, ...options })
   for (const name of THREE) world.add(name, originOf(THREE, partitions))
   for (const name of THREE) world.start(name)
@@ -25,7 +25,7 @@ async function three (seed: string, partitions = 2, options: Partial<WorldOption
   return world
 }
 
-async function settled (world: World, master: string): Promise<void> {
+async function settled(world: World, master: string): Promise<void> {
   const done = await world.until(() => {
     const reports = world.node(master).driver?.partitions() ?? []
     return reports.length > 0 && reports.every(({ role }) => role === 'master')
@@ -36,8 +36,12 @@ async function settled (world: World, master: string): Promise<void> {
 const masterOf = (world: World): string | undefined =>
   world.running().find((node) => node.driver?.partitions()[0]?.role === 'master')?.name
 
-function text (answer: KvAnswer): string {
-  return answer.kind === 'value' ? Buffer.from(answer.value).toString() : answer.kind === 'failed' ? answer.detail.code : answer.kind
+function text(answer: KvAnswer): string {
+  return answer.kind === 'value'
+    ? Buffer.from(answer.value).toString()
+    : answer.kind === 'failed'
+      ? answer.detail.code
+      : answer.kind
 }
 
 suite('a cluster of three whole nodes in virtual time', ({ test }) => {
@@ -50,7 +54,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(text(await world.get('c', 'nothing')), 'missing')
   })
 
-  test('revisions count a partition\'s changes; deleting a missing key changes nothing', async () => {
+  test("revisions count a partition's changes; deleting a missing key changes nothing", async () => {
     const world = await three('revisions', 1)
     expect.equal(await world.set('a', 'x', '1'), { kind: 'set', revision: 1 })
     expect.equal(await world.set('b', 'y', '1'), { kind: 'set', revision: 2 })
@@ -88,10 +92,12 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
       world.pause('a', 20_000_000)
       let answeredMs = Infinity
       let knownMs = Infinity
-      world.node('b').write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 10_000 }, (answer) => {
-        expect.is(text(answer), 'set')
-        answeredMs = world.nowMs
-      })
+      world
+        .node('b')
+        .write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 10_000 }, (answer) => {
+          expect.is(text(answer), 'set')
+          answeredMs = world.nowMs
+        })
       await world.until(() => {
         const master = world.node('b').driver?.partitions()[0]?.master
         if (knownMs === Infinity && master !== undefined && master !== 'a') knownMs = world.nowMs
@@ -134,7 +140,15 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     const world = await three('retry', 1)
     expect.is((await world.set('b', 'k', 'first')).kind, 'set')
     let answer: KvAnswer | undefined
-    world.node('b').driver?.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('second') }, { timeoutMs: 20_000 }, (got) => { answer = got })
+    world
+      .node('b')
+      .driver?.write(
+        { op: 'set', key: Buffer.from('k'), value: Buffer.from('second') },
+        { timeoutMs: 20_000 },
+        (got) => {
+          answer = got
+        }
+      )
     // The master logs the write and dies before it answers. The client's node b then sends the write to the next master with the same request number.
     await world.until(() => (world.node('a').driver?.partitions()[0]?.commitIndex ?? 0) > 2, 1000)
     world.crash('a')
@@ -149,7 +163,8 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     const world = await three('lost handshake', 1)
     world.crash('b')
     let lost = 0
-    world.network.isLost = (from, to, channel) => channel === 'cluster' && from === world.node('a').peer && to === world.node('b').peer && lost++ < 1
+    world.network.isLost = (from, to, channel) =>
+      channel === 'cluster' && from === world.node('a').peer && to === world.node('b').peer && lost++ < 1
     world.start('b')
     await world.until(() => lost > 0, 10_000)
     world.crash('c') // a and b now need each other for a quorum
@@ -162,10 +177,21 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     await world.run(5000) // membership probes tell b the number of the last batch that c wrote to disk
     const status = world.node('c').driver?.status()
     const late: ClusterMessage = {
-      kind: 'hello', version: 1, level: 2, clusterName: 'simulated', clusterId: toClusterId(status?.clusterId ?? ''), name: toNodeName('c'), generation: toGeneration(1),
-      multiaddrs: [world.node('c').address], http: '', epoch: toEpoch(1), durableBatch: toBatchNumber(2), heardBatch: toBatchNumber(0)
+      kind: 'hello',
+      version: 1,
+      level: 2,
+      clusterName: 'simulated',
+      clusterId: toClusterId(status?.clusterId ?? ''),
+      name: toNodeName('c'),
+      generation: toGeneration(1),
+      multiaddrs: [world.node('c').address],
+      http: '',
+      epoch: toEpoch(1),
+      durableBatch: toBatchNumber(2),
+      heardBatch: toBatchNumber(0)
     }
-    for (const payload of encodeClusterFrames([late])) world.node('b').driver?.input({ kind: 'frame', peer: world.node('c').peer, channel: 'cluster', payload })
+    for (const payload of encodeClusterFrames([late]))
+      world.node('b').driver?.input({ kind: 'frame', peer: world.node('c').peer, channel: 'cluster', payload })
     await world.run(2000)
     for (const name of THREE) expect.is(world.node(name).fatal, undefined, name)
     expect.is(text(await world.get('c', 'k39')), 'v')
@@ -175,9 +201,15 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     const world = await three('power', 4)
     const acknowledged: string[] = []
     for (let i = 0; i < 200; i++) {
-      world.node(THREE[i % 3] as string).driver?.write({ op: 'set', key: Buffer.from(`k${i}`), value: Buffer.from('v') }, { timeoutMs: 5000 }, (answer) => {
-        if (answer.kind === 'set') acknowledged.push(`k${i}`)
-      })
+      world
+        .node(THREE[i % 3] as string)
+        .driver?.write(
+          { op: 'set', key: Buffer.from(`k${i}`), value: Buffer.from('v') },
+          { timeoutMs: 5000 },
+          (answer) => {
+            if (answer.kind === 'set') acknowledged.push(`k${i}`)
+          }
+        )
     }
     await world.until(() => acknowledged.length >= 100, 5000)
     for (const name of THREE) world.crash(name)
@@ -205,7 +237,10 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     for (const name of ['a', 'b']) world.crash(name)
     expect.is(isReady(), true, 'it may be an election')
     expect.ok(await world.until(() => isReady() === false, 20_000))
-    expect.match(world.node('c').driver?.status().reasons.join() ?? '', /^masters: .* without a master at the moment: 0, 1; a, b cannot be reached$/)
+    expect.match(
+      world.node('c').driver?.status().reasons.join() ?? '',
+      /^masters: .* without a master at the moment: 0, 1; a, b cannot be reached$/
+    )
     world.crash('c')
     world.start('c')
     await world.run(15_000)
@@ -229,7 +264,10 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     const id = world.node('b').driver?.status().clusterId
     world.wipe('a')
     world.start('a')
-    expect.ok(await world.until(() => world.node('a').driver?.status().clusterId === id, 20_000), 'it finds the old cluster')
+    expect.ok(
+      await world.until(() => world.node('a').driver?.status().clusterId === id, 20_000),
+      'it finds the old cluster'
+    )
     await world.run(10_000)
     const status = world.node('a').driver?.status()
     expect.is(status?.admitted, false)
@@ -252,21 +290,30 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.match(world.node('c').fatal ?? '', /rolled back|lost/)
   })
 
-  test('a slave that is too far behind for its master\'s log gets a snapshot, even if the slave crashes while receiving it', async () => {
+  test("a slave that is too far behind for its master's log gets a snapshot, even if the slave crashes while receiving it", async () => {
     const world = await three('snapshot', 1, { tuning: { logRetainBytes: 1 } })
     world.crash('c')
     const value = 'v'.repeat(2000)
     for (let i = 0; i < 300; i++) expect.is((await world.set('b', `k${i}`, `${value}${i}`)).kind, 'set')
     world.start('c')
-    expect.ok(await world.until(() => world.node('c').driver?.partitions()[0]?.role === 'installing', 20_000), 'a snapshot is being installed')
+    expect.ok(
+      await world.until(() => world.node('c').driver?.partitions()[0]?.role === 'installing', 20_000),
+      'a snapshot is being installed'
+    )
     await world.run(3)
     world.crash('c')
     world.start('c')
-    expect.ok(await world.until(() => {
-      const [mine, masters] = [world.node('c').driver?.partitions()[0], world.node('a').driver?.partitions()[0]]
-      return mine?.role === 'slave' && mine.appliedIndex === masters?.appliedIndex && mine.keyCount === masters?.keyCount
-    }, 60_000), `it has caught up: ${JSON.stringify(world.node('c').driver?.partitions())}`)
-    for (const i of [0, 7, 299]) expect.is(text(await world.get('c', `k${i}`, { consistency: 'local' })), `${value}${i}`)
+    expect.ok(
+      await world.until(() => {
+        const [mine, masters] = [world.node('c').driver?.partitions()[0], world.node('a').driver?.partitions()[0]]
+        return (
+          mine?.role === 'slave' && mine.appliedIndex === masters?.appliedIndex && mine.keyCount === masters?.keyCount
+        )
+      }, 60_000),
+      `it has caught up: ${JSON.stringify(world.node('c').driver?.partitions())}`
+    )
+    for (const i of [0, 7, 299])
+      expect.is(text(await world.get('c', `k${i}`, { consistency: 'local' })), `${value}${i}`)
     // c can become master with the snapshot's contents, including sessions and counters.
     world.crash('a')
     world.crash('b')
@@ -284,7 +331,10 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(text(local), 'value', 'another replica answers')
     expect.is(world.node('c').driver?.partitions()[0]?.role, 'installing')
     expect.is((await world.set('b', 'k', 'next')).kind, 'set', 'the other two are a majority')
-    expect.ok(await world.until(() => world.node('c').driver?.partitions()[0]?.role === 'slave', 10_000), 'it is complete again')
+    expect.ok(
+      await world.until(() => world.node('c').driver?.partitions()[0]?.role === 'slave', 10_000),
+      'it is complete again'
+    )
     expect.is(text(await world.get('c', 'k', { consistency: 'local' })), 'next')
   })
 
@@ -293,7 +343,9 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     await world.set('a', 'k', '1')
     world.node('b').disk.failNextWrite(new DiskError('write_failed', 'planted'), { reachesDisk: true })
     await world.set('a', 'k', '2')
-    expect.ok(await world.until(() => world.node('b').fatal !== undefined && world.node('b').driver === undefined, 10_000))
+    expect.ok(
+      await world.until(() => world.node('b').fatal !== undefined && world.node('b').driver === undefined, 10_000)
+    )
     expect.match(world.node('b').fatal ?? '', /planted/)
     world.start('b')
     world.crash('c')
@@ -322,7 +374,12 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     await world.set('a', 'k', 'theirs')
     expect.is(text(await world.get('x', 'k')), 'mine')
     expect.is(text(await world.get('b', 'k')), 'theirs')
-    expect.not.ok(world.node('a').driver?.members().some(({ name }) => name === 'x'))
+    expect.not.ok(
+      world
+        .node('a')
+        .driver?.members()
+        .some(({ name }) => name === 'x')
+    )
   })
 
   test('a node whose configuration differs does not take part in founding', async () => {
@@ -367,7 +424,10 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
   test('a graceful stop hands the mastership to a slave before the node stops', async () => {
     const world = await three('hand over')
     world.node('a').driver?.handOver()
-    expect.ok(await world.until(() => masterOf(world) !== undefined && masterOf(world) !== 'a', 2000), 'another node is master')
+    expect.ok(
+      await world.until(() => masterOf(world) !== undefined && masterOf(world) !== 'a', 2000),
+      'another node is master'
+    )
     await world.run(3000)
     expect.is.not(masterOf(world), 'a', 'it does not return while the node stops')
     const begunMs = world.nowMs

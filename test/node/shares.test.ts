@@ -12,14 +12,16 @@ import { called, transact } from './store-world.js'
 const KEY = Buffer.from('k')
 const PAGE: ScanRequest = { database: 1, reverse: false, order: 'any', withValues: false, limit: 1 }
 
-const optionsOf = (name: string): StoreOptions & { readonly requester: Requester } =>
-  ({ timeoutMs: 60_000, requester: { client: { name, isAdmin: name === 'admin', held: nothingHeld() }, lapse: undefined } })
+const optionsOf = (name: string): StoreOptions & { readonly requester: Requester } => ({
+  timeoutMs: 60_000,
+  requester: { client: { name, isAdmin: name === 'admin', held: nothingHeld() }, lapse: undefined }
+})
 
-type Ended = (answer: { readonly kind: string, readonly detail?: KvErrorDetail }) => void
+type Ended = (answer: { readonly kind: string; readonly detail?: KvErrorDetail }) => void
 type Call = (api: NodeApi, options: ReturnType<typeof optionsOf>, ended: Ended) => void
 
 /** Four greedy clients and then an administrator each make `count` calls in one turn. @returns how many of each one's are not refused */
-async function admitted (world: World, count: number, call: Call): Promise<number[]> {
+async function admitted(world: World, count: number, call: Call): Promise<number[]> {
   const clients = ['first', 'second', 'third', 'fourth', 'admin'].map(optionsOf)
   const counts = clients.map(() => 0)
   let openCount = clients.length * count
@@ -39,14 +41,19 @@ async function admitted (world: World, count: number, call: Call): Promise<numbe
 suite('a pool of the node keeps a reserve for other clients and for administrators', ({ test }) => {
   test('waiting requests, of which one batch makes many', async () => {
     const world = await grown('requests', 'a', 1, { tuning: { requestsMax: 190 } })
-    const write: Call = (api, options, ended) => { api.write({ op: 'set', key: KEY, value: KEY }, options, ended) }
+    const write: Call = (api, options, ended) => {
+      api.write({ op: 'set', key: KEY, value: KEY }, options, ended)
+    }
     for (let round = 0; round < 2; round++) expect.equal(await admitted(world, 200, write), [160, 10, 10, 0, 10])
   })
 
   test('scans and counts', async () => {
     const world = await grown('listings', 'a', 1)
     let count = 0
-    const list: Call = (api, options, ended) => { if (count++ % 2 === 0) api.store.scan(PAGE, options, ended); else api.store.count(1, options, ended) }
+    const list: Call = (api, options, ended) => {
+      if (count++ % 2 === 0) api.store.scan(PAGE, options, ended)
+      else api.store.count(1, options, ended)
+    }
     expect.equal(await admitted(world, 4200, list), [4096, 256, 256, 0, 256])
   })
 
@@ -55,44 +62,70 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
     const world = await grown('watches', 'a', 1, { tuning: { watchesBytesMax: 190 * watchBytes } })
     const watch: Call = (api, { requester }, ended) => {
       let isFirst = true
-      api.store.watch({ targets: [{ database: 0, kind: 'key', key: KEY }], withPrevious: false, latestOnly: false, requester }, {
-        event: (event) => {
-          if (isFirst) ended(event)
-          isFirst = false
-          return true
+      api.store.watch(
+        { targets: [{ database: 0, kind: 'key', key: KEY }], withPrevious: false, latestOnly: false, requester },
+        {
+          event: (event) => {
+            if (isFirst) ended(event)
+            isFirst = false
+            return true
+          }
         }
-      })
+      )
     }
     expect.equal(await admitted(world, 200, watch), [160, 10, 10, 0, 10])
   })
 
-  test('a partition\'s idempotency keys, whichever node is asked', async () => {
+  test("a partition's idempotency keys, whichever node is asked", async () => {
     const world = await grown('idempotency', 'ab', 1, { replicas: 1 })
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(60_000) }])
     let count = 0
     const write = async (at: string, name: string, key = `${count++}`): Promise<string> => {
-      const transaction = { database: 0, checks: [], operations: [{ op: 'get', key: KEY }, { op: 'persist', key: KEY }], onFailure: 'abort', idempotencyKey: Buffer.from(key) } as const
-      const answer = await called<Parameters<Ended>[0]>(world, at, (store, ended) => { store.transact(transaction, optionsOf(name), ended) })
+      const transaction = {
+        database: 0,
+        checks: [],
+        operations: [
+          { op: 'get', key: KEY },
+          { op: 'persist', key: KEY }
+        ],
+        onFailure: 'abort',
+        idempotencyKey: Buffer.from(key)
+      } as const
+      const answer = await called<Parameters<Ended>[0]>(world, at, (store, ended) => {
+        store.transact(transaction, optionsOf(name), ended)
+      })
       return answer.detail?.code ?? answer.kind
     }
     const takes = async (name: string): Promise<number> => {
       let taken = 0
-      while (await write(taken % 2 === 0 ? 'a' : 'b', name) === 'committed') taken++
+      while ((await write(taken % 2 === 0 ? 'a' : 'b', name)) === 'committed') taken++
       return taken
     }
     const counts = [await takes('first'), await takes('second'), await takes('third'), await takes('admin')]
-    expect.equal(counts.map((each) => Math.floor(each * 60_000 / 2 ** 20)), [56, 3, 0, 3], 'MiB')
-    expect.equal([await write('a', 'first'), await write('b', 'first'), await write('b', 'first', '0')], ['overloaded', 'overloaded', 'committed'])
+    expect.equal(
+      counts.map((each) => Math.floor((each * 60_000) / 2 ** 20)),
+      [56, 3, 0, 3],
+      'MiB'
+    )
+    expect.equal(
+      [await write('a', 'first'), await write('b', 'first'), await write('b', 'first', '0')],
+      ['overloaded', 'overloaded', 'committed']
+    )
   })
 })
 
 suite('a client with many scans', ({ test }) => {
-  test('has only one of the largest pages in progress, and another client\'s scan does not wait for the rest', async () => {
+  test("has only one of the largest pages in progress, and another client's scan does not wait for the rest", async () => {
     const world = await grown('scans', 'a', 1)
     const { store } = world.node('a').driver as NodeApi
     const [greedy, answers] = [optionsOf('greedy'), [] as Array<readonly [string, number]>]
-    for (let count = 0; count < 200; count++) store.scan({ ...PAGE, limit: SCAN_LIMIT_MAX }, greedy, () => { answers.push(['greedy', world.events.nowUs]) })
-    store.scan(PAGE, optionsOf('modest'), () => { answers.push(['modest', -1]) })
+    for (let count = 0; count < 200; count++)
+      store.scan({ ...PAGE, limit: SCAN_LIMIT_MAX }, greedy, () => {
+        answers.push(['greedy', world.events.nowUs])
+      })
+    store.scan(PAGE, optionsOf('modest'), () => {
+      answers.push(['modest', -1])
+    })
     expect.ok(await world.until(() => answers.length === 201, 60_000))
     expect.ok(answers.findIndex(([name]) => name === 'modest') <= 1)
     expect.is(new Set(answers.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
@@ -105,23 +138,37 @@ suite('a client with many scans', ({ test }) => {
     const { store } = world.node('a').driver as NodeApi
     const [client, large, answers] = [optionsOf('app'), { ...PAGE, limit: SCAN_LIMIT_MAX }, [] as string[]]
     store.scan(large, client, () => {})
-    store.scan(large, { ...client, timeoutMs: 300 }, (answer) => { answers.push(answer.kind === 'failed' ? answer.detail.code : answer.kind) })
-    store.scan(PAGE, { ...client, consistency: 'local' }, ({ kind }) => { answers.push(kind) })
+    store.scan(large, { ...client, timeoutMs: 300 }, (answer) => {
+      answers.push(answer.kind === 'failed' ? answer.detail.code : answer.kind)
+    })
+    store.scan(PAGE, { ...client, consistency: 'local' }, ({ kind }) => {
+      answers.push(kind)
+    })
     await world.run(500)
     expect.equal(answers, ['page', 'overloaded'])
   })
 
   test('makes a node read no more large values than a transaction can return', async () => {
-    const world = new World({ seed: 'heads', segments: { segmentBytes: 2 ** 22, checkpointBytes: 2 ** 20, youngCount: 1, tickUs: 100_000, paddedOneIn: 0 }, tuning: { valueCacheBytes: 1 } })
+    const world = new World({
+      seed: 'heads',
+      segments: { segmentBytes: 2 ** 22, checkpointBytes: 2 ** 20, youngCount: 1, tickUs: 100_000, paddedOneIn: 0 },
+      tuning: { valueCacheBytes: 1 }
+    })
     world.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
     world.start('a')
     await isReady(world, 'a')
     const keys = Array.from({ length: 12 }, (_, at) => Buffer.from(`k${at}`))
-    for (const key of keys) await transact(world, 'a', [{ op: 'set', key, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
+    for (const key of keys)
+      await transact(world, 'a', [{ op: 'set', key, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
     await world.run(5000)
     const heads = (): number => (world.node('a').disk as SegmentDisk).counts['heads of values read'] ?? 0
     const before = heads()
-    await transact(world, 'a', keys.map((key) => ({ op: 'get', key })), { database: 1, onFailure: 'continue' })
+    await transact(
+      world,
+      'a',
+      keys.map((key) => ({ op: 'get', key })),
+      { database: 1, onFailure: 'continue' }
+    )
     expect.is(heads() - before, 8)
   })
 
@@ -132,24 +179,48 @@ suite('a client with many scans', ({ test }) => {
     const get = { database: 1, checks: [], operations: [{ op: 'get', key: KEY }], onFailure: 'abort' } as const
     const turnsOf = async (call: (answer: () => void) => void): Promise<number> => {
       const answeredUs: number[] = []
-      for (let count = 0; count < 32; count++) call(() => { answeredUs.push(world.events.nowUs) })
+      for (let count = 0; count < 32; count++)
+        call(() => {
+          answeredUs.push(world.events.nowUs)
+        })
       expect.ok(await world.until(() => answeredUs.length === 32, 60_000))
       return new Set(answeredUs).size
     }
-    expect.is(await turnsOf((answer) => { store.scan({ ...PAGE, withValues: true }, optionsOf('greedy'), answer) }), 32)
-    expect.is(await turnsOf((answer) => { store.transact(get, optionsOf('greedy'), answer) }), 8)
+    expect.is(
+      await turnsOf((answer) => {
+        store.scan({ ...PAGE, withValues: true }, optionsOf('greedy'), answer)
+      }),
+      32
+    )
+    expect.is(
+      await turnsOf((answer) => {
+        store.transact(get, optionsOf('greedy'), answer)
+      }),
+      8
+    )
   })
 
   test('does not push the numeric cursor of another client out', async () => {
     const world = await grown('cursors', 'a', 1)
-    await transact(world, 'a', ['a', 'b', 'c'].map((key) => ({ op: 'set', key: Buffer.from(key), value: KEY })), { database: 1 })
+    await transact(
+      world,
+      'a',
+      ['a', 'b', 'c'].map((key) => ({ op: 'set', key: Buffer.from(key), value: KEY })),
+      { database: 1 }
+    )
     const [modest, greedy] = [optionsOf('modest'), optionsOf('greedy')]
     const request = { ...PAGE, hasNumericCursor: true }
-    const page = (cursor: string | undefined): Promise<ScanAnswer> => called(world, 'a', (store, answer) => { store.scan({ ...request, cursor }, modest, answer) })
+    const page = (cursor: string | undefined): Promise<ScanAnswer> =>
+      called(world, 'a', (store, answer) => {
+        store.scan({ ...request, cursor }, modest, answer)
+      })
     const first = await page(undefined)
     for (let round = 0; round < 3; round++) {
       let openCount = 3500
-      for (let count = 0; count < 3500; count++) world.node('a').driver?.store.scan(request, greedy, () => { openCount-- })
+      for (let count = 0; count < 3500; count++)
+        world.node('a').driver?.store.scan(request, greedy, () => {
+          openCount--
+        })
       expect.ok(await world.until(() => openCount === 0, 60_000))
     }
     const second = await page(first.kind === 'page' ? first.cursor : undefined)
@@ -161,7 +232,9 @@ suite('a member whose clients ask for many reports', ({ test }) => {
   test('can still fetch the map', async () => {
     const { peer } = (await grown('reports', 'a', 1)).node('a')
     const limits = new RequestLimits({ isMember: () => true })
-    const allowed = Array.from({ length: 100 }, (_, id) => limits.allowsMessage(peer, { kind: 'survey-request', id, wantsReported: false }, 0))
+    const allowed = Array.from({ length: 100 }, (_, id) =>
+      limits.allowsMessage(peer, { kind: 'survey-request', id, wantsReported: false }, 0)
+    )
     expect.is(allowed.filter(Boolean).length, 32)
     expect.ok(limits.allowsMessage(peer, { kind: 'map-request', epoch: toEpoch(1), changesOnly: false }, 0))
   })

@@ -11,28 +11,33 @@ class Stopping implements StoppingNode {
   settled = false
   areClientsGone = false
   #nowMs = 0
-  readonly #shutdown = new Shutdown(this, () => {
-    this.#note('close')
-    return () => this.areClientsGone
-  }, 0)
+  readonly #shutdown = new Shutdown(
+    this,
+    () => {
+      this.#note('close')
+      return () => this.areClientsGone
+    },
+    0
+  )
 
-  handOver (): void {
+  handOver(): void {
     this.#note('hand over')
   }
 
-  announceStop (): void {
+  announceStop(): void {
     this.#note('announce stop')
   }
 
-  #note (event: string): void {
+  #note(event: string): void {
     this.events.push(`${event} at ${this.#nowMs}`)
   }
 
   /** Time passes in steps of 50 ms. */
-  pass (ms: number): this {
+  pass(ms: number): this {
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs;) {
       this.#nowMs += 50
-      if (this.#shutdown.proceed(this.#nowMs) && !this.events.some((event) => event.startsWith('over'))) this.#note('over')
+      if (this.#shutdown.proceed(this.#nowMs) && !this.events.some((event) => event.startsWith('over')))
+        this.#note('over')
     }
     return this
   }

@@ -12,14 +12,26 @@ suite('a connected peer that does not answer', ({ test }) => {
     const silences = new Silences()
     silences.sent(PEER, 0)
     silences.sent(PEER, 900)
-    expect.equal([999, 1000].map((nowMs) => silences.unanswered(nowMs)), [[], [PEER]])
-    expect.equal([1000, 1500].map((nowMs) => silences.countCheck(PEER, nowMs)), [false, true])
+    expect.equal(
+      [999, 1000].map((nowMs) => silences.unanswered(nowMs)),
+      [[], [PEER]]
+    )
+    expect.equal(
+      [1000, 1500].map((nowMs) => silences.countCheck(PEER, nowMs)),
+      [false, true]
+    )
     silences.disconnected(PEER)
     silences.sent(PEER, 2000)
-    expect.equal([3000, 3500, 11_499, 11_500].map((nowMs) => silences.countCheck(PEER, nowMs)), [false, false, false, true])
+    expect.equal(
+      [3000, 3500, 11_499, 11_500].map((nowMs) => silences.countCheck(PEER, nowMs)),
+      [false, false, false, true]
+    )
   })
 
-  for (const [what, happens] of [['it answers', 'heard'], ['it is connected again', 'disconnected']] as const) {
+  for (const [what, happens] of [
+    ['it answers', 'heard'],
+    ['it is connected again', 'disconnected']
+  ] as const) {
     test(`gets the full time for an answer again once ${what}`, () => {
       const silences = new Silences()
       silences.sent(PEER, 0)
@@ -27,7 +39,10 @@ suite('a connected peer that does not answer', ({ test }) => {
       silences[happens](PEER)
       silences.sent(PEER, 1400)
       expect.equal([silences.unanswered(2000), silences.shouldHangUp(PEER, 2000)], [[], false])
-      expect.equal([2400, 2900].map((nowMs) => silences.countCheck(PEER, nowMs)), [false, true])
+      expect.equal(
+        [2400, 2900].map((nowMs) => silences.countCheck(PEER, nowMs)),
+        [false, true]
+      )
     })
   }
 
@@ -35,29 +50,41 @@ suite('a connected peer that does not answer', ({ test }) => {
     const world = await grown('rare probes', 'abcd', 1, { tuning: { probeIntervalMs: 10_000 } })
     for (let waitedMs = 0; waitedMs < 60_000; waitedMs += 250) {
       await world.run(250)
-      for (const { name, driver } of world.running()) expect.equal(driver?.members().flatMap((member) => member.reached === false ? [member.name] : []), [], `${name} after ${waitedMs} ms`)
+      for (const { name, driver } of world.running())
+        expect.equal(
+          driver?.members().flatMap((member) => (member.reached === false ? [member.name] : [])),
+          [],
+          `${name} after ${waitedMs} ms`
+        )
     }
   })
 
-  test('is connected again in a large cluster too, even if this node does not watch it', async () => {
-    const world = await grown('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, { tuning: { meshMembersMax: 10 } })
-    const nodes = world.running()
-    const watches = (node: VirtualNode, other: VirtualNode): boolean => {
-      const rings = new Rings(node.peer)
-      for (const { peer } of nodes) if (peer !== node.peer) rings.insert(peer)
-      return rings.has(other.peer)
-    }
-    const isConnected = (node: VirtualNode, other: VirtualNode): boolean => node.transport?.peer(other.peer).ends.some(({ isSound }) => isSound) === true
-    const { members, partitions } = mapOn(world, 'a')
-    const together = partitions.flatMap(({ replicas }) => {
-      const [one, other] = replicas.map((id) => world.node(members.find((member) => member.id === id)?.name ?? ''))
-      return one !== undefined && other !== undefined && !watches(one, other) && isConnected(one, other) ? [[one, other] as const] : []
-    })
-    const [pair] = together
-    expect.ok(pair, 'two nodes hold the same partition, and do not watch each other')
-    if (pair === undefined) return
-    world.network.forgetFlows(pair[0].address, pair[1].address)
-    expect.not(isConnected(...pair))
-    expect.ok(await world.until(() => isConnected(...pair), 5000))
-  }, { limitMs: 60_000 })
+  test(
+    'is connected again in a large cluster too, even if this node does not watch it',
+    async () => {
+      const world = await grown('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, { tuning: { meshMembersMax: 10 } })
+      const nodes = world.running()
+      const watches = (node: VirtualNode, other: VirtualNode): boolean => {
+        const rings = new Rings(node.peer)
+        for (const { peer } of nodes) if (peer !== node.peer) rings.insert(peer)
+        return rings.has(other.peer)
+      }
+      const isConnected = (node: VirtualNode, other: VirtualNode): boolean =>
+        node.transport?.peer(other.peer).ends.some(({ isSound }) => isSound) === true
+      const { members, partitions } = mapOn(world, 'a')
+      const together = partitions.flatMap(({ replicas }) => {
+        const [one, other] = replicas.map((id) => world.node(members.find((member) => member.id === id)?.name ?? ''))
+        return one !== undefined && other !== undefined && !watches(one, other) && isConnected(one, other)
+          ? [[one, other] as const]
+          : []
+      })
+      const [pair] = together
+      expect.ok(pair, 'two nodes hold the same partition, and do not watch each other')
+      if (pair === undefined) return
+      world.network.forgetFlows(pair[0].address, pair[1].address)
+      expect.not(isConnected(...pair))
+      expect.ok(await world.until(() => isConnected(...pair), 5000))
+    },
+    { limitMs: 60_000 }
+  )
 })

@@ -22,7 +22,8 @@ suite('sequence window', ({ test }) => {
         expect.is(window.find(sequence), undefined)
       }
       const lowest = open.size === 0 ? window.next : Math.min(...[...open].slice(0, 60))
-      if (step % 50 === 0) expect.is(window.floor, open.size === 0 ? window.next : Math.min(lowest, ...open), `seed ${seed}, step ${step}`)
+      if (step % 50 === 0)
+        expect.is(window.floor, open.size === 0 ? window.next : Math.min(lowest, ...open), `seed ${seed}, step ${step}`)
     }
   })
 
@@ -30,13 +31,22 @@ suite('sequence window', ({ test }) => {
     const window = new SequenceWindow<{ sequence: number }>()
     window.open({ sequence: 1 })
     window.close(1)
-    expect.throws(() => { window.close(1) }, /not open/)
-    expect.throws(() => { window.close(2) }, /not open/)
+    expect.throws(() => {
+      window.close(1)
+    }, /not open/)
+    expect.throws(() => {
+      window.close(2)
+    }, /not open/)
   })
 })
 
 suite('deadlines', ({ test }) => {
-  interface Item { deadlineMs: number, timeoutMs: number, earlier: Item | undefined, later: Item | undefined }
+  interface Item {
+    deadlineMs: number
+    timeoutMs: number
+    earlier: Item | undefined
+    later: Item | undefined
+  }
 
   test('only requests past their deadline expire, and the next deadline is the earliest one left', () => {
     const random = new Prng('deadlines')
@@ -54,7 +64,13 @@ suite('deadlines', ({ test }) => {
       const late = new Set<Item>()
       deadlines.expire(nowMs, (each) => late.add(each))
       waiting = waiting.filter((each) => each !== answered)
-      expect.equal([...late].map((each) => added.indexOf(each)).sort((a, b) => a - b), waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs).map((each) => added.indexOf(each)).sort((a, b) => a - b))
+      expect.equal(
+        [...late].map((each) => added.indexOf(each)).sort((a, b) => a - b),
+        waiting
+          .filter(({ deadlineMs }) => deadlineMs <= nowMs)
+          .map((each) => added.indexOf(each))
+          .sort((a, b) => a - b)
+      )
       waiting = waiting.filter((each) => !late.has(each))
       expect.is(deadlines.nextMs, Math.min(...waiting.map(({ deadlineMs }) => deadlineMs)))
     }

@@ -1,4 +1,13 @@
-import { DecodeError, silentLogger, SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
+import {
+  DecodeError,
+  silentLogger,
+  SYSTEM_PARTITION,
+  toLogIndex,
+  toMemberId,
+  toPartitionId,
+  toRevision,
+  toTerm
+} from '../../src/base/index.js'
 import { ALL_BUCKETS, ALL_FRONT } from '../../src/disk-format/index.js'
 import type { InstallCompletion, NodeEffect } from '../../src/ports/index.js'
 import type { BucketSides } from '../../src/node/persistence/bucket-sides.js'
@@ -14,8 +23,15 @@ import { expect, suite } from '../harness.js'
 const MEBIBYTE = 1024 * 1024
 
 const mapHeader: SnapshotHeader = {
-  clusterId: clusterIdOf(1), partition: SYSTEM_PARTITION, term: toTerm(1), lastIndex: toLogIndex(9), lastTerm: toTerm(1), revision: toRevision(9), keyCount: 0,
-  configuration: { index: toLogIndex(0), voters: [toMemberId(2)], learners: [] }, slice: undefined
+  clusterId: clusterIdOf(1),
+  partition: SYSTEM_PARTITION,
+  term: toTerm(1),
+  lastIndex: toLogIndex(9),
+  lastTerm: toTerm(1),
+  revision: toRevision(9),
+  keyCount: 0,
+  configuration: { index: toLogIndex(0), voters: [toMemberId(2)], learners: [] },
+  slice: undefined
 }
 
 /** A receiver whose disk finishes writes when the test says so. */
@@ -37,24 +53,65 @@ class Receiving {
   readonly receiver: SnapshotReceiver
 
   /** @param disk the node's free disk space. The replica's old state is as large as the incoming snapshot */
-  constructor (checkInstall: () => void = () => {}, header = mapHeader, disk: Pick<GroupCommit, 'room' | 'freeBytes'> = { room: 'ample', freeBytes: 0 }) {
+  constructor(
+    checkInstall: () => void = () => {},
+    header = mapHeader,
+    disk: Pick<GroupCommit, 'room' | 'freeBytes'> = { room: 'ample', freeBytes: 0 }
+  ) {
     const replica = {
-      partition: header.partition, hasState: true, serves: true, group: { agreesWith: () => true }, offerSnapshot: () => true, forgetState () {}, snapshotInstalled () {}, snapshotFailed: () => { this.failed++ },
-      machine: { revision: 1, slice: header.slice, storedBytes: header.slice?.sizeBytes, beginInstall () {}, installRecord () {}, checkInstall, finishInstall () {} }
+      partition: header.partition,
+      hasState: true,
+      serves: true,
+      group: { agreesWith: () => true },
+      offerSnapshot: () => true,
+      forgetState() {},
+      snapshotInstalled() {},
+      snapshotFailed: () => {
+        this.failed++
+      },
+      machine: {
+        revision: 1,
+        slice: header.slice,
+        storedBytes: header.slice?.sizeBytes,
+        beginInstall() {},
+        installRecord() {},
+        checkInstall,
+        finishInstall() {}
+      }
     } as unknown as Replica
-    this.receiver = new SnapshotReceiver({
-      commit: { ...disk, put: (...bytes: Uint8Array[]) => this.written.push(...bytes), delete () {}, afterUrgentFlush: (call: () => void) => { this.waiting.push(call) } } as unknown as GroupCommit,
-      sides: { now: ALL_FRONT, isFree: () => true, begin () {} } as unknown as BucketSides,
-      effects: { ask: (effect) => { this.#carryOut(effect) } },
-      log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
-      turn: { input: (input) => { if (input.kind === 'work-done') this.#turns.push(input.completion as InstallCompletion) } }
-    }, defaultTuning)
+    this.receiver = new SnapshotReceiver(
+      {
+        commit: {
+          ...disk,
+          put: (...bytes: Uint8Array[]) => this.written.push(...bytes),
+          delete() {},
+          afterUrgentFlush: (call: () => void) => {
+            this.waiting.push(call)
+          }
+        } as unknown as GroupCommit,
+        sides: { now: ALL_FRONT, isFree: () => true, begin() {} } as unknown as BucketSides,
+        effects: {
+          ask: (effect) => {
+            this.#carryOut(effect)
+          }
+        },
+        log: silentLogger,
+        cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted },
+        replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets() {}, keepSplitOff: () => [] },
+        turn: {
+          input: (input) => {
+            if (input.kind === 'work-done') this.#turns.push(input.completion as InstallCompletion)
+          }
+        }
+      },
+      defaultTuning
+    )
     this.receiver.opened(1, peerOf(2))
     this.frame({ kind: 'header', header })
     this.settle()
   }
 
-  #carryOut (effect: NodeEffect): void {
+  #carryOut(effect: NodeEffect): void {
     if (effect.kind === 'snapshot-next') this.wanted++
     if (effect.kind === 'snapshot-close') this.closed.push(effect.error)
     if (effect.kind !== 'clear-range') return
@@ -62,13 +119,13 @@ class Receiving {
     this.#turns.push(effect.completion as InstallCompletion)
   }
 
-  frame (frame: SnapshotFrame): void {
+  frame(frame: SnapshotFrame): void {
     this.wanted--
     this.receiver.frame(1, encodeSnapshotFrame(frame), 0)
   }
 
   /** The disk finishes all writes. */
-  settle (): void {
+  settle(): void {
     while (this.waiting.length + this.#turns.length > 0) {
       this.waiting.shift()?.()
       const completion = this.#turns.shift()
@@ -94,7 +151,9 @@ suite('the receiver of a snapshot', ({ test }) => {
   })
 
   test('refuses a snapshot whose records differ from its announcement, even if the difference shows only after the records are durable', () => {
-    const receiving = new Receiving(() => { throw new DecodeError('it announced more keys than it carried') })
+    const receiving = new Receiving(() => {
+      throw new DecodeError('it announced more keys than it carried')
+    })
     receiving.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
     receiving.frame({ kind: 'end', recordCount: 1 })
     receiving.settle()
@@ -105,11 +164,20 @@ suite('the receiver of a snapshot', ({ test }) => {
 
   test('gives the disk no small record that keeps a large one in memory', () => {
     const receiving = new Receiving()
-    const records = [{ key: Buffer.of(1), value: Buffer.of(2) }, { key: Buffer.of(3), value: Buffer.alloc(50_000, 4) }]
+    const records = [
+      { key: Buffer.of(1), value: Buffer.of(2) },
+      { key: Buffer.of(3), value: Buffer.alloc(50_000, 4) }
+    ]
     receiving.frame({ kind: 'records', records })
     const written = receiving.written.slice(-4)
-    expect.equal(written.map((bytes) => Buffer.from(bytes)), records.flatMap(({ key, value }) => [key, value]))
-    expect.equal(written.map(({ buffer }) => buffer.byteLength > 50_000), [false, false, false, true])
+    expect.equal(
+      written.map((bytes) => Buffer.from(bytes)),
+      records.flatMap(({ key, value }) => [key, value])
+    )
+    expect.equal(
+      written.map(({ buffer }) => buffer.byteLength > 50_000),
+      [false, false, false, true]
+    )
   })
 
   test('immediately answers a sender that ends its stream before the last record', () => {
@@ -138,13 +206,24 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.equal(receiving.closed, [undefined])
   })
 
-  for (const [place, freeBytes] of [['beside', 5 * MEBIBYTE], ['in place of', 3 * MEBIBYTE]] as const) {
+  for (const [place, freeBytes] of [
+    ['beside', 5 * MEBIBYTE],
+    ['in place of', 3 * MEBIBYTE]
+  ] as const) {
     test(`accepts a snapshot that fits ${place} the old state, even if the free space does not count as ample yet after a shortage`, () => {
-      const header = { ...mapHeader, partition: toPartitionId(0), slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined } } as const
+      const header = {
+        ...mapHeader,
+        partition: toPartitionId(0),
+        slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined }
+      } as const
       const receiving = new Receiving(undefined, header, { room: 'short', freeBytes })
       expect.equal(receiving.closed, [])
       expect.is(receiving.wanted, 1)
-      expect.equal([...new Set(receiving.clears)], place === 'beside' ? [] : [true], 'the old state is deleted without pauses')
+      expect.equal(
+        [...new Set(receiving.clears)],
+        place === 'beside' ? [] : [true],
+        'the old state is deleted without pauses'
+      )
     })
   }
 })

@@ -1,4 +1,12 @@
-import { emptySlice, toBucket, toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
+import {
+  emptySlice,
+  toBucket,
+  toLogIndex,
+  toMemberId,
+  toPartitionId,
+  toRevision,
+  toTerm
+} from '../../src/base/index.js'
 import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/disk-format/index.js'
 import type { DiskEntry, DiskSnapshot } from '../../src/ports/index.js'
 import { snapshotFrames } from '../../src/node/snapshots/snapshot-sender.js'
@@ -15,12 +23,18 @@ class Disk implements DiskSnapshot {
   /** The index of the chunk whose value has a wrong byte; -1: none. */
   damagedAt = -1
 
-  get (key: Uint8Array): Uint8Array | undefined {
+  get(key: Uint8Array): Uint8Array | undefined {
     if (Buffer.compare(key, replicaStateKey(partition)) !== 0) return undefined
-    return encodeReplicaState(partition, { appliedIndex: toLogIndex(9), appliedTerm: toTerm(1), revision: toRevision(9), keyCount: 0, slice: emptySlice({ first: toBucket(0), last: toBucket(1) }) })
+    return encodeReplicaState(partition, {
+      appliedIndex: toLogIndex(9),
+      appliedTerm: toTerm(1),
+      revision: toRevision(9),
+      keyCount: 0,
+      slice: emptySlice({ first: toBucket(0), last: toBucket(1) })
+    })
   }
 
-  async * range (): AsyncGenerator<readonly DiskEntry[]> {
+  async *range(): AsyncGenerator<readonly DiskEntry[]> {
     for (let i = 0; i < 10; i++) {
       this.chunks++
       const key = dataKey(toBucket(0), Buffer.of(i))
@@ -30,13 +44,13 @@ class Disk implements DiskSnapshot {
     }
   }
 
-  close (): void {
+  close(): void {
     this.isClosed = true
   }
 }
 
 /** Reads all frames. Returns the error that interrupted them, or an empty string if the snapshot was complete. */
-async function endOf (frames: AsyncIterable<Uint8Array>): Promise<string> {
+async function endOf(frames: AsyncIterable<Uint8Array>): Promise<string> {
   try {
     for await (const frame of frames) expect.ok(frame.length > 0)
     return ''
@@ -48,7 +62,12 @@ async function endOf (frames: AsyncIterable<Uint8Array>): Promise<string> {
 suite('sending a snapshot', ({ test }) => {
   test('stops as soon as there is a reason to, and closes the disk snapshot', async () => {
     const disk = new Disk()
-    const frames = snapshotFrames(() => disk, { clusterId: clusterIdOf(1), partition, term: toTerm(1) }, () => configuration, () => disk.chunks < 4 ? undefined : 'nobody wants it')
+    const frames = snapshotFrames(
+      () => disk,
+      { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
+      () => configuration,
+      () => (disk.chunks < 4 ? undefined : 'nobody wants it')
+    )
     expect.match(await endOf(frames), /nobody wants it/)
     expect.equal([disk.chunks, disk.isClosed], [4, true])
   })
@@ -57,7 +76,15 @@ suite('sending a snapshot', ({ test }) => {
     const disk = new Disk()
     disk.damagedAt = 5
     const problems: string[] = []
-    const frames = snapshotFrames(() => disk, { clusterId: clusterIdOf(1), partition, term: toTerm(1) }, () => configuration, undefined, (problem) => { problems.push(problem) })
+    const frames = snapshotFrames(
+      () => disk,
+      { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
+      () => configuration,
+      undefined,
+      (problem) => {
+        problems.push(problem)
+      }
+    )
     expect.match(await endOf(frames), /checksum/)
     expect.is(problems.length, 1)
   })

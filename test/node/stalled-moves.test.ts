@@ -23,50 +23,78 @@ class Cluster extends CoordinatorFixture {
   readonly #reportedFull = new Set<MemberId>()
   #index = 0
 
-  apply (command: MapCommand): void {
+  apply(command: MapCommand): void {
     const { map, outcome } = applyMapCommand(this.map, command)
     expect.is(outcome, 'changed')
     this.map = map
   }
 
   /** The current voters of each partition, as text. */
-  get voters (): string[] {
-    return this.map.partitions.map(({ id }) => [...this.#roles.get(id)?.voters ?? []].sort((a, b) => a - b).join(''))
+  get voters(): string[] {
+    return this.map.partitions.map(({ id }) => [...(this.#roles.get(id)?.voters ?? [])].sort((a, b) => a - b).join(''))
   }
 
-  run (forMs: number): void {
+  run(forMs: number): void {
     for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += 500) {
       const common = { term: toTerm(1), index: toLogIndex(++this.#index), mapEpoch: this.map.epoch }
       const reports = this.map.partitions.map(({ id, range, replicas, merge }, position) => {
         const before = this.#roles.get(id) ?? rolesOf(replicas)
-        const newcomers = replicas.filter((member) => !before.voters.includes(member) && !before.learners.includes(member))
-        const incomplete = newcomers.filter((member) => this.full.has(member) || this.goneSince.has(member) || this.filling.has(member))
+        const newcomers = replicas.filter(
+          (member) => !before.voters.includes(member) && !before.learners.includes(member)
+        )
+        const incomplete = newcomers.filter(
+          (member) => this.full.has(member) || this.goneSince.has(member) || this.filling.has(member)
+        )
         const isStuck = this.stuck.has(id)
         this.#roles.set(id, incomplete.length > 0 || isStuck ? before : rolesOf(replicas))
-        const roles = incomplete.length > 0 || isStuck ? { voters: before.voters, learners: [...before.learners, ...newcomers] } : rolesOf(replicas)
-        for (const member of [...roles.voters, ...roles.learners]) if (this.full.has(member)) this.#reportedFull.add(member)
+        const roles =
+          incomplete.length > 0 || isStuck
+            ? { voters: before.voters, learners: [...before.learners, ...newcomers] }
+            : rolesOf(replicas)
+        for (const member of [...roles.voters, ...roles.learners])
+          if (this.full.has(member)) this.#reportedFull.add(member)
         const full = [...this.#reportedFull] // still reported after a move is undone: with too few members, the copy stays as a spare
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
         const seal = merge && { epoch: merge.epoch, at: common, unconfirmed: [] }
-        return { ...common, ...roles, partition: id, incomplete, full, unavailable: roles.voters.filter((member) => this.stateless.has(member)), slice: { range: { first: range.first, last }, keyCount: 0, sizeBytes: this.partitionBytes, seal } }
+        return {
+          ...common,
+          ...roles,
+          partition: id,
+          incomplete,
+          full,
+          unavailable: roles.voters.filter((member) => this.stateless.has(member)),
+          slice: { range: { first: range.first, last }, keyCount: 0, sizeBytes: this.partitionBytes, seal }
+        }
       })
-      this.coordinator.report([...reports, { ...common, ...rolesOf(this.map.systemVoters), partition: SYSTEM_PARTITION, slice: undefined }], toMemberId(1))
+      this.coordinator.report(
+        [...reports, { ...common, ...rolesOf(this.map.systemVoters), partition: SYSTEM_PARTITION, slice: undefined }],
+        toMemberId(1)
+      )
       this.commands(this.nowMs)
     }
   }
 }
 
 /** A cluster whose coordinator aims for three copies of each partition. `sets` lists the members that hold each partition at the start. */
-function placed (memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
+function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
   const cluster = new Cluster(memberCount, sets.length)
-  cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((partition, position) => ({ ...partition, replicas: (sets[position] ?? []).map(toMemberId) })) }
+  cluster.map = {
+    ...cluster.map,
+    partitions: cluster.map.partitions.map((partition, position) => ({
+      ...partition,
+      replicas: (sets[position] ?? []).map(toMemberId)
+    }))
+  }
   return cluster
 }
 
 suite('a move of a large partition that cannot be completed', ({ test }) => {
   test('does not keep another partition from getting a missing copy on a disk that has room', () => {
-    const cluster = placed(4, [[1, 2, 3], [1, 3, 4]])
+    const cluster = placed(4, [
+      [1, 2, 3],
+      [1, 3, 4]
+    ])
     cluster.goneSince.set(3, 0)
     cluster.full.add(4)
     cluster.run(3 * REPLACE_AFTER_MS)
@@ -74,7 +102,10 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
   })
 
   test('does not keep its new member from getting other partitions, if its own voters are the reason', () => {
-    const cluster = placed(4, [[1, 2, 3], [1, 2, 3]])
+    const cluster = placed(4, [
+      [1, 2, 3],
+      [1, 2, 3]
+    ])
     cluster.goneSince.set(3, 0)
     cluster.full.add(2)
     cluster.stuck.add(0)
@@ -83,7 +114,12 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
   })
 
   test('is not begun if a member with room can take the copy, even if such members are too few for all copies', () => {
-    const cluster = placed(5, [[1, 3, 4], [2, 3, 5], [1, 2, 4], [1, 2, 5]])
+    const cluster = placed(5, [
+      [1, 3, 4],
+      [2, 3, 5],
+      [1, 2, 4],
+      [1, 2, 5]
+    ])
     for (const member of [4, 5]) cluster.full.add(member)
     cluster.goneSince.set(3, 0)
     cluster.run(3 * REPLACE_AFTER_MS)
@@ -97,27 +133,46 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     cluster.stuck.add(0)
     leave(cluster, 3)
     cluster.run(REPLACE_AFTER_MS)
-    expect.equal(cluster.map.partitions[0]?.replicas.toSorted((a, b) => a - b), [1, 4, 5])
+    expect.equal(
+      cluster.map.partitions[0]?.replicas.toSorted((a, b) => a - b),
+      [1, 4, 5]
+    )
   })
 
   test('does not cost its partition votes while the next move has to wait for another partition', () => {
-    const cluster = placed(5, [[1, 2, 3], [1, 2, 3]])
+    const cluster = placed(5, [
+      [1, 2, 3],
+      [1, 2, 3]
+    ])
     cluster.filling.add(4)
     cluster.run(500)
-    cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) })) }
+    cluster.map = {
+      ...cluster.map,
+      partitions: cluster.map.partitions.map((each, position) => ({
+        ...each,
+        replicas: [1, 2, 4 + position].map(toMemberId)
+      }))
+    }
     cluster.goneSince.set(5, 0)
     cluster.run(2 * REPLACE_AFTER_MS)
     expect.equal(cluster.voters, ['123', '123'])
     cluster.filling.clear()
     cluster.run(REPLACE_AFTER_MS)
-    expect.ok(cluster.voters.every((voters) => /^[1-4]{3}$/.test(voters)), cluster.voters.join())
+    expect.ok(
+      cluster.voters.every((voters) => /^[1-4]{3}$/.test(voters)),
+      cluster.voters.join()
+    )
   })
 
   test('is taken back when its plan is cancelled, if the configuration places the copies', () => {
     const cluster = new Cluster(2, 1, { placed: true })
     cluster.run(1000)
     cluster.full.add(2)
-    const placement = { replicaCount: PLACED_BY_FILE, names: cluster.map.members.map(({ name }) => name), groups: [[1]] }
+    const placement = {
+      replicaCount: PLACED_BY_FILE,
+      names: cluster.map.members.map(({ name }) => name),
+      groups: [[1]]
+    }
     cluster.apply({ kind: 'scale', partitionCount: 1, placement, stepCount: 0, sizeBytes: 0 })
     cluster.run(70_000)
     expect.equal([cluster.map.plan?.state, cluster.map.partitions[0]?.replicas], ['cancelled', [1]])
@@ -125,14 +180,23 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
 })
 
 /** Three members, of which the third has a full disk and no copy yet. */
-function withFullNewcomer (partitionCount: number): Cluster {
-  const cluster = placed(3, Array.from({ length: partitionCount }, () => [1, 2]))
+function withFullNewcomer(partitionCount: number): Cluster {
+  const cluster = placed(
+    3,
+    Array.from({ length: partitionCount }, () => [1, 2])
+  )
   cluster.full.add(3)
   cluster.run(1000)
   return cluster
 }
 
-const scale = (partitionCount: number): MapCommand => ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 })
+const scale = (partitionCount: number): MapCommand => ({
+  kind: 'scale',
+  partitionCount,
+  placement: undefined,
+  stepCount: 0,
+  sizeBytes: 0
+})
 
 suite('a plan is cancelled although a new copy never fits on its disk', ({ test }) => {
   const isCancelled = (cluster: Cluster, partitionCount: number): void => {
@@ -153,7 +217,12 @@ suite('a plan is cancelled although a new copy never fits on its disk', ({ test 
     const cluster = withFullNewcomer(1)
     cluster.apply(scale(2))
     cluster.apply({ kind: 'split', partitionCount: 2 })
-    cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => position === 0 ? each : { ...each, replicas: each.replicas.slice(0, 2) }) }
+    cluster.map = {
+      ...cluster.map,
+      partitions: cluster.map.partitions.map((each, position) =>
+        position === 0 ? each : { ...each, replicas: each.replicas.slice(0, 2) }
+      )
+    }
     isCancelled(cluster, 1)
   })
 
@@ -169,7 +238,12 @@ suite('a plan is cancelled although a new copy never fits on its disk', ({ test 
 
 suite('two partitions that are to merge while a lost member of one of them waits to be replaced', ({ test }) => {
   test('keep three voters each', () => {
-    const cluster = placed(4, [[1, 2, 3], [1, 2, 4], [1, 2, 3], [1, 2, 4]])
+    const cluster = placed(4, [
+      [1, 2, 3],
+      [1, 2, 4],
+      [1, 2, 3],
+      [1, 2, 4]
+    ])
     cluster.filling.add(4)
     cluster.goneSince.set(3, 0)
     cluster.run(2 * REPLACE_AFTER_MS)
@@ -184,10 +258,19 @@ suite('two partitions that are to merge while a lost member of one of them waits
 
 suite('a partition that has to split again because its plan is cancelled', ({ test }) => {
   test('goes back to its present voters if its new member is lost, and the next move has to wait', () => {
-    const cluster = placed(5, [[1, 2, 3], [1, 2, 3]])
+    const cluster = placed(5, [
+      [1, 2, 3],
+      [1, 2, 3]
+    ])
     cluster.filling.add(4)
     cluster.run(500)
-    const map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) })) }
+    const map = {
+      ...cluster.map,
+      partitions: cluster.map.partitions.map((each, position) => ({
+        ...each,
+        replicas: [1, 2, 4 + position].map(toMemberId)
+      }))
+    }
     cluster.apply(scale(4))
     const { plan } = cluster.map
     cluster.map = { ...map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from } } // as if four partitions had just been merged
@@ -200,7 +283,10 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
   })
 
   test('gets another new member if the voter that the lost one was to replace is leaving', () => {
-    const cluster = placed(6, [[1, 2, 3], [1, 2, 3]])
+    const cluster = placed(6, [
+      [1, 2, 3],
+      [1, 2, 3]
+    ])
     cluster.filling.add(4)
     cluster.run(500)
     const { partitions } = cluster.map
@@ -208,7 +294,8 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
     leave(cluster, 3)
     const { plan } = cluster.map
     cluster.map = {
-      ...cluster.map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from },
+      ...cluster.map,
+      plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from },
       partitions: partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) }))
     }
     cluster.goneSince.set(5, 0)
@@ -235,7 +322,7 @@ suite('a member whose copies could only move to a full disk', ({ test }) => {
 
 suite('a partition with a lost member that no other member can replace at the moment', ({ test }) => {
   /** Four members. Member 3 is lost, and member 4 goes away shortly before the coordinator gives up on member 3. */
-  function withTwoAway (sets: ReadonlyArray<readonly number[]>): Cluster {
+  function withTwoAway(sets: ReadonlyArray<readonly number[]>): Cluster {
     const cluster = placed(4, sets)
     cluster.goneSince.set(3, 0)
     cluster.run(REPLACE_AFTER_MS - 1000)
@@ -255,7 +342,10 @@ suite('a partition with a lost member that no other member can replace at the mo
   })
 
   test('is not merged on the two members that are left', () => {
-    const cluster = withTwoAway([[1, 2, 3], [1, 2, 4]])
+    const cluster = withTwoAway([
+      [1, 2, 3],
+      [1, 2, 4]
+    ])
     cluster.run(2000)
     cluster.apply(scale(1))
     cluster.run(REPLACE_AFTER_MS / 2)

@@ -1,4 +1,14 @@
-import { toBatchNumber, toClusterId, toEpoch, toGeneration, toLogIndex, toNodeName, toPartitionId, toPeerId, toTerm } from '../../src/base/index.js'
+import {
+  toBatchNumber,
+  toClusterId,
+  toEpoch,
+  toGeneration,
+  toLogIndex,
+  toNodeName,
+  toPartitionId,
+  toPeerId,
+  toTerm
+} from '../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { encodeKvFrames } from '../../protocols/kv/index.js'
@@ -17,7 +27,7 @@ import { grown, mapOn } from './scaling-world.js'
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
 /** Starts a one-node cluster, and connects a stranger (a peer from outside the cluster), which reads the node's handshake. */
-async function visited (seed: string): Promise<{ readonly world: World, readonly stranger: Stranger }> {
+async function visited(seed: string): Promise<{ readonly world: World; readonly stranger: Stranger }> {
   const world = new World({ seed })
   world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
   world.start('a')
@@ -27,7 +37,7 @@ async function visited (seed: string): Promise<{ readonly world: World, readonly
   return { world, stranger }
 }
 
-async function expectUnharmed (world: World): Promise<void> {
+async function expectUnharmed(world: World): Promise<void> {
   const epoch = world.node('a').driver?.status().epoch
   await world.run(5000)
   expect.is(world.node('a').fatal, undefined)
@@ -36,7 +46,7 @@ async function expectUnharmed (world: World): Promise<void> {
   expect.is((await world.set('a', 'k', 'v')).kind, 'set')
 }
 
-suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
+suite("a peer that is not a member of a node's cluster", ({ test }) => {
   test('cannot make the node believe that its disk was rolled back', async () => {
     const { world, stranger } = await visited('heard batch')
     stranger.greet({ heardBatch: toBatchNumber(1e9) })
@@ -52,36 +62,65 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
   test('cannot refuse the node in the name of the cluster', async () => {
     const { world, stranger } = await visited('refusal')
     stranger.greet()
-    stranger.say({ kind: 'refuse', code: 'disk_rolled_back', reason: 'said by nobody', clusterId: stranger.hello?.clusterId })
+    stranger.say({
+      kind: 'refuse',
+      code: 'disk_rolled_back',
+      reason: 'said by nobody',
+      clusterId: stranger.hello?.clusterId
+    })
     await expectUnharmed(world)
   })
 
-  test('cannot forward a message that no member has sent', async () => {
-    const world = await grown('forward', 'abcd', 1)
-    const map = mapOn(world, 'a')
-    const [first, ...others] = map.partitions[0]?.replicas ?? []
-    const victim = map.members.find(({ id }) => first !== id && !others.includes(id))
-    const liar = others[0]
-    if (victim === undefined || liar === undefined) throw new Error('every member has a replica')
-    const master = (): string | undefined => world.node(victim.name).driver?.partitions()[0]?.master
-    expect.ok(await world.until(() => master() !== undefined, 60_000))
-    const before = master()
-    const stranger = new Stranger(world, victim.name)
-    expect.ok(await world.until(() => stranger.hello?.clusterId !== undefined, 20_000))
-    stranger.greet()
-    await world.run(1000)
-    const placement = { partition: toPartitionId(0), term: toTerm(1e6), index: toLogIndex(1), voters: [liar], learners: [], mapEpoch: map.epoch, slice: undefined }
-    stranger.say({ kind: 'forward', to: [victim.id], from: liar, message: { kind: 'placement-report', placements: [placement] } })
-    await world.run(1000)
-    expect.is(master(), before)
-  }, { limitMs: 60_000 })
+  test(
+    'cannot forward a message that no member has sent',
+    async () => {
+      const world = await grown('forward', 'abcd', 1)
+      const map = mapOn(world, 'a')
+      const [first, ...others] = map.partitions[0]?.replicas ?? []
+      const victim = map.members.find(({ id }) => first !== id && !others.includes(id))
+      const liar = others[0]
+      if (victim === undefined || liar === undefined) throw new Error('every member has a replica')
+      const master = (): string | undefined => world.node(victim.name).driver?.partitions()[0]?.master
+      expect.ok(await world.until(() => master() !== undefined, 60_000))
+      const before = master()
+      const stranger = new Stranger(world, victim.name)
+      expect.ok(await world.until(() => stranger.hello?.clusterId !== undefined, 20_000))
+      stranger.greet()
+      await world.run(1000)
+      const placement = {
+        partition: toPartitionId(0),
+        term: toTerm(1e6),
+        index: toLogIndex(1),
+        voters: [liar],
+        learners: [],
+        mapEpoch: map.epoch,
+        slice: undefined
+      }
+      stranger.say({
+        kind: 'forward',
+        to: [victim.id],
+        from: liar,
+        message: { kind: 'placement-report', placements: [placement] }
+      })
+      await world.run(1000)
+      expect.is(master(), before)
+    },
+    { limitMs: 60_000 }
+  )
 
   test('cannot write in the name of a member, whose own writes would then count as those of an earlier process', async () => {
     const { world, stranger } = await visited('origin')
     stranger.greet()
     await world.run(1000)
     const request: KvRequestMessage = {
-      id: 1, partition: toPartitionId(0), epoch: toEpoch(1), timeoutMs: 1000, op: 'write', origin: world.node('a').peer, generation: toGeneration(1e6), floor: 1,
+      id: 1,
+      partition: toPartitionId(0),
+      epoch: toEpoch(1),
+      timeoutMs: 1000,
+      op: 'write',
+      origin: world.node('a').peer,
+      generation: toGeneration(1e6),
+      floor: 1,
       command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
     }
     for (const frame of encodeKvFrames([{ kind: 'request', request }])) stranger.send('kv', frame)
@@ -94,34 +133,49 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     await world.run(1000)
     stranger.say({ kind: 'map-request', epoch: undefined, changesOnly: false })
     await world.run(1000)
-    const map = stranger.heard.flatMap((message) => message.kind === 'map' ? [message.map] : [])[0]
+    const map = stranger.heard.flatMap((message) => (message.kind === 'map' ? [message.map] : []))[0]
     expect.ok(map !== undefined, stranger.heard.map(({ kind }) => kind).join(' '))
     if (map === undefined) return
     const [own] = map.members
     expect.ok(own !== undefined)
-    stranger.say({ kind: 'map-changes', after: map.epoch, commands: [{ kind: 'admit', name: toNodeName('nobody'), peer: toPeerId('12D3KooW'.padEnd(52, 's')) }] })
-    stranger.say({ kind: 'map', map: { ...map, epoch: toEpoch(map.epoch + 5), members: map.members.map((member) => ({ ...member, peer: toPeerId('12D3KooW'.padEnd(52, 's')) })) } })
+    stranger.say({
+      kind: 'map-changes',
+      after: map.epoch,
+      commands: [{ kind: 'admit', name: toNodeName('nobody'), peer: toPeerId('12D3KooW'.padEnd(52, 's')) }]
+    })
+    stranger.say({
+      kind: 'map',
+      map: {
+        ...map,
+        epoch: toEpoch(map.epoch + 5),
+        members: map.members.map((member) => ({ ...member, peer: toPeerId('12D3KooW'.padEnd(52, 's')) }))
+      }
+    })
     await expectUnharmed(world)
     expect.is(world.node('a').driver?.status().admitted, true)
   })
 
-  test('cannot prevent a recovery by claiming to have a newer map', async () => {
-    const world = await grown('no recovery', 'abc', 2, { replicas: 1 })
-    const { members, partitions } = mapOn(world, 'a')
-    const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
-    const lost = members.find(({ id }) => holders.has(id))?.name ?? ''
-    const others = [...'abc'].filter((name) => name !== lost)
-    world.lose(lost)
-    await world.run(10_000)
-    const strangers = others.map((name) => new Stranger(world, name))
-    expect.ok(await world.until(() => strangers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
-    const claim = (): void => {
-      for (const stranger of strangers) stranger.greet({ epoch: toEpoch(1e6) })
-      world.events.after(1_000_000, claim)
-    }
-    claim()
-    expect.is(await recover(world, others[0] ?? '', [lost]), undefined)
-  }, { limitMs: 60_000 })
+  test(
+    'cannot prevent a recovery by claiming to have a newer map',
+    async () => {
+      const world = await grown('no recovery', 'abc', 2, { replicas: 1 })
+      const { members, partitions } = mapOn(world, 'a')
+      const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
+      const lost = members.find(({ id }) => holders.has(id))?.name ?? ''
+      const others = [...'abc'].filter((name) => name !== lost)
+      world.lose(lost)
+      await world.run(10_000)
+      const strangers = others.map((name) => new Stranger(world, name))
+      expect.ok(await world.until(() => strangers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
+      const claim = (): void => {
+        for (const stranger of strangers) stranger.greet({ epoch: toEpoch(1e6) })
+        world.events.after(1_000_000, claim)
+      }
+      claim()
+      expect.is(await recover(world, others[0] ?? '', [lost]), undefined)
+    },
+    { limitMs: 60_000 }
+  )
 
   test('cannot make the node read a snapshot, neither before its handshake nor after it', async () => {
     const { world, stranger } = await visited('snapshot')
@@ -137,7 +191,9 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
   test('gets only a few large answers, however many requests it puts into one frame', async () => {
     const { world, stranger } = await visited('many requests')
     const requests: ClusterMessage[] = [
-      { kind: 'map-request', epoch: undefined, changesOnly: false }, { kind: 'plan-request', id: 1, partitionCount: 8 }, { kind: 'settings-request', id: 1, file: undefined }
+      { kind: 'map-request', epoch: undefined, changesOnly: false },
+      { kind: 'plan-request', id: 1, partitionCount: 8 },
+      { kind: 'settings-request', id: 1, file: undefined }
     ]
     for (const request of requests) {
       await world.run(300)
@@ -149,8 +205,12 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     }
     await world.run(300)
     let lists = 0
-    world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'membership') lists += decodeMembershipFrame(payload).filter((message) => message.kind === 'digest' && !message.reply).length }
-    for (const frame of encodeMembershipFrames(Array.from({ length: 500 }, () => DIGEST))) stranger.send('membership', frame)
+    world.network.onSent = (_from, _to, channel, payload) => {
+      if (channel === 'membership')
+        lists += decodeMembershipFrame(payload).filter((message) => message.kind === 'digest' && !message.reply).length
+    }
+    for (const frame of encodeMembershipFrames(Array.from({ length: 500 }, () => DIGEST)))
+      stranger.send('membership', frame)
     await world.run(100)
     expect.is(lists, 4)
   })
@@ -160,7 +220,10 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     stranger.greet()
     await world.run(1000)
     world.pause('a', 100_000)
-    for (const frame of encodeMembershipFrames([{ kind: 'ping', sequence: 1, epoch: toEpoch(0), durableBatch: toBatchNumber(2), updates: [] }])) stranger.send('membership', frame)
+    for (const frame of encodeMembershipFrames([
+      { kind: 'ping', sequence: 1, epoch: toEpoch(0), durableBatch: toBatchNumber(2), updates: [] }
+    ]))
+      stranger.send('membership', frame)
     await world.run(10)
     stranger.leave()
     await world.run(1000)
@@ -170,39 +233,64 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
   test('cannot make the node leave its cluster by claiming to be in another cluster', async () => {
     const { world, stranger } = await visited('another cluster')
     stranger.greet({ clusterId: toClusterId('f'.repeat(32)), epoch: toEpoch(99) })
-    stranger.say({ kind: 'refuse', code: 'foreign_cluster', reason: 'said by nobody', clusterId: toClusterId('f'.repeat(32)) })
+    stranger.say({
+      kind: 'refuse',
+      code: 'foreign_cluster',
+      reason: 'said by nobody',
+      clusterId: toClusterId('f'.repeat(32))
+    })
     await expectUnharmed(world)
   })
 })
 
-suite('a member\'s refusal of a disk', ({ test }) => {
-  test('is repeated each time a copy of a lost member\'s disk connects, also by a node that knows the member only from the map', async () => {
-    const world = await joinedAfterLoss('copy of a lost disk')
-    const copy = new Stranger(world, 'd', { peer: world.node('c').peer })
-    for (const count of [1, 2]) {
-      copy.hello = undefined
-      copy.dial(world.node('d').address)
-      expect.ok(await world.until(() => copy.hello !== undefined, 5000))
-      copy.greet({ name: toNodeName('c'), lineage: { length: 1, marks: [7] } })
-      await world.run(2000)
-      expect.equal(copy.heard.flatMap((message) => message.kind === 'welcome' || message.kind === 'refuse' ? message.kind : []), Array.from({ length: count }).fill('refuse'))
-    }
-  }, { limitMs: 60_000 })
+suite("a member's refusal of a disk", ({ test }) => {
+  test(
+    "is repeated each time a copy of a lost member's disk connects, also by a node that knows the member only from the map",
+    async () => {
+      const world = await joinedAfterLoss('copy of a lost disk')
+      const copy = new Stranger(world, 'd', { peer: world.node('c').peer })
+      for (const count of [1, 2]) {
+        copy.hello = undefined
+        copy.dial(world.node('d').address)
+        expect.ok(await world.until(() => copy.hello !== undefined, 5000))
+        copy.greet({ name: toNodeName('c'), lineage: { length: 1, marks: [7] } })
+        await world.run(2000)
+        expect.equal(
+          copy.heard.flatMap((message) =>
+            message.kind === 'welcome' || message.kind === 'refuse' ? message.kind : []
+          ),
+          Array.from({ length: count }).fill('refuse')
+        )
+      }
+    },
+    { limitMs: 60_000 }
+  )
 
   test('applies only to the process that it was sent to, not to another process with the same identity', async () => {
     const world = new World({ seed: 'verdict' })
     world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
     world.add('b', { kind: 'joiner' }, [world.node('a').address])
     for (const name of ['a', 'b']) world.start(name)
-    expect.ok(await world.until(() => world.running().every(({ driver }) => driver?.readiness().ready === true && driver.map()?.members.length === 2), 20_000))
+    expect.ok(
+      await world.until(
+        () =>
+          world
+            .running()
+            .every(({ driver }) => driver?.readiness().ready === true && driver.map()?.members.length === 2),
+        20_000
+      )
+    )
     const greeted: Hello[] = []
     world.network.onSent = (from, _to, channel, payload) => {
-      if (channel === 'cluster' && from.address === world.node('b').address) for (const message of decodeClusterFrame(payload)) if (message.kind === 'hello') greeted.push(message)
+      if (channel === 'cluster' && from.address === world.node('b').address)
+        for (const message of decodeClusterFrame(payload)) if (message.kind === 'hello') greeted.push(message)
     }
     world.network.reset(world.node('a').address, world.node('b').address)
     expect.ok(await world.until(() => greeted.length > 0, 20_000))
     const refuse = (mark: number): void => {
-      const [frame] = encodeClusterFrames([{ kind: 'refuse', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }])
+      const [frame] = encodeClusterFrames([
+        { kind: 'refuse', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }
+      ])
       world.network.forge(world.node('a').address, world.node('b').address, 'cluster', frame as Buffer)
     }
     refuse(7)
@@ -210,7 +298,12 @@ suite('a member\'s refusal of a disk', ({ test }) => {
     expect.is(world.node('b').fatal, undefined)
     world.crash('b')
     world.start('b')
-    expect.ok(await world.until(() => world.node('b').driver?.readiness().ready === true && greeted.at(-1)?.lineage?.length === 2, 20_000))
+    expect.ok(
+      await world.until(
+        () => world.node('b').driver?.readiness().ready === true && greeted.at(-1)?.lineage?.length === 2,
+        20_000
+      )
+    )
     refuse(greeted[0]?.lineage?.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.is(world.node('b').fatal, undefined, 'the refusal was sent to an earlier process')

@@ -1,7 +1,24 @@
-import { Prng, silentLogger, SYSTEM_PARTITION, toBatchNumber, toClusterId, toEpoch, toLogIndex, toMemberId, toNodeName } from '../../src/base/index.js'
+import {
+  Prng,
+  silentLogger,
+  SYSTEM_PARTITION,
+  toBatchNumber,
+  toClusterId,
+  toEpoch,
+  toLogIndex,
+  toMemberId,
+  toNodeName
+} from '../../src/base/index.js'
 import { ValueOverlay } from '../../src/kv/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
-import { ALL_FRONT, decodeReplicaState, installingKey, replicaStateKey, systemMapKey, verifiedPayload } from '../../src/disk-format/index.js'
+import {
+  ALL_FRONT,
+  decodeReplicaState,
+  installingKey,
+  replicaStateKey,
+  systemMapKey,
+  verifiedPayload
+} from '../../src/disk-format/index.js'
 import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'
@@ -17,28 +34,77 @@ import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
 const NAMES = ['a', 'b', 'c'].map(toNodeName)
-const FOUNDING: ClusterMap = foundMap({ clusterId: toClusterId('ab'.repeat(16)), clusterName: '', names: NAMES, bound: new Map(), partitionCount: 1, replicaSets: [[1]], replicaCount: 0 })
+const FOUNDING: ClusterMap = foundMap({
+  clusterId: toClusterId('ab'.repeat(16)),
+  clusterName: '',
+  names: NAMES,
+  bound: new Map(),
+  partitionCount: 1,
+  replicaSets: [[1]],
+  replicaCount: 0
+})
 const NEWER: ClusterMap = { ...FOUNDING, epoch: toEpoch(3) }
 
 /**
  * Starts a replica of the system partition, the Raft group that replicates the cluster map. `boot` is what the replica finds on its disk.
  * @returns whether the replica has a state, and what it writes to the disk at startup
  */
-function start (map: ClusterMap, boot: PartitionBoot | undefined) {
+function start(map: ClusterMap, boot: PartitionBoot | undefined) {
   const written = new Map<string, Uint8Array>()
   const disk = {
-    batchBytesMax: 1000, get: () => undefined,
-    write: (operations: readonly DiskOperation[]) => { for (const operation of operations) if (operation.kind === 'put') written.set(Buffer.from(operation.key).toString('hex'), operation.value) },
-    clear () {}, readRanges () {}, snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
+    batchBytesMax: 1000,
+    get: () => undefined,
+    write: (operations: readonly DiskOperation[]) => {
+      for (const operation of operations)
+        if (operation.kind === 'put') written.set(Buffer.from(operation.key).toString('hex'), operation.value)
+    },
+    clear() {},
+    readRanges() {},
+    snapshot: () => {
+      throw new Error('not used')
+    },
+    freeBytes: () => 1,
+    room: () => 'ample' as const
   }
   const effects = diskEffects(disk)
-  const commit = new GroupCommit(disk, effects, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), 0)
-  const owner = { ...noQueueServices, sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart () {}, isMajorityPresent: () => true }
-  const replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
+  const commit = new GroupCommit(
+    disk,
+    effects,
+    toBatchNumber(1),
+    () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }),
+    0
+  )
+  const owner = {
+    ...noQueueServices,
+    sendToMember() {},
+    snapshotWanted() {},
+    applied() {},
+    mapApplied() {},
+    resliced() {},
+    replicasMayStart() {},
+    isMajorityPresent: () => true
+  }
+  const replicas = new ReplicaSet(
+    {
+      commit,
+      disk,
+      effects,
+      sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+      overlay: new ValueOverlay(),
+      log: silentLogger
+    },
+    owner,
+    { tuning: defaultTuning, promisedMs: 0 },
+    new Prng('system replica')
+  )
   replicas.start(map, SELF, new Map(boot === undefined ? [] : [[SYSTEM_PARTITION, boot]]), 0)
   commit.afterUrgentFlush(() => {})
   commit.flush(0)
-  return { replicas, serves: replicas.get(SYSTEM_PARTITION)?.serves, at: (key: Buffer) => written.get(key.toString('hex')) }
+  return {
+    replicas,
+    serves: replicas.get(SYSTEM_PARTITION)?.serves,
+    at: (key: Buffer) => written.get(key.toString('hex'))
+  }
 }
 
 suite('the replica of the system partition at its start', ({ test }) => {
@@ -73,7 +139,11 @@ suite('the replica of the system partition at its start', ({ test }) => {
 
   test('continues from memory if its records on the disk cannot be read and no other replica sends the map', () => {
     const configuration = { index: toLogIndex(0), voters: [1, 2, 3].map(toMemberId), learners: [] }
-    const { replicas } = start(NEWER, { ...emptyPartition, group: { ...emptyPartition.group, configuration }, map: FOUNDING })
+    const { replicas } = start(NEWER, {
+      ...emptyPartition,
+      group: { ...emptyPartition.group, configuration },
+      map: FOUNDING
+    })
     const replica = replicas.get(SYSTEM_PARTITION)
     replica?.readFailed('a record is damaged')
     expect.is(replica?.serves, false)

@@ -2,7 +2,12 @@ import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/cluster-map/index.js'
 import type { TokenChange } from '../../src/ports/index.js'
-import { CLUSTER_FRAME_SIZE_BYTES_MAX, decodeClusterMap, encodeClusterMap, TOKEN_COUNT_MAX } from '../../protocols/cluster/index.js'
+import {
+  CLUSTER_FRAME_SIZE_BYTES_MAX,
+  decodeClusterMap,
+  encodeClusterMap,
+  TOKEN_COUNT_MAX
+} from '../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../protocols/cluster/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -11,16 +16,28 @@ import { grown, isReady, mapOn } from './scaling-world.js'
 /** More seeds: `TOKEN_SEEDS=1000 node dist/test/run.js node/tokens`. */
 const SEED_COUNT = Number(process.env['TOKEN_SEEDS'] ?? 4)
 
-const tokenOf = (name: string, number = 1): MapToken =>
-  ({ name, hash: number.toString(16).padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: false, read: [], write: ['a*'], databases: [] })
+const tokenOf = (name: string, number = 1): MapToken => ({
+  name,
+  hash: number.toString(16).padStart(64, '0'),
+  createdAtMs: 1,
+  expiresAtMs: undefined,
+  isAdmin: false,
+  read: [],
+  write: ['a*'],
+  databases: []
+})
 
-const namesAt = (world: World, at: string): string => (world.node(at).driver?.accessList()?.tokens ?? []).map(({ name }) => name).join()
-const everywhere = (world: World, names: string): boolean => world.running().every(({ name }) => namesAt(world, name) === names)
+const namesAt = (world: World, at: string): string =>
+  (world.node(at).driver?.accessList()?.tokens ?? []).map(({ name }) => name).join()
+const everywhere = (world: World, names: string): boolean =>
+  world.running().every(({ name }) => namesAt(world, name) === names)
 
 /** @returns `done`, or the code of the error */
-async function change (world: World, at: string, what: TokenChange): Promise<string> {
+async function change(world: World, at: string, what: TokenChange): Promise<string> {
   let outcome: string | undefined
-  world.node(at).driver?.changeTokens(what, { timeoutMs: 3000 }, (failure: KvErrorDetail | undefined) => { outcome = failure?.code ?? 'done' })
+  world.node(at).driver?.changeTokens(what, { timeoutMs: 3000 }, (failure: KvErrorDetail | undefined) => {
+    outcome = failure?.code ?? 'done'
+  })
   await world.until(() => outcome !== undefined, 10_000)
   return outcome ?? 'change_unknown'
 }
@@ -28,7 +45,10 @@ async function change (world: World, at: string, what: TokenChange): Promise<str
 suite('tokens in the cluster map', ({ test }) => {
   test('reach every node within 2 s, the asked node before it answers, and nodes that restart or join', async () => {
     const world = await grown('tokens', 'abcdefg', 2)
-    expect.equal([await change(world, 'g', { kind: 'add', token: tokenOf('web') }), namesAt(world, 'g')], ['done', 'web'])
+    expect.equal(
+      [await change(world, 'g', { kind: 'add', token: tokenOf('web') }), namesAt(world, 'g')],
+      ['done', 'web']
+    )
     expect.ok(await world.until(() => everywhere(world, 'web'), 2000))
     expect.is(await change(world, 'b', { kind: 'add', token: tokenOf('web', 2) }), 'change_refused')
     expect.is(await change(world, 'b', { kind: 'add', token: tokenOf('web 2', 2) }), 'bad_request')
@@ -47,7 +67,8 @@ suite('tokens in the cluster map', ({ test }) => {
 
   test('a late copy of a command neither brings a revoked token back, nor revokes its successor', async () => {
     let map = mapOn(await grown('late', 'a', 1), 'a')
-    const apply = (command: MapCommand): string => (map = applyMapCommand(map, command).map).tokens?.map(({ hash }) => hash.at(-1)).join() ?? ''
+    const apply = (command: MapCommand): string =>
+      (map = applyMapCommand(map, command).map).tokens?.map(({ hash }) => hash.at(-1)).join() ?? ''
     const add: MapCommand = { kind: 'add-token', token: tokenOf('web'), epoch: map.epoch }
     const revoke: MapCommand = { kind: 'revoke-token', name: 'web', hash: add.token.hash }
     expect.equal([apply(add), apply(add), apply(revoke), apply(add)], ['1', '1', '', ''])
@@ -56,9 +77,18 @@ suite('tokens in the cluster map', ({ test }) => {
 
   test('the most and largest tokens take a third of a frame, and one more is refused', async () => {
     let map: ClusterMap = mapOn(await grown('full', 'a', 1), 'a')
-    const rights = { write: Array.from({ length: 32 }, () => 'x'.repeat(32)), databases: Array.from({ length: 16 }, () => 65_535), createdAtMs: 2 ** 52, expiresAtMs: 2 ** 52 }
+    const rights = {
+      write: Array.from({ length: 32 }, () => 'x'.repeat(32)),
+      databases: Array.from({ length: 16 }, () => 65_535),
+      createdAtMs: 2 ** 52,
+      expiresAtMs: 2 ** 52
+    }
     for (let number = 0; number <= TOKEN_COUNT_MAX; number++) {
-      map = applyMapCommand(map, { kind: 'add-token', token: { ...tokenOf(String(number).padEnd(64, 'n'), number), ...rights }, epoch: map.epoch }).map
+      map = applyMapCommand(map, {
+        kind: 'add-token',
+        token: { ...tokenOf(String(number).padEnd(64, 'n'), number), ...rights },
+        epoch: map.epoch
+      }).map
     }
     const record = encodeClusterMap(map)
     expect.equal([map.tokens?.length, decodeClusterMap(record).tokens], [TOKEN_COUNT_MAX, map.tokens])
@@ -66,11 +96,12 @@ suite('tokens in the cluster map', ({ test }) => {
   })
 
   for (let seed = 1; seed <= SEED_COUNT; seed++) {
-    test(`under crashes and cuts, what was acknowledged holds on every node in the end, and what was refused does not (seed ${seed})`, () => underFaults(`tokens ${seed}`))
+    test(`under crashes and cuts, what was acknowledged holds on every node in the end, and what was refused does not (seed ${seed})`, () =>
+      underFaults(`tokens ${seed}`))
   }
 })
 
-async function underFaults (seed: string): Promise<void> {
+async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
   const pick = (names: string): string => names[random.below(names.length)] as string
   const world = await grown(seed, 'abcd', 2)
@@ -85,9 +116,15 @@ async function underFaults (seed: string): Promise<void> {
       if (fault === 'c') world.crash(victim)
       else if (fault === 'p') world.partition([victim], [...'abcd'.replace(victim, '')])
     })
-    const outcome = await change(world, at, name === old ? { kind: 'revoke', name } : { kind: 'add', token: tokenOf(name, number) })
+    const outcome = await change(
+      world,
+      at,
+      name === old ? { kind: 'revoke', name } : { kind: 'add', token: tokenOf(name, number) }
+    )
     if (outcome === 'done' || outcome === 'revocation_unconfirmed') expected.set(name, name !== old)
-    else if (outcome === 'change_unknown') { if (expected.get(name) === true) expected.delete(name) } else if (name !== old) expected.set(name, false)
+    else if (outcome === 'change_unknown') {
+      if (expected.get(name) === true) expected.delete(name)
+    } else if (name !== old) expected.set(name, false)
     await world.run(3 + random.below(300))
     world.network.heal()
     world.startIfStopped(victim)
@@ -96,6 +133,10 @@ async function underFaults (seed: string): Promise<void> {
   await world.run(15_000)
   const names = namesAt(world, 'a')
   expect.ok(everywhere(world, names), seed)
-  expect.equal([...expected].filter(([name, exists]) => names.split(',').includes(name) !== exists), [], seed)
+  expect.equal(
+    [...expected].filter(([name, exists]) => names.split(',').includes(name) !== exists),
+    [],
+    seed
+  )
   expect.ok(expected.size > 0)
 }

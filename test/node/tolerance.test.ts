@@ -13,7 +13,8 @@ import { grown, mapOn } from './scaling-world.js'
 suite('the number of nodes that may be lost', ({ test }) => {
   test('is updated at once when a node is killed, long before the failure detector declares it dead', async () => {
     const world = await grown('tolerance', 'abc', 4)
-    const tolerances = (): Array<number | undefined> => world.running().map(({ driver }) => driver?.status().failureTolerance)
+    const tolerances = (): Array<number | undefined> =>
+      world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
     world.crash('c', 'nothing')
     await world.run(50)
@@ -22,7 +23,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('does not count a full disk', async () => {
     const world = await grown('full disk', 'abc', 4)
-    const tolerances = (): Array<number | undefined> => world.running().map(({ driver }) => driver?.status().failureTolerance)
+    const tolerances = (): Array<number | undefined> =>
+      world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
     world.node('c').disk.availableBytes = -1
     await world.run(15_000)
@@ -34,7 +36,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('does not count a disk that hangs', async () => {
     const world = await grown('hanging disk', 'abc', 4)
-    const tolerances = (): Array<number | undefined> => ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance)
+    const tolerances = (): Array<number | undefined> =>
+      ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
     world.node('c').disk.stall(true)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 0), 20_000), tolerances().join())
@@ -43,7 +46,11 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('does not count replicas that have lost their logs, and is 0 if a partition therefore has no master', async () => {
     const world = await grown('damaged', 'abc', 2)
-    const tolerances = (): string => world.running().map(({ driver }) => driver?.status().failureTolerance).join()
+    const tolerances = (): string =>
+      world
+        .running()
+        .map(({ driver }) => driver?.status().failureTolerance)
+        .join()
     expect.ok(await world.until(() => tolerances() === '1,1,1', 30_000))
     for (const name of 'bc') {
       world.crash(name, 'nothing')
@@ -52,7 +59,10 @@ suite('the number of nodes that may be lost', ({ test }) => {
     for (const name of 'bc') world.start(name)
     await world.run(8000)
     expect.is(tolerances(), '0,0,0')
-    expect.equal(world.running().map(({ driver }) => driver?.status().partitions.masterless), [1, 1, 1])
+    expect.equal(
+      world.running().map(({ driver }) => driver?.status().partitions.masterless),
+      [1, 1, 1]
+    )
   })
 
   test('does not count a slave whose state cannot be read', async () => {
@@ -60,7 +70,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const tolerances = (): string => ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance).join()
     expect.ok(await world.until(() => tolerances() === '1,1', 30_000))
     const { disk } = world.node('c')
-    for (let i = 0; i < 3; i++) { // after each failure, c waits longer before it accepts a snapshot
+    for (let i = 0; i < 3; i++) {
+      // after each failure, c waits longer before it accepts a snapshot
       expect.is((await world.set('a', 'key', 'value')).kind, 'set')
       await world.run(6000)
       disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -75,26 +86,64 @@ suite('the number of nodes that may be lost', ({ test }) => {
   test('does not count a member that its master cannot reach; a member with a full disk counts for the map, but not for keys', async () => {
     const map = mapOn(await grown('map', 'abc', 1), 'a')
     const voters = [1, 2, 3].map(toMemberId)
-    const toleranceWith = (at: 'map' | 'keys', lacking: 'full' | 'silent'): number | undefined => failureTolerance({
-      nowMs: 0, map, replicas: [], reported: () => undefined, isRunning: () => true, isPresent: () => true, reportOf: (partition) => ({ voters, [lacking]: (partition === SYSTEM_PARTITION) === (at === 'map') ? [toMemberId(2)] : [] })
-    })
-    expect.equal([toleranceWith('map', 'silent'), toleranceWith('map', 'full'), toleranceWith('keys', 'silent'), toleranceWith('keys', 'full')], [0, 1, 0, 0])
+    const toleranceWith = (at: 'map' | 'keys', lacking: 'full' | 'silent'): number | undefined =>
+      failureTolerance({
+        nowMs: 0,
+        map,
+        replicas: [],
+        reported: () => undefined,
+        isRunning: () => true,
+        isPresent: () => true,
+        reportOf: (partition) => ({
+          voters,
+          [lacking]: (partition === SYSTEM_PARTITION) === (at === 'map') ? [toMemberId(2)] : []
+        })
+      })
+    expect.equal(
+      [
+        toleranceWith('map', 'silent'),
+        toleranceWith('map', 'full'),
+        toleranceWith('keys', 'silent'),
+        toleranceWith('keys', 'full')
+      ],
+      [0, 1, 0, 0]
+    )
   })
 
   test('rises only when a new voter is committed, but falls as soon as the removal of a voter begins', async () => {
     const map = mapOn(await grown('change', 'abc', 1), 'a')
-    const toleranceWith = (committed: readonly number[], newest: readonly number[]): number | undefined => failureTolerance({
-      nowMs: 0, map, reported: () => undefined, isRunning: () => true, isPresent: () => true, reportOf: () => undefined,
-      replicas: [SYSTEM_PARTITION, toPartitionId(0)].map((partition) => ({
-        partition, master: 1, failure: undefined, group: { isMember: true, configuration: { voters: newest.map(toMemberId) }, configurationAt: () => ({ voters: committed.map(toMemberId) }) }
-      } as unknown as Replica))
-    })
-    expect.equal([toleranceWith([1, 2, 3], [1, 2, 3]), toleranceWith([1, 2], [1, 2, 3]), toleranceWith([1, 2, 3], [1, 2])], [1, 0, 0])
+    const toleranceWith = (committed: readonly number[], newest: readonly number[]): number | undefined =>
+      failureTolerance({
+        nowMs: 0,
+        map,
+        reported: () => undefined,
+        isRunning: () => true,
+        isPresent: () => true,
+        reportOf: () => undefined,
+        replicas: [SYSTEM_PARTITION, toPartitionId(0)].map(
+          (partition) =>
+            ({
+              partition,
+              master: 1,
+              failure: undefined,
+              group: {
+                isMember: true,
+                configuration: { voters: newest.map(toMemberId) },
+                configurationAt: () => ({ voters: committed.map(toMemberId) })
+              }
+            }) as unknown as Replica
+        )
+      })
+    expect.equal(
+      [toleranceWith([1, 2, 3], [1, 2, 3]), toleranceWith([1, 2], [1, 2, 3]), toleranceWith([1, 2, 3], [1, 2])],
+      [1, 0, 0]
+    )
   })
 
   test('does not count a slave that its master cannot reach although both are running, and all nodes know it within seconds', async () => {
     const world = await grown('out of reach', 'abc', 4)
-    const tolerances = (): Array<number | undefined> => world.running().map(({ driver }) => driver?.status().failureTolerance)
+    const tolerances = (): Array<number | undefined> =>
+      world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
     world.partition(['a'], ['b'])
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 0), 8000), tolerances().join())
@@ -106,7 +155,11 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('is restored a moment after a slave has restarted, and does not change again', async () => {
     const world = await grown('restarts', 'abc', 64)
-    const tolerances = (): string => world.running().map(({ driver }) => driver?.status().failureTolerance).join()
+    const tolerances = (): string =>
+      world
+        .running()
+        .map(({ driver }) => driver?.status().failureTolerance)
+        .join()
     expect.ok(await world.until(() => tolerances() === '1,1,1', 30_000))
     for (const name of 'cb') {
       world.crash(name, 'nothing')
@@ -119,7 +172,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('is known in a cluster that is too large for masters to report to all nodes', async () => {
     const world = await grown('many', 'abcdefghijklmnopqrstuvwABCDEFGHJKLM', 4)
-    const tolerances = (): string => [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
+    const tolerances = (): string =>
+      [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(20_000)
     expect.not.match(tolerances(), '0') // still undefined on nodes that get no reports from masters: this read makes them ask for the tolerance
     await world.run(1000)
@@ -135,7 +189,9 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const reported = new ReportedTolerance({
       ask: (_partitionCount, _timeoutMs, _nowMs, answer) => {
         asked++
-        answer(asked === 3 ? undefined : { plan: undefined as never, map: undefined as never, missing: 0, tolerance: asked })
+        answer(
+          asked === 3 ? undefined : { plan: undefined as never, map: undefined as never, missing: 0, tolerance: asked }
+        )
       }
     })
     const at = (nowMs: number): number | undefined => {
@@ -157,19 +213,32 @@ suite('the number of nodes that may be lost', ({ test }) => {
     expect.ok(await world.until(() => world.node('d').driver?.status().failureTolerance === 1, 3000))
   })
 
-  test('is known after a failure of all nodes, as are the partitions without a master, even if no master has reported since', async () => {
-    const world = await grown('power failure', 'abcde', 16)
-    const names = ['a', 'b', 'c', 'd', 'e']
-    expect.ok(await world.until(() => world.running().every(({ driver }) => driver?.status().failureTolerance === 1), 60_000))
-    const dead = mapOn(world, 'a').partitions.filter(({ replicas }) => replicas.filter((member) => member > 3).length === 2).length
-    expect.ok(dead > 0)
-    for (const name of names) world.crash(name, 'nothing')
-    for (const name of ['a', 'b', 'c']) world.start(name)
-    await world.run(30_000)
-    expect.equal(world.running().map(({ driver }) => driver?.status().partitions.masterless), [dead, dead, dead])
-    let answer: readonly [KvErrorDetail | undefined] | undefined
-    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => { answer = [given] })
-    expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
-    expect.match(JSON.stringify(answer), /cannot be declared lost/)
-  }, { limitMs: 60_000 })
+  test(
+    'is known after a failure of all nodes, as are the partitions without a master, even if no master has reported since',
+    async () => {
+      const world = await grown('power failure', 'abcde', 16)
+      const names = ['a', 'b', 'c', 'd', 'e']
+      expect.ok(
+        await world.until(() => world.running().every(({ driver }) => driver?.status().failureTolerance === 1), 60_000)
+      )
+      const dead = mapOn(world, 'a').partitions.filter(
+        ({ replicas }) => replicas.filter((member) => member > 3).length === 2
+      ).length
+      expect.ok(dead > 0)
+      for (const name of names) world.crash(name, 'nothing')
+      for (const name of ['a', 'b', 'c']) world.start(name)
+      await world.run(30_000)
+      expect.equal(
+        world.running().map(({ driver }) => driver?.status().partitions.masterless),
+        [dead, dead, dead]
+      )
+      let answer: readonly [KvErrorDetail | undefined] | undefined
+      world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => {
+        answer = [given]
+      })
+      expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
+      expect.match(JSON.stringify(answer), /cannot be declared lost/)
+    },
+    { limitMs: 60_000 }
+  )
 })

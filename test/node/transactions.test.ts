@@ -9,41 +9,73 @@ import { ask, ends, grown } from './scaling-world.js'
 import { called, transact, valueAt } from './store-world.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
-const set = (key: string, value: string, ttlMs?: number): Operation => ({ op: 'set', key: bytes(key), value: bytes(value), ...ttlMs !== undefined && { expiry: { kind: 'after', ms: ttlMs } } })
+const set = (key: string, value: string, ttlMs?: number): Operation => ({
+  op: 'set',
+  key: bytes(key),
+  value: bytes(value),
+  ...(ttlMs !== undefined && { expiry: { kind: 'after', ms: ttlMs } })
+})
 const add = (key: string): Operation => ({ op: 'add', key: bytes(key), by: 1n })
-const queueOf = (world: World, name: string): RequestQueue => [...(world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues.all()][0]!
-const masterOf = (world: World): string => world.running().find(({ name }) => queueOf(world, name).replica.isMaster)?.name ?? ''
-const keyCounts = (world: World): number[] => world.running().map(({ driver }) => driver?.partitions().reduce((sum, { keyCount = 0 }) => sum + keyCount, 0) ?? 0)
-const commitIndexes = (world: World): string => JSON.stringify(world.node('a').driver?.partitions().map(({ commitIndex }) => commitIndex))
-const recordCounts = (world: World): number[] => world.running().map(({ disk }) => disk.entries(dataRange(ALL_BUCKETS)).length + disk.entries(dataRange(ALL_BUCKETS, true)).length)
+const queueOf = (world: World, name: string): RequestQueue =>
+  [...(world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues.all()][0]!
+const masterOf = (world: World): string =>
+  world.running().find(({ name }) => queueOf(world, name).replica.isMaster)?.name ?? ''
+const keyCounts = (world: World): number[] =>
+  world.running().map(({ driver }) => driver?.partitions().reduce((sum, { keyCount = 0 }) => sum + keyCount, 0) ?? 0)
+const commitIndexes = (world: World): string =>
+  JSON.stringify(
+    world
+      .node('a')
+      .driver?.partitions()
+      .map(({ commitIndex }) => commitIndex)
+  )
+const recordCounts = (world: World): number[] =>
+  world
+    .running()
+    .map(({ disk }) => disk.entries(dataRange(ALL_BUCKETS)).length + disk.entries(dataRange(ALL_BUCKETS, true)).length)
 
 suite('transactions in a cluster', ({ test }) => {
   test('are answered alike through the master, a slave and a node without a copy, and those that only read are not logged', async () => {
     const world = await grown('transactions', 'abcd', 1)
-    for (const at of 'abcd') expect.is((await transact(world, at, [add('n'), set(`seen by ${at}`, 'x')], { database: 7 })).kind, 'committed')
+    for (const at of 'abcd')
+      expect.is((await transact(world, at, [add('n'), set(`seen by ${at}`, 'x')], { database: 7 })).kind, 'committed')
     await world.run(500)
     const before = commitIndexes(world)
     for (const at of 'abcd') {
       expect.is(await valueAt(world, at, 'n', { database: 7 }), '4')
       expect.is(await valueAt(world, at, 'n'), 'missing')
-      expect.equal(await transact(world, at, [], { database: 7, checks: [{ kind: 'absent', key: bytes('n') }] }), { kind: 'conflict', check: 0, revision: 4, ageMsMax: 0 })
+      expect.equal(await transact(world, at, [], { database: 7, checks: [{ kind: 'absent', key: bytes('n') }] }), {
+        kind: 'conflict',
+        check: 0,
+        revision: 4,
+        ageMsMax: 0
+      })
     }
     expect.is(commitIndexes(world), before)
     const apart = await transact(world, 'a', [set('{x}1', ''), set('{x}2', ''), set('{y}3', '')])
     expect.equal(apart, { kind: 'failed', detail: { code: 'keys_apart', keys: ['"{x}1"', '"{y}3"'] } })
   })
 
-  for (const [what, checks, operations] of [['return', [], [{ op: 'get', key: bytes('large') }]], ['check', [{ kind: 'present', key: bytes('large') }], []]] as const) {
+  for (const [what, checks, operations] of [
+    ['return', [], [{ op: 'get', key: bytes('large') }]],
+    ['check', [{ kind: 'present', key: bytes('large') }], []]
+  ] as const) {
     test(`that are short, but ${what} a large value, are applied a few at a time`, async () => {
       const world = await grown('short', 'a', 1)
       await transact(world, 'a', [set('large', 'v'.repeat(1024 * 1024))], { database: 1 })
       const countByTime = new Map<number, number>()
       const kinds: string[] = []
       for (let count = 0; count < 40; count++) {
-        world.node('a').driver?.store.transact({ database: 1, checks, operations: [...operations, add('n')], onFailure: 'abort' }, { timeoutMs: 1000 }, ({ kind }) => {
-          kinds.push(kind)
-          countByTime.set(world.nowMs, (countByTime.get(world.nowMs) ?? 0) + 1)
-        })
+        world
+          .node('a')
+          .driver?.store.transact(
+            { database: 1, checks, operations: [...operations, add('n')], onFailure: 'abort' },
+            { timeoutMs: 1000 },
+            ({ kind }) => {
+              kinds.push(kind)
+              countByTime.set(world.nowMs, (countByTime.get(world.nowMs) ?? 0) + 1)
+            }
+          )
       }
       expect.ok(await world.until(() => kinds.length === 40, 1000))
       expect.equal([[...new Set(kinds)], [...countByTime.values()]], [['committed'], [16, 16, 8]])
@@ -52,7 +84,8 @@ suite('transactions in a cluster', ({ test }) => {
 
   test('with an idempotency key count once, through other nodes, after all have restarted, and after a split and a merge', async () => {
     const world = await grown('idempotent', 'abc', 2)
-    const again = (at: string): ReturnType<typeof transact> => transact(world, at, [add('n')], { idempotencyKey: bytes('first') })
+    const again = (at: string): ReturnType<typeof transact> =>
+      transact(world, at, [add('n')], { idempotencyKey: bytes('first') })
     const first = await again('a')
     expect.equal(await again('b'), first)
     for (const name of 'abc') world.crash(name, 'nothing')
@@ -70,14 +103,18 @@ suite('transactions in a cluster', ({ test }) => {
 
   test('with an idempotency key can delete on a full disk, and get their first answer there', async () => {
     const world = await grown('full', 'a', 1)
-    const run = (name: string, operation: Operation): ReturnType<typeof transact> => transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
+    const run = (name: string, operation: Operation): ReturnType<typeof transact> =>
+      transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
     const first = await run('first', add('n'))
     world.node('a').disk.availableBytes = -1
     await world.run(5000)
     expect.match(JSON.stringify(await run('second', add('n'))), /disk_full/)
     const deleted = await run('third', { op: 'delete', key: bytes('n') })
     expect.is(deleted.kind, 'committed')
-    expect.equal([await run('first', add('n')), await run('third', { op: 'delete', key: bytes('n') })], [first, deleted])
+    expect.equal(
+      [await run('first', add('n')), await run('third', { op: 'delete', key: bytes('n') })],
+      [first, deleted]
+    )
   })
 })
 
@@ -97,7 +134,12 @@ suite('expiry in a cluster', ({ test }) => {
 
   test('ended keys leave the disks, also those that a new master has to find, and then nothing more is logged', async () => {
     const world = await grown('reaped', 'abc', 2)
-    for (let round = 0; round < 12; round++) await transact(world, 'b', Array.from({ length: 100 }, (_, at) => set(`{${round % 6}}${round} ${at}`, 'x', 4000)))
+    for (let round = 0; round < 12; round++)
+      await transact(
+        world,
+        'b',
+        Array.from({ length: 100 }, (_, at) => set(`{${round % 6}}${round} ${at}`, 'x', 4000))
+      )
     await transact(world, 'b', [set('stays', 'x'), set('{stays}later', 'x', 3_600_000)])
     world.crash('a', 'nothing')
     await world.run(2000)
@@ -112,20 +154,33 @@ suite('expiry in a cluster', ({ test }) => {
 
   test('a key leaves the disk in time although keys of its bucket that end later were written before and after it', async () => {
     const world = await grown('overtaken', 'a', 1)
-    for (const [key, ttlMs] of [['before', 3_600_000], ['short', 4000], ['after', 3_600_000]] as const) {
+    for (const [key, ttlMs] of [
+      ['before', 3_600_000],
+      ['short', 4000],
+      ['after', 3_600_000]
+    ] as const) {
       await transact(world, 'a', [set(key, 'x', ttlMs)], { database: 1 })
       await world.run(1500) // the master looks once a second
     }
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })
 
-  for (const [what, newTtlMs, leftMin, leftMax] of [['slowly while clients write', undefined, 4000, 6500], ['as quickly as clients write more of them', 1, 0, 16_000]] as const) {
+  for (const [what, newTtlMs, leftMin, leftMax] of [
+    ['slowly while clients write', undefined, 4000, 6500],
+    ['as quickly as clients write more of them', 1, 0, 16_000]
+  ] as const) {
     test(`many ended keys leave the disk ${what}`, async () => {
       const world = await grown('paced', 'a', 1)
       let count = 0
-      const write = (): unknown => transact(world, 'a', Array.from({ length: 100 }, () => set(`{tag}${count++}`, '', newTtlMs ?? 1000)))
+      const write = (): unknown =>
+        transact(
+          world,
+          'a',
+          Array.from({ length: 100 }, () => set(`{tag}${count++}`, '', newTtlMs ?? 1000))
+        )
       while (count < 7000) await write()
-      for (const endMs = world.nowMs + (newTtlMs === undefined ? 3000 : 4000); world.nowMs < endMs; await world.run(15)) await (newTtlMs === undefined ? world.set('a', 'lasting', '') : write())
+      for (const endMs = world.nowMs + (newTtlMs === undefined ? 3000 : 4000); world.nowMs < endMs; await world.run(15))
+        await (newTtlMs === undefined ? world.set('a', 'lasting', '') : write())
       const [left = NaN] = keyCounts(world)
       expect.ok(left >= leftMin && left <= leftMax, `${left} of ${count} keys are left`)
     })
@@ -134,7 +189,9 @@ suite('expiry in a cluster', ({ test }) => {
   test('cleared keys leave the disk of a partition in which no key ends', async () => {
     const world = await grown('only cleared', 'a', 1)
     await transact(world, 'a', [set('k', 'x')], { database: 1 })
-    await called(world, 'a', (store, answer) => { store.clear({ database: 1 }, { timeoutMs: 5000 }, answer) })
+    await called(world, 'a', (store, answer) => {
+      store.clear({ database: 1 }, { timeoutMs: 5000 }, answer)
+    })
     expect.ok(await world.until(() => keyCounts(world).join() === '0', 3000))
   })
 
@@ -159,9 +216,11 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(await world.until(() => masterOf(world) !== '', 10_000))
     const successor = masterOf(world)
     expect.is(queueOf(world, successor).machine.keyCount, 0)
-    const disks = world.running().flatMap(({ name, disk }) => name === successor ? [] : disk)
+    const disks = world.running().flatMap(({ name, disk }) => (name === successor ? [] : disk))
     for (const disk of disks) disk.stall(true)
-    world.events.after(100_000, () => { for (const disk of disks) disk.stall(false) })
+    world.events.after(100_000, () => {
+      for (const disk of disks) disk.stall(false)
+    })
     const answer = await transact(world, successor, [{ op: 'persist', key: bytes('lock') }])
     expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
   })
@@ -185,7 +244,13 @@ suite('expiry in a cluster', ({ test }) => {
 
   test('cleared keys leave the disk although other keys end all the time', async () => {
     const world = await grown('starved', 'a', 1)
-    for (let round = 0; round < 3; round++) await transact(world, 'a', Array.from({ length: 100 }, (_, at) => set(`${round} ${at}`, 'x')), { database: 1 })
+    for (let round = 0; round < 3; round++)
+      await transact(
+        world,
+        'a',
+        Array.from({ length: 100 }, (_, at) => set(`${round} ${at}`, 'x')),
+        { database: 1 }
+      )
     const write = async (ms: number): Promise<void> => {
       for (const untilMs = world.nowMs + ms; world.nowMs < untilMs;) {
         await transact(world, 'a', [set(`${world.nowMs}`, 'x', 20)])
@@ -193,14 +258,16 @@ suite('expiry in a cluster', ({ test }) => {
       }
     }
     await write(1200)
-    await called(world, 'a', (store, answer) => { store.clear({ database: 1 }, { timeoutMs: 5000 }, answer) })
+    await called(world, 'a', (store, answer) => {
+      store.clear({ database: 1 }, { timeoutMs: 5000 }, answer)
+    })
     await write(1500)
     expect.is(queueOf(world, 'a').machine.counts.clearedCount, 0)
   })
 })
 
 suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
-  async function ahead (seed: string): Promise<World> {
+  async function ahead(seed: string): Promise<World> {
     const world = await grown(seed, 'abc', 1)
     expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
     for (const errorMs of [3_600_000, 0]) {
@@ -224,11 +291,16 @@ suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
     for (let step = 0; step < 3; step++) {
       await transact(world, others[1]!, [set('lock', 'mine', 5000)])
       await world.run(2000)
-      for (const at of others) expect.equal([await valueAt(world, at, 'lock', { consistency: 'local' }), await valueAt(world, at, 'lock')], ['mine', 'mine'], at)
+      for (const at of others)
+        expect.equal(
+          [await valueAt(world, at, 'lock', { consistency: 'local' }), await valueAt(world, at, 'lock')],
+          ['mine', 'mine'],
+          at
+        )
     }
   })
 
-  test('a master that is replaced stops its half-speed clock, which would be ahead of its successor\'s if it were elected again', async () => {
+  test("a master that is replaced stops its half-speed clock, which would be ahead of its successor's if it were elected again", async () => {
     const world = await ahead('deposed')
     const master = masterOf(world)
     const { clock, replica } = queueOf(world, master)

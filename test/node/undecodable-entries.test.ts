@@ -13,17 +13,23 @@ const PARTITION = toPartitionId(0)
 /** Field 1, with a length that exceeds the payload. */
 const GARBAGE = Buffer.from('0a7f', 'hex')
 
-function replicaOn (world: World, name: string, partition: PartitionId = PARTITION): Replica {
+function replicaOn(world: World, name: string, partition: PartitionId = PARTITION): Replica {
   const replica = (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.get(partition)
   expect.ok(replica)
   return replica
 }
 
-const valueOf = (answer: KvAnswer): string => answer.kind === 'value' ? Buffer.from(answer.value).toString() : answer.kind
+const valueOf = (answer: KvAnswer): string =>
+  answer.kind === 'value' ? Buffer.from(answer.value).toString() : answer.kind
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
-async function three (seed: string, errors: string[] = []): Promise<World> {
-  const log = (node: string): Logger => ({ ...silentLogger, error: (message) => { errors.push(`${node}: ${message}`) } })
+async function three(seed: string, errors: string[] = []): Promise<World> {
+  const log = (node: string): Logger => ({
+    ...silentLogger,
+    error: (message) => {
+      errors.push(`${node}: ${message}`)
+    }
+  })
   const world = await grown(seed, 'abc', 1, { log })
   expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
   expect.is((await world.set('a', 'k', 'before')).kind, 'set')
@@ -37,13 +43,20 @@ suite('a replica that cannot decode an entry', ({ test }) => {
       const world = await three(role, errors)
       const name = ['a', 'b', 'c'].find((each) => replicaOn(world, each).isMaster === (role === 'master')) ?? ''
       const { machine } = replicaOn(world, name)
-      machine.apply = (entry) => decodeEntry(entry, () => { throw new DecodeError('unknown operation') })
+      machine.apply = (entry) =>
+        decodeEntry(entry, () => {
+          throw new DecodeError('unknown operation')
+        })
       expect.is((await world.set(name, 'k', 'after', 10_000)).kind, 'set')
       expect.ok(await world.until(() => errors.length > 0, 5000))
       expect.equal(errors, [`${name}: a replica has stopped at a log entry that it cannot decode`])
-      expect.match(reasonsAt(world, name), /storage: 1 replicas stopped: log entry \d+ cannot be decoded \(unknown operation\)/)
+      expect.match(
+        reasonsAt(world, name),
+        /storage: 1 replicas stopped: log entry \d+ cannot be decoded \(unknown operation\)/
+      )
       await world.run(1000)
-      for (const consistency of ['linearizable', 'local'] as const) expect.is(valueOf(await world.get(name, 'k', { consistency })), 'after')
+      for (const consistency of ['linearizable', 'local'] as const)
+        expect.is(valueOf(await world.get(name, 'k', { consistency })), 'after')
 
       world.crash(name)
       world.start(name)
@@ -57,7 +70,10 @@ suite('a replica that cannot decode an entry', ({ test }) => {
     const world = await three('recovered')
     const master = ['a', 'b', 'c'].find((name) => replicaOn(world, name).isMaster) ?? ''
     const lost = ['a', 'b', 'c'].filter((name) => name !== master)
-    replicaOn(world, master).machine.apply = (entry) => decodeEntry(entry, () => { throw new DecodeError('unknown operation') })
+    replicaOn(world, master).machine.apply = (entry) =>
+      decodeEntry(entry, () => {
+        throw new DecodeError('unknown operation')
+      })
     await world.set(master, 'other', 'x', 10_000)
     for (const name of lost) world.crash(name)
     await world.run(8000)
@@ -70,7 +86,11 @@ suite('a replica that cannot decode an entry', ({ test }) => {
     expect.is(valueOf(await world.get(master, 'k', { timeoutMs: 10_000 })), 'before')
   })
 
-  for (const [kind, partition] of [['commands', PARTITION], ['slice', PARTITION], ['map', SYSTEM_PARTITION]] as const) {
+  for (const [kind, partition] of [
+    ['commands', PARTITION],
+    ['slice', PARTITION],
+    ['map', SYSTEM_PARTITION]
+  ] as const) {
     test(`never gets past a malformed ${kind} entry, also after a restart`, async () => {
       const world = await three(kind)
       const master = ['a', 'b', 'c'].find((name) => replicaOn(world, name, partition).isMaster) ?? ''
@@ -81,7 +101,10 @@ suite('a replica that cannot decode an entry', ({ test }) => {
       world.crash(master, 'nothing')
       world.start(master)
       await world.run(10_000)
-      const answers = [await world.set(master, 'k', 'after', 2000), await world.get(master, 'k', { timeoutMs: 2000 })].map(valueOf)
+      const answers = [
+        await world.set(master, 'k', 'after', 2000),
+        await world.get(master, 'k', { timeoutMs: 2000 })
+      ].map(valueOf)
       expect.equal(answers, kind === 'map' ? ['set', 'after'] : ['failed', 'failed'])
       expect.ok(world.running().some(({ name }) => reasonsAt(world, name).includes('cannot be decoded')))
     })

@@ -9,25 +9,41 @@ import { grown } from './scaling-world.js'
 const NOTICED_MS = 3 * UNREACHED_AFTER_MS
 
 /** A cluster, and its nodes' warnings about unreached members. The warning `a>b` means that a cannot reach b. */
-async function cluster (seed: string, names: string, options: Partial<WorldOptions> = {}): Promise<{ readonly world: World, readonly warnings: string[] }> {
+async function cluster(
+  seed: string,
+  names: string,
+  options: Partial<WorldOptions> = {}
+): Promise<{ readonly world: World; readonly warnings: string[] }> {
   const warnings: string[] = []
   const world = await grown(seed, names, 1, {
     ...options,
-    log: (node) => ({ ...silentLogger, warn: (message, fields) => { if (message.startsWith('this node cannot reach')) warnings.push(`${node}>${String(fields?.['name'])}`) } })
+    log: (node) => ({
+      ...silentLogger,
+      warn: (message, fields) => {
+        if (message.startsWith('this node cannot reach')) warnings.push(`${node}>${String(fields?.['name'])}`)
+      }
+    })
   })
   return { world, warnings }
 }
 
 /** Who cannot reach whom, according to the answers that node `at` collects from the members. */
-async function pairsAt (world: World, at: string): Promise<string> {
+async function pairsAt(world: World, at: string): Promise<string> {
   const answers: Array<readonly SurveyedMember[]> = []
-  world.node(at).driver?.surveyMembers((members) => { answers.push(members) })
+  world.node(at).driver?.surveyMembers((members) => {
+    answers.push(members)
+  })
   expect.ok(await world.until(() => answers.length > 0, 2000))
-  return answers.flat().flatMap(({ name, cannotReach = [] }) => cannotReach.map((other) => `${name}>${other}`)).sort().join(' ')
+  return answers
+    .flat()
+    .flatMap(({ name, cannotReach = [] }) => cannotReach.map((other) => `${name}>${other}`))
+    .sort()
+    .join(' ')
 }
 
-async function expectNoPairs (world: World, at: string, forMs: number): Promise<void> {
-  for (const endUs = world.events.nowUs + forMs * 1000; world.events.nowUs < endUs; await world.run(500)) expect.is(await pairsAt(world, at), '')
+async function expectNoPairs(world: World, at: string, forMs: number): Promise<void> {
+  for (const endUs = world.events.nowUs + forMs * 1000; world.events.nowUs < endUs; await world.run(500))
+    expect.is(await pairsAt(world, at), '')
 }
 
 suite('running members that cannot reach each other', ({ test }) => {
@@ -70,13 +86,25 @@ suite('running members that cannot reach each other', ({ test }) => {
   test('are named in a large cluster, but members that never needed a connection are not', async () => {
     const { world, warnings } = await cluster('large', 'abcdefghijkmnopqrstu', { tuning: { meshMembersMax: 10 } })
     await world.run(NOTICED_MS)
-    expect.ok(world.running().some((node) => world.running().some((other) => other !== node && node.transport?.isConnected(other.peer) === false)), 'there is no full mesh')
+    expect.ok(
+      world
+        .running()
+        .some((node) =>
+          world.running().some((other) => other !== node && node.transport?.isConnected(other.peer) === false)
+        ),
+      'there is no full mesh'
+    )
     expect.is(await pairsAt(world, 'u'), '')
-    const [master = '', slave = ''] = ['master', 'slave'].map((role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)?.name)
+    const [master = '', slave = ''] = ['master', 'slave'].map(
+      (role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)?.name
+    )
     world.partition([master], [slave])
     await world.run(NOTICED_MS)
     const pairs = [`${master}>${slave}`, `${slave}>${master}`].sort()
     expect.is(await pairsAt(world, 'u'), pairs.join(' '))
-    expect.equal(warnings.filter((warning) => !pairs.includes(warning)), [])
+    expect.equal(
+      warnings.filter((warning) => !pairs.includes(warning)),
+      []
+    )
   })
 })

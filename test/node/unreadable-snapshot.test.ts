@@ -10,7 +10,10 @@ suite('a state that could not be read for a snapshot', ({ test }) => {
     const partition = driver?.partitions()[0]?.id
     expect.ok(node !== undefined && driver !== undefined && partition !== undefined)
     const isSlave = (): boolean => driver.partitions()[0]?.role === 'slave'
-    driver.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason: 'a damaged record' } })
+    driver.input({
+      kind: 'work-done',
+      completion: { kind: 'snapshot-unreadable', partition, reason: 'a damaged record' }
+    })
     expect.ok(await world.until(() => !isSlave(), 5000), 'the replica gives up its state')
     expect.ok(await world.until(isSlave, 60_000), 'it gets a new one')
     await complete(world, node.name, 5)

@@ -12,7 +12,10 @@ const OTHER = peerOf('other')
 const HALF = BUCKET_COUNT / 2
 const LOST = toPartitionId(0)
 const MAP = {
-  partitions: [{ id: LOST, range: { first: 0, last: HALF - 1 } }, { id: toPartitionId(1), range: { first: HALF, last: BUCKET_COUNT - 1 } }]
+  partitions: [
+    { id: LOST, range: { first: 0, last: HALF - 1 } },
+    { id: toPartitionId(1), range: { first: HALF, last: BUCKET_COUNT - 1 } }
+  ]
 } as unknown as ClusterMap
 
 const keys = Array.from({ length: 100 }, (_, at) => Buffer.from(`key ${at}`))
@@ -27,43 +30,70 @@ class Halved {
   reason = ''
   readonly #gateway: Gateway
 
-  constructor (requestsMax: number) {
+  constructor(requestsMax: number) {
     const transport = { isConnected: () => true, arrivedValueBytes: () => 0 }
-    this.#gateway = new Gateway({
-      outbox: new Outbox(transport, { ask () {} }), transport,
-      cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER, isAccepted: () => false },
-      replicas: { queueAt: () => { this.lookups++; return undefined } },
-      locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], positionOf: (partition) => partition, absentNamesOf: () => [] }
-    }, { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax }, 0)
+    this.#gateway = new Gateway(
+      {
+        outbox: new Outbox(transport, { ask() {} }),
+        transport,
+        cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER, isAccepted: () => false },
+        replicas: {
+          queueAt: () => {
+            this.lookups++
+            return undefined
+          }
+        },
+        locations: {
+          peersOf: (partition) => (partition === LOST && !this.isFound ? [] : [OTHER]),
+          positionOf: (partition) => partition,
+          absentNamesOf: () => []
+        }
+      },
+      { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax },
+      0
+    )
   }
 
   /** Sends requests for one of the partitions. @returns how many of them were refused at once */
-  get (isLost: boolean, count: number): number {
+  get(isLost: boolean, count: number): number {
     let refused = 0
-    for (let at = 0; at < count; at++) this.#gateway.get(keyOf(isLost), { consistency: 'linearizable', timeoutMs: 5000 }, (answer) => {
-      if (answer.kind !== 'failed') return
-      refused++
-      if ('reason' in answer.detail) this.reason = answer.detail.reason
-    }, 0)
+    for (let at = 0; at < count; at++)
+      this.#gateway.get(
+        keyOf(isLost),
+        { consistency: 'linearizable', timeoutMs: 5000 },
+        (answer) => {
+          if (answer.kind !== 'failed') return
+          refused++
+          if ('reason' in answer.detail) this.reason = answer.detail.reason
+        },
+        0
+      )
     return refused
   }
 
   /** Writes a value of 1 MiB to one of the partitions. @returns whether the write was refused at once */
-  set (isLost: boolean): boolean {
+  set(isLost: boolean): boolean {
     let isRefused = false
-    this.#gateway.write({ op: 'set', key: keyOf(isLost), value: Buffer.alloc(1024 * 1024) }, { timeoutMs: 5000 }, ({ kind }) => { isRefused = kind === 'failed' }, 0)
+    this.#gateway.write(
+      { op: 'set', key: keyOf(isLost), value: Buffer.alloc(1024 * 1024) },
+      { timeoutMs: 5000 },
+      ({ kind }) => {
+        isRefused = kind === 'failed'
+      },
+      0
+    )
     return isRefused
   }
 
-  turn (nowMs: number): void {
+  turn(nowMs: number): void {
     this.#gateway.route(nowMs)
   }
 
-  get underWay (): Readonly<Record<string, number>> {
+  get underWay(): Readonly<Record<string, number>> {
     return this.#gateway.underWay
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#gateway.nextDeadlineMs
   }
 }

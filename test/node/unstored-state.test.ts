@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 
 const DELAY_MS = 2000
 
-function dueMsOf (partition: number, member: number, nowMs: number): number {
+function dueMsOf(partition: number, member: number, nowMs: number): number {
   const state = new UnstoredState(toPartitionId(partition), toMemberId(member), DELAY_MS)
   state.defer(nowMs)
   return state.dueMs
@@ -12,7 +12,9 @@ function dueMsOf (partition: number, member: number, nowMs: number): number {
 
 suite('the time at which a state is stored', ({ test }) => {
   test('differs for the twelve replicas of three nodes that were started together', () => {
-    const times = [1, 2, 3, 4].flatMap((partition) => [1, 2, 3].map((member) => dueMsOf(partition, member, 0))).sort((a, b) => a - b)
+    const times = [1, 2, 3, 4]
+      .flatMap((partition) => [1, 2, 3].map((member) => dueMsOf(partition, member, 0)))
+      .sort((a, b) => a - b)
     for (const [at, timeMs] of times.entries()) expect.ok((times[at + 1] ?? Infinity) - timeMs > 80, times.join())
   })
 

@@ -1,6 +1,13 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { bucketOf } from '../../src/placement/index.js'
-import type { KeyChange, TransactionAnswer, WatchEvent, WatchHandle, WatchRequest, WatchTarget } from '../../src/ports/index.js'
+import type {
+  KeyChange,
+  TransactionAnswer,
+  WatchEvent,
+  WatchHandle,
+  WatchRequest,
+  WatchTarget
+} from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import type { Operation } from '../../protocols/kv/index.js'
 import { expect } from '../harness.js'
@@ -8,11 +15,28 @@ import { expect } from '../harness.js'
 export const text = (bytes: Uint8Array | undefined): string | undefined => bytes && Buffer.from(bytes).toString()
 export const prefix = (key: string, database = 0): WatchTarget => ({ database, kind: 'prefix', key: Buffer.from(key) })
 export const oneKey = (key: string, database = 0): WatchTarget => ({ database, kind: 'key', key: Buffer.from(key) })
-export const setOf = (key: string, value: string): Operation & { op: 'set' } => ({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) })
+export const setOf = (key: string, value: string): Operation & { op: 'set' } => ({
+  op: 'set',
+  key: Buffer.from(key),
+  value: Buffer.from(value)
+})
 
-export async function transact (world: World, at: string, database: number, operations: readonly Operation[]): Promise<void> {
+export async function transact(
+  world: World,
+  at: string,
+  database: number,
+  operations: readonly Operation[]
+): Promise<void> {
   let got: TransactionAnswer | undefined
-  world.node(at).driver?.store.transact({ database, checks: [], operations, onFailure: 'abort' }, { timeoutMs: 10_000 }, (answer) => { got = answer })
+  world
+    .node(at)
+    .driver?.store.transact(
+      { database, checks: [], operations, onFailure: 'abort' },
+      { timeoutMs: 10_000 },
+      (answer) => {
+        got = answer
+      }
+    )
   await world.until(() => got !== undefined, 15_000)
   expect.is(got?.kind, 'committed', JSON.stringify(got))
 }
@@ -36,84 +60,100 @@ export class WatchClient {
   #handle: WatchHandle | undefined
   #process = -1
 
-  constructor (world: World, targets: readonly WatchTarget[], options: Partial<WatchRequest> = {}) {
+  constructor(world: World, targets: readonly WatchTarget[], options: Partial<WatchRequest> = {}) {
     this.#world = world
     this.#request = { targets, withPrevious: false, latestOnly: false, ...options }
     this.position = options.since
   }
 
-  get isOpen (): boolean {
-    return this.#handle !== undefined && this.ended === undefined && this.#world.node(this.at).isUp && this.#world.node(this.at).processNumber === this.#process
+  get isOpen(): boolean {
+    return (
+      this.#handle !== undefined &&
+      this.ended === undefined &&
+      this.#world.node(this.at).isUp &&
+      this.#world.node(this.at).processNumber === this.#process
+    )
   }
 
   /** Continues at a node, without waiting for it. */
-  connect (at: string): void {
+  connect(at: string): void {
     this.close()
     const node = this.#world.node(at)
     this.at = at
     this.ended = undefined
     this.#process = node.processNumber
-    this.#handle = node.driver?.store.watch({ ...this.#request, since: this.position }, { event: (event) => this.#take(event) })
+    this.#handle = node.driver?.store.watch(
+      { ...this.#request, since: this.position },
+      { event: (event) => this.#take(event) }
+    )
   }
 
   /** Continues at a node, and waits for the first event. */
-  async open (at: string): Promise<this> {
+  async open(at: string): Promise<this> {
     const count = this.events.length
     this.connect(at)
     await this.until(() => this.events.length > count, 'a first event')
     return this
   }
 
-  close (): void {
+  close(): void {
     this.#handle?.cancel()
     this.#handle = undefined
   }
 
-  resume (room = Infinity): void {
+  resume(room = Infinity): void {
     this.room = room
     this.#handle?.resume()
   }
 
-  async until (condition: () => boolean, what: string): Promise<void> {
-    expect.ok(await this.#world.until(condition, 30_000), `${what}; ${this.changes.length} changes, the last event is ${JSON.stringify(this.events.at(-1))?.slice(0, 300)}`)
+  async until(condition: () => boolean, what: string): Promise<void> {
+    expect.ok(
+      await this.#world.until(condition, 30_000),
+      `${what}; ${this.changes.length} changes, the last event is ${JSON.stringify(this.events.at(-1))?.slice(0, 300)}`
+    )
     expect.equal(this.problems, [])
   }
 
   /** Waits until the client has got this many changes in all. @returns them as text */
-  async gets (count: number): Promise<string[]> {
+  async gets(count: number): Promise<string[]> {
     await this.until(() => this.changes.length >= count, `${count} changes`)
     return this.changes.map(({ kind, key, value }) => [kind, text(key), text(value)].join(' ').trim())
   }
 
-  count (kind: WatchEvent['kind']): number {
+  count(kind: WatchEvent['kind']): number {
     return this.events.filter((event) => event.kind === kind).length
   }
 
-  get values (): Record<string, string | undefined> {
+  get values(): Record<string, string | undefined> {
     return Object.fromEntries([...this.copy].map(([key, { value }]) => [key, text(value)]))
   }
 
-  #take (event: WatchEvent): boolean {
+  #take(event: WatchEvent): boolean {
     if (this.room <= 0 && event.kind !== 'ended') this.problems.push('an event came during a pause')
     this.events.push(event)
-    this.position = event.kind === 'reset' ? 'start' : event.position ?? this.position
+    this.position = event.kind === 'reset' ? 'start' : (event.position ?? this.position)
     if (event.kind === 'ended') this.ended = event.detail
     if (event.kind === 'reset') for (const known of [this.copy, this.#revisions]) known.clear()
     if (event.kind === 'changes') for (const change of event.changes) this.#apply(change)
     return --this.room > 0
   }
 
-  #apply (change: KeyChange): void {
+  #apply(change: KeyChange): void {
     const { kind, revision, database, buckets } = change
     const key = text(change.key) ?? ''
     this.changes.push(change)
     if (kind === 'cleared') {
       for (const [name, held] of this.copy) {
-        if (held.database === database && (buckets === undefined || (bucketOf(held.key) >= buckets.first && bucketOf(held.key) <= buckets.last))) this.copy.delete(name)
+        if (
+          held.database === database &&
+          (buckets === undefined || (bucketOf(held.key) >= buckets.first && bucketOf(held.key) <= buckets.last))
+        )
+          this.copy.delete(name)
       }
       return
     }
-    if (revision <= (this.#revisions.get(key) ?? 0)) this.problems.push(`${key} has revision ${revision} after ${this.#revisions.get(key)}`)
+    if (revision <= (this.#revisions.get(key) ?? 0))
+      this.problems.push(`${key} has revision ${revision} after ${this.#revisions.get(key)}`)
     this.#revisions.set(key, revision)
     if (kind === 'set') this.copy.set(key, change)
     else this.copy.delete(key)

@@ -13,7 +13,7 @@ import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 const MIB = 1024 * 1024
 
 /** Database 1 has a change that no history has, and a replica is down. So a watch from revision 0 waits five seconds for its reset. */
-async function withLostHistory (seed: string): Promise<World> {
+async function withLostHistory(seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1)
   await transact(world, 'a', 1, [setOf('k', 'not in the history')])
   world.crash('c')
@@ -21,7 +21,7 @@ async function withLostHistory (seed: string): Promise<World> {
   return world
 }
 
-suite('watches that get in each other\'s way', ({ test }) => {
+suite("watches that get in each other's way", ({ test }) => {
   test('a watch that looks for lost history does not hold up the marks of others', async () => {
     const world = await withLostHistory('crowd-marks')
     const live = await new WatchClient(world, [prefix('', 1)]).open('a')
@@ -52,7 +52,10 @@ suite('watches that get in each other\'s way', ({ test }) => {
       client.connect('a')
     }
     await world.run(2000)
-    expect.equal(clients.flatMap(({ ended }) => ended ?? []), [])
+    expect.equal(
+      clients.flatMap(({ ended }) => ended ?? []),
+      []
+    )
     clients[0]?.resume()
     await clients[0]?.gets(8)
   })
@@ -61,8 +64,16 @@ suite('watches that get in each other\'s way', ({ test }) => {
     const world = await grown('crowd-spans', 'a', 1)
     const { position: since } = await new WatchClient(world, [prefix('other', 1)]).open('a')
     await transact(world, 'a', 1, [setOf('small', '1')])
-    await transact(world, 'a', 1, [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB))))
-    const clients = Array.from({ length: 24 }, (_, i) => new WatchClient(world, [prefix('', 1)], { since, latestOnly: i % 2 === 0 }))
+    await transact(
+      world,
+      'a',
+      1,
+      [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB)))
+    )
+    const clients = Array.from(
+      { length: 24 },
+      (_, i) => new WatchClient(world, [prefix('', 1)], { since, latestOnly: i % 2 === 0 })
+    )
     for (const client of clients) {
       client.room = 2
       client.connect('a')
@@ -70,7 +81,10 @@ suite('watches that get in each other\'s way', ({ test }) => {
     await world.run(200)
     for (const client of clients) client.resume()
     await world.run(200)
-    expect.equal(clients.map(({ ended, changes }) => ended?.code ?? changes.length), clients.map(() => 4))
+    expect.equal(
+      clients.map(({ ended, changes }) => ended?.code ?? changes.length),
+      clients.map(() => 4)
+    )
   })
 
   test('a live reader is not cut off because one large event waits for it', async () => {
@@ -88,16 +102,28 @@ suite('watches that get in each other\'s way', ({ test }) => {
   })
 
   test('with little memory, slow readers are cut off sooner, and fewer watches are accepted', async () => {
-    const { watchQueuesBytesMax, watchesBytesMax } = nodeTuningOf(mapTuning((row) => row.default), memoryBudgetsOf(MEMORY_BYTES_MIN))
+    const { watchQueuesBytesMax, watchesBytesMax } = nodeTuningOf(
+      mapTuning((row) => row.default),
+      memoryBudgetsOf(MEMORY_BYTES_MIN)
+    )
     const world = await grown('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
     const slow = Array.from({ length: 7 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
     for (const [i, client] of slow.entries()) {
       client.room = 1
       await client.open('a')
-      await transact(world, 'a', i + 1, [0, 1, 2].map((key) => setOf(`${key}`, 'x'.repeat(MIB))))
+      await transact(
+        world,
+        'a',
+        i + 1,
+        [0, 1, 2].map((key) => setOf(`${key}`, 'x'.repeat(MIB)))
+      )
     }
     await world.run(10)
-    expect.equal(slow.flatMap(({ ended }) => ended?.code ?? []), ['reader_too_slow', 'reader_too_slow'], 'five events of 3 MiB fit')
+    expect.equal(
+      slow.flatMap(({ ended }) => ended?.code ?? []),
+      ['reader_too_slow', 'reader_too_slow'],
+      'five events of 3 MiB fit'
+    )
     const targets = Array.from({ length: 1000 }, (_, i) => oneKey(`${i}`.padEnd(1024)))
     const firsts = []
     for (let i = 0; i < 5; i++) firsts.push((await new WatchClient(world, targets).open('a')).ended?.code ?? 'begun')
@@ -107,30 +133,58 @@ suite('watches that get in each other\'s way', ({ test }) => {
   test('many pulls of large changes are not all answered in one turn', async () => {
     const world = await grown('crowd-pulls', 'a', 1)
     const [bucket, after, revision] = [toBucket(0), toRevision(0), toRevision(1)]
-    const change = { bucket, lastBucket: bucket, database: 0, key: Buffer.from('k'), kind: 'set', revision, value: Buffer.alloc(MIB), previous: undefined }
+    const change = {
+      bucket,
+      lastBucket: bucket,
+      database: 0,
+      key: Buffer.from('k'),
+      kind: 'set',
+      revision,
+      value: Buffer.alloc(MIB),
+      previous: undefined
+    }
     let answerCount = 0
-    const server = new HistoryServer({
-      cluster: { map: mapOn(world, 'a') },
-      replicas: { queueAt: () => undefined },
-      history: { read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change] }) },
-      watched: { renew: () => false },
-      send: () => { answerCount++ }
-    } as unknown as HistoryServerParts, 1000)
-    for (let id = 1; id <= 2000; id++) server.pull(world.node('a').peer, { kind: 'pull', id, recoveryCount: 0, bucket, after, mayWait: false, range: ALL_BUCKETS }, 0)
+    const server = new HistoryServer(
+      {
+        cluster: { map: mapOn(world, 'a') },
+        replicas: { queueAt: () => undefined },
+        history: { read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change] }) },
+        watched: { renew: () => false },
+        send: () => {
+          answerCount++
+        }
+      } as unknown as HistoryServerParts,
+      1000
+    )
+    for (let id = 1; id <= 2000; id++)
+      server.pull(
+        world.node('a').peer,
+        { kind: 'pull', id, recoveryCount: 0, bucket, after, mayWait: false, range: ALL_BUCKETS },
+        0
+      )
     server.answer(0)
     expect.equal([answerCount, server.nextDeadlineMs], [8, 0])
   })
 })
 
-suite('scans that get in each other\'s way', ({ test }) => {
+suite("scans that get in each other's way", ({ test }) => {
   test('a fast scan does not displace the numeric cursor of a slow one', () => {
     const places = new NumberedPlaces({ cluster: {}, turn: { nowMs: 0 } } as NumberedPlacesParts, toGeneration(1))
-    const subject = { database: 1, span: { from: new Uint8Array(0), to: undefined }, reverse: false, order: 'any' } as const
-    const cursorAt = (key: string): string => places.cursorOf(subject, { bucket: toBucket(512), after: Buffer.from(key) })
+    const subject = {
+      database: 1,
+      span: { from: new Uint8Array(0), to: undefined },
+      reverse: false,
+      order: 'any'
+    } as const
+    const cursorAt = (key: string): string =>
+      places.cursorOf(subject, { bucket: toBucket(512), after: Buffer.from(key) })
     const keyAt = (cursor: string): string | undefined => {
       let key: string | undefined
       const place = parseNumberedPlace(cursor)
-      if (place !== undefined) places.find(subject, place, 1000, (after) => { key = after && Buffer.from(after).toString() })
+      if (place !== undefined)
+        places.find(subject, place, 1000, (after) => {
+          key = after && Buffer.from(after).toString()
+        })
       return key
     }
     const [slow, used] = [cursorAt('slow'), cursorAt('used')]

@@ -7,16 +7,32 @@ import { expect, suite } from '../harness.js'
 const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
-function emptyHistory (room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
-  const commit = { put () {}, putParts () {}, delete () {}, afterNextFlush () {}, room }
-  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), { historyBytes: 1 << 20, historyMemoryBytesMax })
+function emptyHistory(room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
+  const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, room }
+  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), {
+    historyBytes: 1 << 20,
+    historyMemoryBytesMax
+  })
 }
 
 /** The replica applies the change with this revision. */
-function apply (history: History, at: number): void {
+function apply(history: History, at: number): void {
   const revision = toRevision(at)
-  const change = { bucket: BUCKET, lastBucket: BUCKET, database: 0, key: Buffer.from('k'), kind: 'delete', revision, previous: undefined } as const
-  history.add(toPartitionId(0), { range: rangeOf(0, 1023), after: toRevision(at - 1), upTo: revision, changes: [change] })
+  const change = {
+    bucket: BUCKET,
+    lastBucket: BUCKET,
+    database: 0,
+    key: Buffer.from('k'),
+    kind: 'delete',
+    revision,
+    previous: undefined
+  } as const
+  history.add(toPartitionId(0), {
+    range: rangeOf(0, 1023),
+    after: toRevision(at - 1),
+    upTo: revision,
+    changes: [change]
+  })
 }
 
 const reachFrom = (history: History, after: number): number | undefined => history.read(BUCKET, toRevision(after))?.upTo
@@ -25,9 +41,15 @@ suite('the history for watches', ({ test }) => {
   test('never claims the revisions that its replica has skipped with a snapshot', () => {
     const history = emptyHistory()
     for (const revision of [1, 2, 8, 9]) apply(history, revision)
-    expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
+    expect.equal(
+      [0, 2, 6, 7].map((after) => reachFrom(history, after)),
+      [2, undefined, undefined, 9]
+    )
     history.closeAll()
-    expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
+    expect.equal(
+      [0, 2, 6, 7].map((after) => reachFrom(history, after)),
+      [2, undefined, undefined, 9]
+    )
   })
 
   test('keeps no more in memory than its budget while the disk is short of room', () => {

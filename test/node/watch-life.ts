@@ -18,19 +18,25 @@ interface Watcher {
   readonly wantsAll: boolean
 }
 
-function disturb (world: World, random: Prng): void {
+function disturb(world: World, random: Prng): void {
   const name = pick(random, NAMES)
   const chance = random.between(0, 9)
   if (chance < 2 && world.running().length === NAMES.length) {
     if (chance === 0) world.crash(name)
     else world.stop(name)
-    world.events.after(random.between(3000, 6000) * 1000, () => { world.startIfStopped(name) })
-  } else if (chance === 2) world.partition([name], NAMES.filter((other) => other !== name))
+    world.events.after(random.between(3000, 6000) * 1000, () => {
+      world.startIfStopped(name)
+    })
+  } else if (chance === 2)
+    world.partition(
+      [name],
+      NAMES.filter((other) => other !== name)
+    )
   else if (chance < 6) world.network.heal()
   else world.node(name).driver?.scale(2 ** random.between(0, 3), { timeoutMs: 5000 }, () => {})
 }
 
-function stir (world: World, { client }: Watcher, random: Prng): void {
+function stir(world: World, { client }: Watcher, random: Prng): void {
   const chance = random.between(0, 99)
   if (chance === 0) client.close()
   else if (chance === 1) client.room = Math.min(client.room, 2)
@@ -42,22 +48,44 @@ function stir (world: World, { client }: Watcher, random: Prng): void {
 }
 
 /** @returns what was drawn, how many changes the watchers got, and how often they were reset */
-export async function watchLife (seed: number, steps = 600): Promise<{ replicas: number, isHistoryShort: boolean, changeCount: number, resetCount: number }> {
+export async function watchLife(
+  seed: number,
+  steps = 600
+): Promise<{ replicas: number; isHistoryShort: boolean; changeCount: number; resetCount: number }> {
   const random = new Prng(`watch life ${seed}`)
   const [replicas, isHistoryShort] = [pick(random, [1, 3, 3]), random.between(0, 3) === 0]
-  const world = await grown(`watch life ${seed}`, NAMES.join(''), 2, { replicas, tuning: isHistoryShort ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {} })
+  const world = await grown(`watch life ${seed}`, NAMES.join(''), 2, {
+    replicas,
+    tuning: isHistoryShort ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {}
+  })
   const watchers: Watcher[] = [
     { client: new WatchClient(world, [prefix('')]), keys: KEYS, wantsAll: true },
-    { client: new WatchClient(world, [prefix('odd')]), keys: KEYS.filter((key) => key.startsWith('odd')), wantsAll: true },
-    { client: new WatchClient(world, KEYS.slice(0, 5).map((key) => oneKey(key))), keys: KEYS.slice(0, 5), wantsAll: true },
+    {
+      client: new WatchClient(world, [prefix('odd')]),
+      keys: KEYS.filter((key) => key.startsWith('odd')),
+      wantsAll: true
+    },
+    {
+      client: new WatchClient(
+        world,
+        KEYS.slice(0, 5).map((key) => oneKey(key))
+      ),
+      keys: KEYS.slice(0, 5),
+      wantsAll: true
+    },
     { client: new WatchClient(world, [prefix('')], { latestOnly: true }), keys: KEYS, wantsAll: false }
   ]
   for (const { client } of watchers) await client.open(pick(random, NAMES))
-  const acknowledged: Array<{ readonly key: string, readonly value: string }> = []
+  const acknowledged: Array<{ readonly key: string; readonly value: string }> = []
   for (let step = 0; step < steps; step++) {
     const [key, value] = [pick(random, KEYS), `${step}`]
-    const write = random.between(0, 4) === 0 ? { op: 'delete', key: Buffer.from(key) } as const : { op: 'set', key: Buffer.from(key), value: Buffer.from(value) } as const
-    pick(random, world.running()).write(write, { timeoutMs: 3000 }, ({ kind }) => { if (kind === 'set') acknowledged.push({ key, value }) })
+    const write =
+      random.between(0, 4) === 0
+        ? ({ op: 'delete', key: Buffer.from(key) } as const)
+        : ({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) } as const)
+    pick(random, world.running()).write(write, { timeoutMs: 3000 }, ({ kind }) => {
+      if (kind === 'set') acknowledged.push({ key, value })
+    })
     if (step % 25 === 0) disturb(world, random)
     for (const watcher of watchers) stir(world, watcher, random)
     await world.run(pick(random, [1, 20, 150]))
@@ -68,10 +96,19 @@ export async function watchLife (seed: number, steps = 600): Promise<{ replicas:
   await world.run(10_000)
   for (const watcher of watchers) await check(world, watcher, acknowledged)
   const changeCount = watchers.reduce((sum, { client }) => sum + client.changes.length, 0)
-  return { replicas, isHistoryShort, changeCount, resetCount: watchers.reduce((sum, { client }) => sum + client.count('reset'), 0) }
+  return {
+    replicas,
+    isHistoryShort,
+    changeCount,
+    resetCount: watchers.reduce((sum, { client }) => sum + client.count('reset'), 0)
+  }
 }
 
-async function check (world: World, { client, keys, wantsAll }: Watcher, acknowledged: ReadonlyArray<{ readonly key: string, readonly value: string }>): Promise<void> {
+async function check(
+  world: World,
+  { client, keys, wantsAll }: Watcher,
+  acknowledged: ReadonlyArray<{ readonly key: string; readonly value: string }>
+): Promise<void> {
   client.resume()
   if (!client.isOpen) await client.open('a')
   await world.run(3000)
@@ -83,7 +120,10 @@ async function check (world: World, { client, keys, wantsAll }: Watcher, acknowl
   expect.equal([client.problems, client.ended, client.values], [[], undefined, stored])
   if (!wantsAll || client.count('reset') > 0) return
   const got = new Set(client.changes.map(({ value }) => text(value)))
-  expect.equal(acknowledged.filter(({ key, value }) => keys.includes(key) && !got.has(value)), [])
+  expect.equal(
+    acknowledged.filter(({ key, value }) => keys.includes(key) && !got.has(value)),
+    []
+  )
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {

@@ -3,7 +3,14 @@ import { toBucket, toClusterId, toRevision } from '../../src/base/index.js'
 import { Heads } from '../../src/node/watches/heads.js'
 import type { HeadAnswer } from '../../src/node/watches/heads.js'
 import { LiveFeed } from '../../src/node/watches/live-feed.js'
-import { decodePosition, encodePosition, encodeShortPosition, EVERY_BUCKET, Position, Scope } from '../../src/node/watches/position.js'
+import {
+  decodePosition,
+  encodePosition,
+  encodeShortPosition,
+  EVERY_BUCKET,
+  Position,
+  Scope
+} from '../../src/node/watches/position.js'
 import { Pull } from '../../src/node/watches/pulls.js'
 import type { Wanted } from '../../src/node/watches/pulls.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
@@ -20,89 +27,144 @@ import { oneKey, prefix, text as textOf } from './watch-client.js'
 import { watchLife } from './watch-life.js'
 
 const timeline = { clusterId: toClusterId('00112233445566778899aabbccddeeff'), recoveryCount: 2 }
-const scopeOf = (buckets: readonly number[]): Scope => new Scope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
+const scopeOf = (buckets: readonly number[]): Scope =>
+  new Scope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
 const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
 
 suite('the positions of watches', ({ test }) => {
   test('a position is read back as it was written, and is safe in a URL', () => {
     const buckets = fc.uniqueArray(fc.nat(1023), { minLength: 1, maxLength: 200, size: 'max' })
-    fc.assert(fc.property(buckets, fc.func(fc.oneof(fc.nat(1), fc.maxSafeNat())), (chosen, revisionOf) => {
-      const scope = scopeOf(chosen)
-      const text = encodePosition(new Position(scope, revisionOf), scope, timeline)
-      const read = decodePosition(text, scope, timeline)
-      expect.match(text, /^[\w-]+$/)
-      expect.ok(read instanceof Position && scope.buckets.every((bucket) => read.at(bucket) === revisionOf(bucket)))
-      expect.is(encodeShortPosition(read, scope, timeline), text.length > 512 ? undefined : text)
-    }), { seed: 1, numRuns: 100 })
+    fc.assert(
+      fc.property(buckets, fc.func(fc.oneof(fc.nat(1), fc.maxSafeNat())), (chosen, revisionOf) => {
+        const scope = scopeOf(chosen)
+        const text = encodePosition(new Position(scope, revisionOf), scope, timeline)
+        const read = decodePosition(text, scope, timeline)
+        expect.match(text, /^[\w-]+$/)
+        expect.ok(read instanceof Position && scope.buckets.every((bucket) => read.at(bucket) === revisionOf(bucket)))
+        expect.is(encodeShortPosition(read, scope, timeline), text.length > 512 ? undefined : text)
+      }),
+      { seed: 1, numRuns: 100 }
+    )
   })
 
   test('a position begins with a letter, so that no command line takes it for a flag', () => {
     for (let last = 0; last < 128; last++) {
       const clusterId = toClusterId(`00112${last.toString(16).padStart(2, '0')}`.padEnd(32, '0'))
-      expect.ok(/^[A-Za-z]/.test(encodePosition(new Position(EVERY_BUCKET, () => 1), EVERY_BUCKET, { ...timeline, clusterId })), clusterId)
+      expect.ok(
+        /^[A-Za-z]/.test(encodePosition(new Position(EVERY_BUCKET, () => 1), EVERY_BUCKET, { ...timeline, clusterId })),
+        clusterId
+      )
     }
   })
 
   test('the longest position is accepted, but not after a recovery', () => {
-    const text = encodePosition(new Position(EVERY_BUCKET, (bucket) => Number.MAX_SAFE_INTEGER - bucket), EVERY_BUCKET, timeline)
+    const text = encodePosition(
+      new Position(EVERY_BUCKET, (bucket) => Number.MAX_SAFE_INTEGER - bucket),
+      EVERY_BUCKET,
+      timeline
+    )
     expect.instance(decodePosition(text, EVERY_BUCKET, timeline), Position)
     expect.is(decodePosition(text, EVERY_BUCKET, { ...timeline, recoveryCount: 3 }), 'void')
   })
 
   test('a position says nothing about the buckets between those of its watch', () => {
     const scope = scopeOf([3, 9])
-    expect.match(JSON.stringify(decodePosition(encodePosition(new Position(scope, () => 5), scope, timeline), scopeOf([4]), timeline)), 'other keys')
+    expect.match(
+      JSON.stringify(
+        decodePosition(encodePosition(new Position(scope, () => 5), scope, timeline), scopeOf([4]), timeline)
+      ),
+      'other keys'
+    )
   })
 })
 
 suite('the targets of watches', ({ test }) => {
   test('the index finds a watch once if any of its targets matches, and its keys lie in the buckets of its targets', () => {
-    fc.assert(fc.property(fc.array(word, { maxLength: 4 }), fc.array(word, { maxLength: 4 }), word, word, (prefixes, keys, head, tail) => {
-      const key = (prefixes[0] ?? head) + tail
-      const item = { targets: distinctTargets([...prefixes.map((each) => prefix(each)), ...keys.map((each) => oneKey(each))]) }
-      const index = new TargetIndex<typeof item>()
-      index.add(item)
-      expect.is(index.matching(0, Buffer.from(key)).length, Number(keys.includes(key) || prefixes.some((each) => key.startsWith(each))))
-      for (const { kind, text, bucket } of item.targets) if (kind === 'prefix' && bucket !== undefined) expect.is(bucketOf(Buffer.from(text + tail)), bucket)
-      index.delete(item)
-      expect.is(index.matching(0, Buffer.from(key)).length, 0)
-    }), { seed: 1, numRuns: 2000 })
+    fc.assert(
+      fc.property(
+        fc.array(word, { maxLength: 4 }),
+        fc.array(word, { maxLength: 4 }),
+        word,
+        word,
+        (prefixes, keys, head, tail) => {
+          const key = (prefixes[0] ?? head) + tail
+          const item = {
+            targets: distinctTargets([...prefixes.map((each) => prefix(each)), ...keys.map((each) => oneKey(each))])
+          }
+          const index = new TargetIndex<typeof item>()
+          index.add(item)
+          expect.is(
+            index.matching(0, Buffer.from(key)).length,
+            Number(keys.includes(key) || prefixes.some((each) => key.startsWith(each)))
+          )
+          for (const { kind, text, bucket } of item.targets)
+            if (kind === 'prefix' && bucket !== undefined) expect.is(bucketOf(Buffer.from(text + tail)), bucket)
+          index.delete(item)
+          expect.is(index.matching(0, Buffer.from(key)).length, 0)
+        }
+      ),
+      { seed: 1, numRuns: 2000 }
+    )
   })
 
   test('the index keeps databases apart, and finds the remaining watches whichever have ended', () => {
     const short = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 2 })
-    const target = fc.tuple(fc.constantFrom(prefix, oneKey), short, fc.nat(1)).map(([make, key, database]) => make(key, database))
+    const target = fc
+      .tuple(fc.constantFrom(prefix, oneKey), short, fc.nat(1))
+      .map(([make, key, database]) => make(key, database))
     const watch = fc.record({ given: fc.array(target, { minLength: 1, maxLength: 3 }), hasEnded: fc.boolean() })
-    fc.assert(fc.property(fc.array(watch, { maxLength: 5 }), short, fc.nat(1), (watches, key, database) => {
-      const items = watches.map((each, id) => ({ ...each, id, targets: distinctTargets(each.given) }))
-      const index = new TargetIndex<typeof items[number]>()
-      for (const item of items) index.add(item)
-      for (const item of items) if (item.hasEnded) index.delete(item)
-      const expected = items.filter(({ given, hasEnded }) => !hasEnded &&
-        given.some((each) => each.database === database && (each.kind === 'key' ? key === textOf(each.key) : key.startsWith(textOf(each.key) ?? ''))))
-      const found = index.matching(database, Buffer.from(key)).flatMap((set) => [...set])
-      expect.equal(found.map(({ id }) => id).sort((one, other) => one - other), expected.map(({ id }) => id))
-    }), { seed: 1, numRuns: 300 })
+    fc.assert(
+      fc.property(fc.array(watch, { maxLength: 5 }), short, fc.nat(1), (watches, key, database) => {
+        const items = watches.map((each, id) => ({ ...each, id, targets: distinctTargets(each.given) }))
+        const index = new TargetIndex<(typeof items)[number]>()
+        for (const item of items) index.add(item)
+        for (const item of items) if (item.hasEnded) index.delete(item)
+        const expected = items.filter(
+          ({ given, hasEnded }) =>
+            !hasEnded &&
+            given.some(
+              (each) =>
+                each.database === database &&
+                (each.kind === 'key' ? key === textOf(each.key) : key.startsWith(textOf(each.key) ?? ''))
+            )
+        )
+        const found = index.matching(database, Buffer.from(key)).flatMap((set) => [...set])
+        expect.equal(
+          found.map(({ id }) => id).sort((one, other) => one - other),
+          expected.map(({ id }) => id)
+        )
+      }),
+      { seed: 1, numRuns: 300 }
+    )
   })
 
   test('a prefix has a bucket exactly if it has a tag', () => {
-    expect.equal(['{{}', '{}a}', '{a'].map((each) => distinctTargets([prefix(each)])[0]?.bucket), [bucketOf(Buffer.from('{{}')), undefined, undefined])
+    expect.equal(
+      ['{{}', '{}a}', '{a'].map((each) => distinctTargets([prefix(each)])[0]?.bucket),
+      [bucketOf(Buffer.from('{{}')), undefined, undefined]
+    )
   })
 })
 
 suite('a reader that wants only the latest changes', ({ test }) => {
-  const changed = (revision: number, kind: KeyChange['kind'], key: string, database = 0): WatchEvent =>
-    ({ kind: 'changes', changes: [{ kind, database, key: Buffer.from(key), revision: toRevision(revision) }], position: undefined })
+  const changed = (revision: number, kind: KeyChange['kind'], key: string, database = 0): WatchEvent => ({
+    kind: 'changes',
+    changes: [{ kind, database, key: Buffer.from(key), revision: toRevision(revision) }],
+    position: undefined
+  })
 
   /** What is left of events that have waited: the revisions of changes, and the kinds of other events. */
-  function latestOf (...events: WatchEvent[]): string {
+  function latestOf(...events: WatchEvent[]): string {
     const got: Array<number | string> = []
-    const queue = new ReaderQueue({
-      event: (event) => {
-        got.push(...event.kind === 'changes' ? event.changes.map(({ revision }) => revision) : [event.kind])
-        return event.kind !== 'reset'
-      }
-    }, { total: 0, readers: new Set() })
+    const queue = new ReaderQueue(
+      {
+        event: (event) => {
+          got.push(...(event.kind === 'changes' ? event.changes.map(({ revision }) => revision) : [event.kind]))
+          return event.kind !== 'reset'
+        }
+      },
+      { total: 0, readers: new Set() }
+    )
     for (const event of [{ kind: 'reset' } as const, ...events]) queue.push(new Parcel(event))
     queue.keepLatest()
     queue.resume()
@@ -118,18 +180,28 @@ suite('a reader that wants only the latest changes', ({ test }) => {
   })
 
   test('has the whole state at current', () => {
-    expect.is(latestOf(changed(1, 'set', 'a'), { kind: 'current', position: '1' }, changed(2, 'set', 'a')), '1 current 2')
+    expect.is(
+      latestOf(changed(1, 'set', 'a'), { kind: 'current', position: '1' }, changed(2, 'set', 'a')),
+      '1 current 2'
+    )
   })
 })
 
 suite('the heads of a watch', ({ test }) => {
   test('buckets that were one partition at one of the reads get one revision, so that no later clear concerns only some of them', async () => {
     const map = mapOn(await grown('heads', 'a', 2), 'a')
-    for (const [whole, half] of [[8, 12], [105, 10]] as const) {
+    for (const [whole, half] of [
+      [8, 12],
+      [105, 10]
+    ] as const) {
       const reads: Array<(answer: HeadAnswer) => void> = []
-      const heads = new Heads((_, done) => { reads.push(done) })
+      const heads = new Heads((_, done) => {
+        reads.push(done)
+      })
       let found: number[] = []
-      heads.ask(EVERY_BUCKET, (head) => { if (head instanceof Position) found = [head.at(toBucket(0)), head.at(toBucket(1023))] })
+      heads.ask(EVERY_BUCKET, (head) => {
+        if (head instanceof Position) found = [head.at(toBucket(0)), head.at(toBucket(1023))]
+      })
       heads.send(map)
       reads[0]?.({ kind: 'head', range: rangeOf(0, 1023), revision: toRevision(whole) })
       reads[1]?.({ kind: 'head', range: rangeOf(512, 1023), revision: toRevision(half) })
@@ -147,27 +219,52 @@ const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
  * The halves have the heads `lowHead` and 1. They then merge, and their log changes `other`, `LOW` and `other` again, with the revisions 2 to 4.
  * A watch of `LOW` has got revision 3 by the time that a new watch of both keys hears the heads. @returns the revisions that the new one gets
  */
-async function revisionsOfNewWatch (other: string, lowHead: number): Promise<number[]> {
+async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
   const map = mapOn(await grown('uneven-feed', 'a', 2), 'a')
   const pulls = new Set<Pull>()
   const reads: Array<() => void> = []
-  const watches = new Watches({
-    pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
-    readHead: (bucket, done) => {
-      reads.push(() => { done({ kind: 'head', range: bucket < 512 ? rangeOf(0, 511) : rangeOf(512, 1023), revision: toRevision(bucket < 512 ? lowHead : 1) }) })
+  const watches = new Watches(
+    {
+      pulls: {
+        start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
+        cancel: (pull) => pulls.delete(pull)
+      },
+      readHead: (bucket, done) => {
+        reads.push(() => {
+          done({
+            kind: 'head',
+            range: bucket < 512 ? rangeOf(0, 511) : rangeOf(512, 1023),
+            revision: toRevision(bucket < 512 ? lowHead : 1)
+          })
+        })
+      },
+      store: { scan: () => {}, transact: () => {} },
+      watching: () => {},
+      soon: () => {}
     },
-    store: { scan: () => {}, transact: () => {} }, watching: () => {}, soon: () => {}
-  }, defaultTuning)
+    defaultTuning
+  )
   const log = [other, LOW, other].map((name, index): Change => {
     const key = Buffer.from(name)
-    return { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'delete', revision: toRevision(index + 2), previous: undefined }
+    return {
+      database: 0,
+      bucket: bucketOf(key),
+      lastBucket: bucketOf(key),
+      key,
+      kind: 'delete',
+      revision: toRevision(index + 2),
+      previous: undefined
+    }
   })
   const answerPulls = (upTo: number): void => {
     for (let round = 0; round < 4; round++) {
       watches.step(map, 0)
       for (const pull of [...pulls].filter(({ wanted }) => wanted.after < upTo)) {
         const { after } = pull.wanted
-        const span = after === 0 ? { range: rangeOf(0, 511), upTo: toRevision(1), changes: [] } : { range: rangeOf(0, 1023), upTo: toRevision(upTo), changes: log.slice(after - 1, upTo - 1) }
+        const span =
+          after === 0
+            ? { range: rangeOf(0, 511), upTo: toRevision(1), changes: [] }
+            : { range: rangeOf(0, 1023), upTo: toRevision(upTo), changes: log.slice(after - 1, upTo - 1) }
         if (pulls.delete(pull)) pull.done({ kind: 'span', span: { ...span, after } })
       }
     }
@@ -179,7 +276,10 @@ async function revisionsOfNewWatch (other: string, lowHead: number): Promise<num
   }
   watches.follow(timeline)
   ask([LOW], () => true)
-  ask([LOW, other], (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0)
+  ask(
+    [LOW, other],
+    (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0
+  )
   reads.shift()?.()
   answerPulls(3)
   for (const read of reads) read()
@@ -201,21 +301,28 @@ suite('the live feed', ({ test }) => {
     const pulls = new Set<Pull>()
     const arrived: string[] = []
     const start = (wanted: Wanted, done: Pull['done']): Pull => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull
-    const feed: LiveFeed = new LiveFeed({ start, cancel: (pull) => pulls.delete(pull) }, {
-      watching: () => {},
-      interrupted: () => {},
-      arrived: ({ range, upTo }) => {
-        arrived.push(`${range.first}-${range.last} up to ${upTo}`)
-        feed.position.raise(range, upTo)
+    const feed: LiveFeed = new LiveFeed(
+      { start, cancel: (pull) => pulls.delete(pull) },
+      {
+        watching: () => {},
+        interrupted: () => {},
+        arrived: ({ range, upTo }) => {
+          arrived.push(`${range.first}-${range.last} up to ${upTo}`)
+          feed.position.raise(range, upTo)
+        }
       }
-    })
-    const wanted = (): string[] => [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
+    )
+    const wanted = (): string[] =>
+      [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
     const answerNewest = (first: number, last: number, upTo: number): void => {
       const pull = [...pulls].at(-1) as Pull
       pulls.delete(pull)
-      pull.done({ kind: 'span', span: { range: rangeOf(first, last), after: pull.wanted.after, upTo: toRevision(upTo), changes: [] } })
+      pull.done({
+        kind: 'span',
+        span: { range: rangeOf(first, last), after: pull.wanted.after, upTo: toRevision(upTo), changes: [] }
+      })
     }
-    feed.follow(EVERY_BUCKET, new Position(EVERY_BUCKET, (bucket) => bucket < 512 ? 40 : 100))
+    feed.follow(EVERY_BUCKET, new Position(EVERY_BUCKET, (bucket) => (bucket < 512 ? 40 : 100)))
     feed.plan(map)
     expect.equal(wanted(), ['0-511 after 40', '512-1023 after 100'])
     answerNewest(0, 1023, 110)
@@ -235,27 +342,63 @@ suite('a watch after a reset', ({ test }) => {
     const [range, revision] = [rangeOf(0, 1023), toRevision(1)]
     const pulls = new Set<Pull>()
     const reads: Array<(answer: HeadAnswer) => void> = []
-    const watches = new Watches({
-      pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
-      store: { scan: (_request, _options, answer) => { answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined }) }, transact: () => {} },
-      readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: (work) => { work() }
-    }, defaultTuning)
+    const watches = new Watches(
+      {
+        pulls: {
+          start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
+          cancel: (pull) => pulls.delete(pull)
+        },
+        store: {
+          scan: (_request, _options, answer) => {
+            answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined })
+          },
+          transact: () => {}
+        },
+        readHead: (_, done) => {
+          reads.push(done)
+        },
+        watching: () => {},
+        soon: (work) => {
+          work()
+        }
+      },
+      defaultTuning
+    )
     const got: string[] = []
-    const step = (): void => { for (let turn = 0; turn < 3; turn++) watches.step(map, 0) }
+    const step = (): void => {
+      for (let turn = 0; turn < 3; turn++) watches.step(map, 0)
+    }
     watches.follow(timeline)
-    watches.start({ targets: [prefix('')], since: 'start', withPrevious: false, latestOnly: false }, { event: ({ kind }) => got.push(kind) > 0 }, 0)
-    for (const head of [0, 1]) { // before and after the state is read
+    watches.start(
+      { targets: [prefix('')], since: 'start', withPrevious: false, latestOnly: false },
+      { event: ({ kind }) => got.push(kind) > 0 },
+      0
+    )
+    for (const head of [0, 1]) {
+      // before and after the state is read
       step()
       reads[head]?.({ kind: 'head', range, revision: toRevision(head) })
     }
     step()
-    const change: Change = { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'set', value: key, revision, previous: undefined }
-    for (const pull of [...pulls]) pull.done({ kind: 'span', span: { range, after: toRevision(0), upTo: revision, changes: [change] } })
+    const change: Change = {
+      database: 0,
+      bucket: bucketOf(key),
+      lastBucket: bucketOf(key),
+      key,
+      kind: 'set',
+      value: key,
+      revision,
+      previous: undefined
+    }
+    for (const pull of [...pulls])
+      pull.done({ kind: 'span', span: { range, after: toRevision(0), upTo: revision, changes: [change] } })
     step()
     expect.equal(got, ['reset', 'changes', 'current'])
   })
 })
 
 suite('watches during crashes, cuts and scaling', ({ test }) => {
-  test('no change is missed, doubled or out of order', async () => { expect.ok((await watchLife(2, 300)).changeCount > 100) })
+  test('no change is missed, doubled or out of order', async () => {
+    expect.ok((await watchLife(2, 300)).changeCount > 100)
+  })
 })

@@ -5,25 +5,40 @@ import { ask, ends, filled, grown, isReady, placedOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, text, transact, WatchClient } from './watch-client.js'
 
 const KIB = 1024
-const historyOn = (world: World, name: string): number => world.node(name).disk.entries(historyChangesRange()).reduce((bytes, { value }) => bytes + value.length, 0)
-const numbered = (count: number): Record<string, string> => Object.fromEntries(Array.from({ length: count }, (_, i) => [`key ${i}`, `value ${i}`]))
+const historyOn = (world: World, name: string): number =>
+  world
+    .node(name)
+    .disk.entries(historyChangesRange())
+    .reduce((bytes, { value }) => bytes + value.length, 0)
+const numbered = (count: number): Record<string, string> =>
+  Object.fromEntries(Array.from({ length: count }, (_, i) => [`key ${i}`, `value ${i}`]))
 
 suite('watches: what a reader gets', ({ test }) => {
   test('a watch begins with a mark, and gets the later changes of its keys and prefixes, each once', async () => {
     const world = await grown('watch-targets', 'abc', 4, { replicas: 1 })
     await world.set('a', 'user/0', 'before')
-    const client = await new WatchClient(world, [prefix('user/'), oneKey('user/1'), prefix('user/1'), oneKey('other')], { withPrevious: true }).open('b')
+    const client = await new WatchClient(
+      world,
+      [prefix('user/'), oneKey('user/1'), prefix('user/1'), oneKey('other')],
+      { withPrevious: true }
+    ).open('b')
     expect.is(client.events[0]?.kind, 'mark')
-    for (const [at, key] of ['user/0', 'user/1', 'others', 'user', 'other'].entries()) await world.set('c', key, `${at}`)
+    for (const [at, key] of ['user/0', 'user/1', 'others', 'user', 'other'].entries())
+      await world.set('c', key, `${at}`)
     await world.delete('a', 'user/1')
     await world.run(100)
     expect.equal((await client.gets(4)).toSorted(), ['delete user/1', 'set other 4', 'set user/0 0', 'set user/1 1'])
-    expect.equal(client.changes.flatMap(({ previous }) => text(previous) ?? []), ['before', '1'])
+    expect.equal(
+      client.changes.flatMap(({ previous }) => text(previous) ?? []),
+      ['before', '1']
+    )
   })
 
   test('a transaction is one event, of which each watch gets its own keys, and equal watches get the same object', async () => {
     const world = await grown('watch-events', 'a', 2)
-    const [all, same, one, other] = [prefix('', 7), prefix('', 7), oneKey('b', 7), prefix('', 8)].map((target) => new WatchClient(world, [target]))
+    const [all, same, one, other] = [prefix('', 7), prefix('', 7), oneKey('b', 7), prefix('', 8)].map(
+      (target) => new WatchClient(world, [target])
+    )
     expect.ok(all && same && one && other)
     for (const client of [all, same, one, other]) await client.open('a')
     await transact(world, 'a', 7, [setOf('a', '1'), { ...setOf('b', '2'), expiry: { kind: 'after', ms: 500 } }])
@@ -42,7 +57,13 @@ suite('watches: what a reader gets', ({ test }) => {
     await filled(world, 10)
     world.node('a').driver?.store.clear({ database: 0 }, { timeoutMs: 5000 }, () => {})
     await client.gets(12)
-    expect.equal(client.changes.slice(10).map(({ kind, buckets }) => `${kind} ${buckets?.first}-${buckets?.last}`).toSorted(), ['cleared 0-511', 'cleared 512-1023'])
+    expect.equal(
+      client.changes
+        .slice(10)
+        .map(({ kind, buckets }) => `${kind} ${buckets?.first}-${buckets?.last}`)
+        .toSorted(),
+      ['cleared 0-511', 'cleared 512-1023']
+    )
     expect.is(client.copy.size, 0)
   })
 
@@ -50,20 +71,40 @@ suite('watches: what a reader gets', ({ test }) => {
     const world = await grown('watch-previous', 'ab', 2, { replicas: 1 })
     const keys = Array.from({ length: 9 }, (_, i) => `${i}`)
     for (const key of keys) await transact(world, 'a', 1, [setOf(key, 'x'.repeat(KIB * KIB))])
-    const clients = [await new WatchClient(world, [prefix('', 1)], { withPrevious: true }).open('a'), await new WatchClient(world, [prefix('', 1)], { withPrevious: true }).open('b')]
-    await transact(world, 'a', 1, keys.map((key) => setOf(key, 'small')))
+    const clients = [
+      await new WatchClient(world, [prefix('', 1)], { withPrevious: true }).open('a'),
+      await new WatchClient(world, [prefix('', 1)], { withPrevious: true }).open('b')
+    ]
+    await transact(
+      world,
+      'a',
+      1,
+      keys.map((key) => setOf(key, 'small'))
+    )
     for (const client of clients) {
       await client.gets(9)
-      expect.equal(client.changes.map(({ previous, isPreviousOmitted }) => previous?.length ?? isPreviousOmitted), keys.map((_, i) => i < 3 ? KIB * KIB : true))
+      expect.equal(
+        client.changes.map(({ previous, isPreviousOmitted }) => previous?.length ?? isPreviousOmitted),
+        keys.map((_, i) => (i < 3 ? KIB * KIB : true))
+      )
     }
   })
 
   test('an idle watch gets a mark at least every ten seconds, and leaves nothing behind', async () => {
     const world = await grown('watch-marks', 'abc', 4, { replicas: 1 })
     const client = await new WatchClient(world, [prefix('')]).open('a')
-    for (let count = 2; count <= 4; count++) expect.ok(await world.until(() => client.count('mark') === count, 10_000), `mark ${count}`)
+    for (let count = 2; count <= 4; count++)
+      expect.ok(await world.until(() => client.count('mark') === count, 10_000), `mark ${count}`)
     client.close()
-    expect.ok(await world.until(() => world.running().every(({ driver }) => Object.values(driver?.counts().underWay ?? {}).every((count) => count === 0)), 5000))
+    expect.ok(
+      await world.until(
+        () =>
+          world
+            .running()
+            .every(({ driver }) => Object.values(driver?.counts().underWay ?? {}).every((count) => count === 0)),
+        5000
+      )
+    )
   })
 
   test('with many partitions, positions come with marks only', async () => {
@@ -74,20 +115,40 @@ suite('watches: what a reader gets', ({ test }) => {
     expect.ok(position.length > 512)
     await world.set('a', 'new', '1')
     await client.gets(1)
-    expect.equal(client.events.slice(1).map((event) => event.kind === 'changes' && event.position), [undefined])
-    expect.equal(await (await new WatchClient(world, [prefix('')], { since: position }).open('a')).gets(1), ['set new 1'])
+    expect.equal(
+      client.events.slice(1).map((event) => event.kind === 'changes' && event.position),
+      [undefined]
+    )
+    expect.equal(await (await new WatchClient(world, [prefix('')], { since: position }).open('a')).gets(1), [
+      'set new 1'
+    ])
   })
 
   test('bad requests are refused, naming the field and the value', async () => {
     const [world, other] = [await grown('watch-bad', 'a', 2), await grown('watch-other', 'a', 2)]
     const { position = '' } = await new WatchClient(world, [oneKey('a')]).open('a')
     const { position: foreign = '' } = await new WatchClient(other, [prefix('')]).open('a')
-    for (const [since, reason] of [['x y', 'is not a position'], [position.slice(0, -1), 'is not a position'], ['17', 'is a revision'], [foreign, 'another cluster'], [position, 'other keys']] as const) {
-      const { events: [event] } = await new WatchClient(world, [prefix('')], { since }).open('a')
-      expect.ok(event?.kind === 'ended' && event.position === undefined && event.detail.code === 'bad_request' && event.detail.field === 'since', since)
+    for (const [since, reason] of [
+      ['x y', 'is not a position'],
+      [position.slice(0, -1), 'is not a position'],
+      ['17', 'is a revision'],
+      [foreign, 'another cluster'],
+      [position, 'other keys']
+    ] as const) {
+      const {
+        events: [event]
+      } = await new WatchClient(world, [prefix('')], { since }).open('a')
+      expect.ok(
+        event?.kind === 'ended' &&
+          event.position === undefined &&
+          event.detail.code === 'bad_request' &&
+          event.detail.field === 'since',
+        since
+      )
       expect.ok(event.detail.reason.includes(since) && event.detail.reason.includes(reason), event.detail.reason)
     }
-    for (const targets of [[], [oneKey('')], [oneKey('a', 65_536)], Array.from({ length: 1001 }, () => oneKey('a'))]) expect.is((await new WatchClient(world, targets).open('a')).ended?.code, 'bad_request')
+    for (const targets of [[], [oneKey('')], [oneKey('a', 65_536)], Array.from({ length: 1001 }, () => oneKey('a'))])
+      expect.is((await new WatchClient(world, targets).open('a')).ended?.code, 'bad_request')
   })
 })
 
@@ -112,7 +173,10 @@ suite('watches: positions and history', ({ test }) => {
 
   test('a position survives splits, merges, and a move of the only replica', async () => {
     const world = await grown('watch-scaling', 'ab', 2, { replicas: 1 })
-    const [away, live] = [await new WatchClient(world, [prefix('')]).open('a'), await new WatchClient(world, [prefix('')]).open('b')]
+    const [away, live] = [
+      await new WatchClient(world, [prefix('')]).open('a'),
+      await new WatchClient(world, [prefix('')]).open('b')
+    ]
     away.close()
     for (const partitions of [8, 1]) {
       await filled(world, 30)
@@ -126,7 +190,11 @@ suite('watches: positions and history', ({ test }) => {
       await client.gets(90)
       expect.equal([client.changes.length, client.count('reset'), client.ended], [90, 0, undefined])
       const revisions = client.changes.slice(60).map(({ revision }) => revision)
-      expect.equal(revisions, revisions.toSorted((one, other) => one - other), 'the merged partition has one order')
+      expect.equal(
+        revisions,
+        revisions.toSorted((one, other) => one - other),
+        'the merged partition has one order'
+      )
     }
   })
 
@@ -134,7 +202,10 @@ suite('watches: positions and history', ({ test }) => {
     const world = await grown('watch-revision', 'a', 1)
     await new WatchClient(world, [prefix('', 3)]).open('a')
     for (const value of '123') await transact(world, 'a', 3, [setOf('k', value)])
-    expect.equal(await (await new WatchClient(world, [oneKey('k', 3)], { since: '1' }).open('a')).gets(2), ['set k 2', 'set k 3'])
+    expect.equal(await (await new WatchClient(world, [oneKey('k', 3)], { since: '1' }).open('a')).gets(2), [
+      'set k 2',
+      'set k 3'
+    ])
     const ahead = await new WatchClient(world, [oneKey('k', 3)], { since: '4' }).open('a')
     await ahead.until(() => ahead.count('current') === 1, 'current')
     expect.equal([ahead.events.map(({ kind }) => kind), ahead.values], [['reset', 'changes', 'current'], { k: '3' }])
@@ -176,7 +247,7 @@ suite('watches: positions and history', ({ test }) => {
     const expected = numbered(600)
     for (let i = 0; i < 600; i += 20) {
       await world.set('a', `key ${i}`, 'first')
-      await world.set('a', `key ${i}`, expected[`key ${i}`] = 'second')
+      await world.set('a', `key ${i}`, (expected[`key ${i}`] = 'second'))
       await world.delete('a', `key ${i + 1}`)
       delete expected[`key ${i + 1}`]
     }
@@ -193,7 +264,9 @@ suite('watches: positions and history', ({ test }) => {
     await filled(world, 5)
     await world.run(5000)
     const { disk } = world.node('a')
-    const damaged = disk.entries(historyChangesRange()).map(({ key }) => ({ kind: 'put', key, value: Buffer.from('damaged') }) as const)
+    const damaged = disk
+      .entries(historyChangesRange())
+      .map(({ key }) => ({ kind: 'put', key, value: Buffer.from('damaged') }) as const)
     expect.ok(damaged.length > 0)
     disk.write(damaged, () => {})
     await world.run(100)
@@ -273,18 +346,29 @@ suite('watches: how they end', ({ test }) => {
 
   test('a slow reader is cut off with its position, unless it wants only the latest changes', async () => {
     const world = await grown('watch-slow', 'a', 1)
-    const [slow, latest, fast] = [new WatchClient(world, [prefix('')]), new WatchClient(world, [prefix('')], { latestOnly: true }), new WatchClient(world, [prefix('')])]
+    const [slow, latest, fast] = [
+      new WatchClient(world, [prefix('')]),
+      new WatchClient(world, [prefix('')], { latestOnly: true }),
+      new WatchClient(world, [prefix('')])
+    ]
     slow.room = 3
     latest.room = 1
     for (const client of [slow, latest, fast]) await client.open('a')
     for (let i = 0; i < 60; i++) await world.set('a', `key ${i % 2}`, `${i}`.padEnd(100 * KIB))
     expect.equal([slow.ended?.code, slow.changes.length, (await fast.gets(60)).length], ['reader_too_slow', 2, 60])
     latest.resume()
-    expect.equal((await latest.gets(2)).map((change) => change.trim()), ['set key 0 58', 'set key 1 59'])
+    expect.equal(
+      (await latest.gets(2)).map((change) => change.trim()),
+      ['set key 0 58', 'set key 1 59']
+    )
     latest.resume(1)
     for (let i = 0; i < 60; i++) await world.set('a', `other ${i}`, `${i}`.padEnd(100 * KIB))
     latest.resume()
-    expect.equal([(await latest.gets(62)).length, latest.ended], [62, undefined], 'too many different keys are read from the history')
+    expect.equal(
+      [(await latest.gets(62)).length, latest.ended],
+      [62, undefined],
+      'too many different keys are read from the history'
+    )
     slow.room = Infinity
     await (await slow.open('a')).gets(120)
     expect.equal(slow.values, fast.values)

@@ -1,5 +1,12 @@
 import { readFileSync } from 'node:fs'
-import { ELECTION_MS_MAX, Elections, type Facts, HeardMasters, informants, overviewOf } from '../../src/overview/index.js'
+import {
+  ELECTION_MS_MAX,
+  Elections,
+  type Facts,
+  HeardMasters,
+  informants,
+  overviewOf
+} from '../../src/overview/index.js'
 import { expect, suite } from '../harness.js'
 import { factsOf, wellState, withMembers, withPartition } from './states.js'
 
@@ -8,45 +15,150 @@ const DEAD = { health: 'dead', running: false, goneSeconds: 60 } as const
 const seven = wellState(7, 4)
 const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable: ['n1'] })
 const { status } = factsOf(seven)
-const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Facts['surveyed'][number] =>
-  ({ name, answer: 'given', version: '1.0.0', ready: true, room: 'ample', cannotReach: [], ...said })
+const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Facts['surveyed'][number] => ({
+  name,
+  answer: 'given',
+  version: '1.0.0',
+  ready: true,
+  room: 'ample',
+  cannotReach: [],
+  ...said
+})
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
-const nextOf = (facts: Facts, code: string): string => overviewOf(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
+const nextOf = (facts: Facts, code: string): string =>
+  overviewOf(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
 
 const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string]> = [
   ['one node runs alone', factsOf(wellState(1, 4)), 'ok'],
   ['two nodes run', factsOf(wellState(2, 4)), 'ok'],
   ['a new partition has no master yet', factsOf(withPartition(seven, 1, { master: undefined })), 'ok'],
-  ['that lasts', factsOf(withPartition(seven, 1, { master: undefined }), { overdue: new Set([1]) }), 'critical no_master'],
-  ['a master was just killed', factsOf(withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })), 'warning election member_suspect no_tolerance'],
+  [
+    'that lasts',
+    factsOf(withPartition(seven, 1, { master: undefined }), { overdue: new Set([1]) }),
+    'critical no_master'
+  ],
+  [
+    'a master was just killed',
+    factsOf(withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })),
+    'warning election member_suspect no_tolerance'
+  ],
   ['a member without copies is dead', factsOf(withMembers(seven, 'n6', DEAD)), 'warning member_dead'],
-  ['a member was stopped', factsOf(withMembers(seven, 'n5', { ...DEAD, health: 'left' })), 'warning member_stopped no_tolerance'],
-  ['no node has a name of the file', factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false, hasJoined: false })), 'warning member_not_joined'],
-  ['a member never came', factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false })), 'warning member_unknown'],
-  ['two copies of a partition are lost', factsOf(withMembers(seven, 'n4 n5', DEAD)), 'critical no_quorum member_dead no_tolerance'],
-  ['this node is in a minority', factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)), 'critical cut_off no_quorum member_dead no_coordinator'],
+  [
+    'a member was stopped',
+    factsOf(withMembers(seven, 'n5', { ...DEAD, health: 'left' })),
+    'warning member_stopped no_tolerance'
+  ],
+  [
+    'no node has a name of the file',
+    factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false, hasJoined: false })),
+    'warning member_not_joined'
+  ],
+  [
+    'a member never came',
+    factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false })),
+    'warning member_unknown'
+  ],
+  [
+    'two copies of a partition are lost',
+    factsOf(withMembers(seven, 'n4 n5', DEAD)),
+    'critical no_quorum member_dead no_tolerance'
+  ],
+  [
+    'this node is in a minority',
+    factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)),
+    'critical cut_off no_quorum member_dead no_coordinator'
+  ],
   ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'warning member_leaving'],
-  ['this node has no cluster', factsOf(undefined, { status: { ...status, ready: false, reasons: ['cluster: waiting'] } }), 'critical not_ready'],
-  ['this node is new', factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }), 'warning not_ready'],
+  [
+    'this node has no cluster',
+    factsOf(undefined, { status: { ...status, ready: false, reasons: ['cluster: waiting'] } }),
+    'critical not_ready'
+  ],
+  [
+    'this node is new',
+    factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }),
+    'warning not_ready'
+  ],
   ['a disk hangs', factsOf(withMembers(seven, 'n5', { diskHangs: true })), 'warning disk_hangs no_tolerance'],
-  ['disks fill up', surveyed(told('n1', { room: 'short' }), told('n2', { room: 'none' })), 'warning disk_full disk_short'],
-  ['most disks of a partition are full', factsOf(withPartition(seven, 0, { full: ['n0', 'n1'] })), 'critical writes_refused'],
-  ['a copy does not answer its master', factsOf(withPartition(seven, 0, { unavailable: ['n1'] })), 'warning no_tolerance copies_unavailable'],
-  ['a member stops while another is still reported as unavailable', factsOf(doubtful), 'warning member_dead no_tolerance'],
-  ['that report stands', factsOf(doubtful, { overdue: new Set([0]) }), 'critical no_quorum member_dead no_tolerance copies_unavailable'],
-  ['members are unready or silent', surveyed(told('n1', { ready: false }), told('n2', { answer: 'silent' })), 'warning member_not_ready member_silent'],
-  ['a survey is older than a death', factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', room: 'none' })] }), 'warning member_dead'],
-  ['two members cannot connect', surveyed(told('n1', { cannotReach: ['n2'] }), told('n2', { cannotReach: ['n1'] })), 'warning members_separated'],
-  ['this node cannot connect to a master, but to its slaves', surveyed(told('n0', { cannotReach: ['n3'] })), 'warning members_separated'],
-  ['this node cannot connect to any copy', surveyed(told('n0', { cannotReach: ['n3', 'n4', 'n5'] })), 'critical out_of_reach members_separated'],
-  ['a master cannot connect to its slaves', surveyed(told('n3', { cannotReach: ['n4', 'n5'] })), 'critical no_master members_separated'],
+  [
+    'disks fill up',
+    surveyed(told('n1', { room: 'short' }), told('n2', { room: 'none' })),
+    'warning disk_full disk_short'
+  ],
+  [
+    'most disks of a partition are full',
+    factsOf(withPartition(seven, 0, { full: ['n0', 'n1'] })),
+    'critical writes_refused'
+  ],
+  [
+    'a copy does not answer its master',
+    factsOf(withPartition(seven, 0, { unavailable: ['n1'] })),
+    'warning no_tolerance copies_unavailable'
+  ],
+  [
+    'a member stops while another is still reported as unavailable',
+    factsOf(doubtful),
+    'warning member_dead no_tolerance'
+  ],
+  [
+    'that report stands',
+    factsOf(doubtful, { overdue: new Set([0]) }),
+    'critical no_quorum member_dead no_tolerance copies_unavailable'
+  ],
+  [
+    'members are unready or silent',
+    surveyed(told('n1', { ready: false }), told('n2', { answer: 'silent' })),
+    'warning member_not_ready member_silent'
+  ],
+  [
+    'a survey is older than a death',
+    factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', room: 'none' })] }),
+    'warning member_dead'
+  ],
+  [
+    'two members cannot connect',
+    surveyed(told('n1', { cannotReach: ['n2'] }), told('n2', { cannotReach: ['n1'] })),
+    'warning members_separated'
+  ],
+  [
+    'this node cannot connect to a master, but to its slaves',
+    surveyed(told('n0', { cannotReach: ['n3'] })),
+    'warning members_separated'
+  ],
+  [
+    'this node cannot connect to any copy',
+    surveyed(told('n0', { cannotReach: ['n3', 'n4', 'n5'] })),
+    'critical out_of_reach members_separated'
+  ],
+  [
+    'a master cannot connect to its slaves',
+    surveyed(told('n3', { cannotReach: ['n4', 'n5'] })),
+    'critical no_master members_separated'
+  ],
   ['a clock is a second off', factsOf(withMembers(seven, 'n1', { clockAheadSeconds: 1 })), 'ok'],
   ['a clock is far behind', factsOf(withMembers(seven, 'n1', { clockAheadSeconds: -2 })), 'warning clock_skew'],
   ['versions differ', surveyed(told('n0'), told('n1', { version: '0.9.0' })), 'warning mixed_versions'],
-  ['the level is held back', factsOf(seven, { status: { ...status, level: { cluster: 1, known: 2, heldBackBy: [{ name: 'n1', reason: 'older' }], advice: 'upgrade n1' } } }), 'warning level_held_back'],
-  ['a certificate ends', factsOf(seven, { certificate: { warning: 'it expires', reloadProblem: 'no key' } }), 'warning certificate certificate_reload'],
+  [
+    'the level is held back',
+    factsOf(seven, {
+      status: {
+        ...status,
+        level: { cluster: 1, known: 2, heldBackBy: [{ name: 'n1', reason: 'older' }], advice: 'upgrade n1' }
+      }
+    }),
+    'warning level_held_back'
+  ],
+  [
+    'a certificate ends',
+    factsOf(seven, { certificate: { warning: 'it expires', reloadProblem: 'no key' } }),
+    'warning certificate certificate_reload'
+  ],
   ['a plan runs', factsOf({ ...seven, plan: { state: 'running', from: 4, to: 8 } }), 'ok'],
-  ['a plan waits', factsOf({ ...seven, plan: { state: 'running', from: 4, to: 8 } }, { planWaitsFor: 'n1' }), 'warning plan_stalled']
+  [
+    'a plan waits',
+    factsOf({ ...seven, plan: { state: 'running', from: 4, to: 8 } }, { planWaitsFor: 'n1' }),
+    'warning plan_stalled'
+  ]
 ]
 
 suite('the judgement', ({ test }) => {
@@ -54,7 +166,8 @@ suite('the judgement', ({ test }) => {
     test(`is "${verdict}" when ${when}`, () => {
       const { health } = overviewOf(facts)
       expect.is([health.status, ...health.findings.map(({ code }) => code)].join(' '), verdict)
-      for (const text of [health.summary, ...health.findings.flatMap(({ what, next }) => [what, next])]) expect.match(text, /^(?!.*undefined)\S.*[.)]$/)
+      for (const text of [health.summary, ...health.findings.flatMap(({ what, next }) => [what, next])])
+        expect.match(text, /^(?!.*undefined)\S.*[.)]$/)
     })
   }
 
@@ -65,29 +178,57 @@ suite('the judgement', ({ test }) => {
   })
 
   test('says when the copies of a dead member are replaced, or why they are not', () => {
-    expect.match(nextOf(factsOf(withMembers(seven, 'n5', DEAD)), 'member_dead'), 'will be replaced on other nodes in about 4 minutes')
-    expect.match(nextOf(factsOf(withMembers(seven, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'), 'are being replaced')
+    expect.match(
+      nextOf(factsOf(withMembers(seven, 'n5', DEAD)), 'member_dead'),
+      'will be replaced on other nodes in about 4 minutes'
+    )
+    expect.match(
+      nextOf(factsOf(withMembers(seven, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'),
+      'are being replaced'
+    )
     expect.match(nextOf(factsOf(withMembers(seven, 'n6', DEAD)), 'member_dead'), 'No copies depend on it')
     expect.match(nextOf(factsOf(withMembers(wellState(3, 4), 'n2', DEAD)), 'member_dead'), 'There is no other node')
-    expect.match(nextOf(factsOf(withMembers(seven, 'n1 n2', DEAD)), 'member_dead'), 'cannot be replaced without a quorum')
+    expect.match(
+      nextOf(factsOf(withMembers(seven, 'n1 n2', DEAD)), 'member_dead'),
+      'cannot be replaced without a quorum'
+    )
   })
 
   test('promises no replacement of copies that the file places, or that have no quorum, and advises leave only with a quorum', () => {
     const placed = { ...seven, isPlacedByFile: true }
-    expect.match(nextOf(factsOf(withMembers(placed, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'), /^Its copies are not moved .*-node=n5", and start a new node/)
-    expect.match(nextOf(factsOf(withMembers(placed, 'n4 n5', DEAD)), 'member_dead'), /^Their copies are not moved .* Start them again\.$/)
-    expect.is(nextOf(factsOf(withMembers(seven, 'n4 n5', DEAD)), 'member_dead'), 'Some of their copies cannot be replaced without a quorum. Start them again.')
+    expect.match(
+      nextOf(factsOf(withMembers(placed, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'),
+      /^Its copies are not moved .*-node=n5", and start a new node/
+    )
+    expect.match(
+      nextOf(factsOf(withMembers(placed, 'n4 n5', DEAD)), 'member_dead'),
+      /^Their copies are not moved .* Start them again\.$/
+    )
+    expect.is(
+      nextOf(factsOf(withMembers(seven, 'n4 n5', DEAD)), 'member_dead'),
+      'Some of their copies cannot be replaced without a quorum. Start them again.'
+    )
   })
 
   test('names no master and no tolerance in a minority, whatever was last heard', () => {
-    const { partitions, failureTolerance, members } = overviewOf(factsOf(withMembers(wellState(3, 3), 'n1 n2', { running: false })))
+    const { partitions, failureTolerance, members } = overviewOf(
+      factsOf(withMembers(wellState(3, 3), 'n1 n2', { running: false }))
+    )
     expect.equal([partitions.map(({ master }) => master), failureTolerance], [[undefined, undefined, undefined], 0])
-    expect.equal(members.map(({ health, replicas, masters }) => `${health} ${replicas} ${masters}`), ['alive 3 0', 'suspect 3 0', 'suspect 3 0'])
+    expect.equal(
+      members.map(({ health, replicas, masters }) => `${health} ${replicas} ${masters}`),
+      ['alive 3 0', 'suspect 3 0', 'suspect 3 0']
+    )
   })
 
   test('stays short with 50 nodes and 1,024 partitions', () => {
-    const { health } = overviewOf(factsOf(withMembers(wellState(50, 1024), Array.from({ length: 20 }, (_, at) => `n${at + 10}`).join(' '), DEAD)))
-    expect.equal(health.findings.map(({ code }) => code), ['no_quorum', 'member_dead', 'no_tolerance'])
+    const { health } = overviewOf(
+      factsOf(withMembers(wellState(50, 1024), Array.from({ length: 20 }, (_, at) => `n${at + 10}`).join(' '), DEAD))
+    )
+    expect.equal(
+      health.findings.map(({ code }) => code),
+      ['no_quorum', 'member_dead', 'no_tolerance']
+    )
     expect.match(health.summary, /^\d+ of 1024 partitions have no quorum without n10, n11, n12, n13, n14 and 15 more/)
     expect.ok(JSON.stringify(health).length < 1500)
   })
@@ -111,14 +252,25 @@ suite('masters that were heard of', ({ test }) => {
   const orphaned = withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })
 
   test('are asked for only at the running replicas of a partition without one', () => {
-    expect.equal([informants(seven), informants(orphaned), informants({ ...seven, hearsMasters: false })], [[], ['n4', 'n5'], ['n1', 'n2']])
+    expect.equal(
+      [informants(seven), informants(orphaned), informants({ ...seven, hearsMasters: false })],
+      [[], ['n4', 'n5'], ['n1', 'n2']]
+    )
   })
 
   test('count if their term is newer, they run, and no replica here knows better', () => {
     const heard = new HeardMasters()
     heard.hear([{ id: 3, master: 'n4', term: 3, arriving: undefined }], orphaned)
     heard.hear([{ id: 3, master: 'n5', term: 2, arriving: undefined }], orphaned)
-    const states = [orphaned, withPartition(orphaned, 3, { term: 4 }), withPartition(orphaned, 3, { isLocal: true }), withMembers(orphaned, 'n4', DEAD)]
-    expect.equal(states.map((state) => heard.complete(state).partitions[3]?.master), ['n4', undefined, undefined, undefined])
+    const states = [
+      orphaned,
+      withPartition(orphaned, 3, { term: 4 }),
+      withPartition(orphaned, 3, { isLocal: true }),
+      withMembers(orphaned, 'n4', DEAD)
+    ]
+    expect.equal(
+      states.map((state) => heard.complete(state).partitions[3]?.master),
+      ['n4', undefined, undefined, undefined]
+    )
   })
 })

@@ -9,89 +9,119 @@ import { wellState, withMembers, withPartition } from './states.js'
 import { StreamReader } from './stream-reader.js'
 
 suite('/v1/overview and /v1/health', ({ test }) => {
-  test('send an event at once and after each change, and otherwise only signs of life', () => withFixture({}, async ({ node, url }) => {
-    node.state = wellState(3, 4)
-    const reader = new StreamReader(url)
-    await reader.until('the first event', ({ health }) => health.status === 'ok')
-    await eventually('a sign of life', () => reader.text.includes(': alive\n\n'))
-    expect.is(reader.seen.length, 1)
-    node.state = withMembers(node.state, 'n2', { running: false })
-    const { atMs: _atMs, ...event } = await reader.until('the change', ({ health }) => health.status === 'warning')
-    expect.equal(await json(url, '/v1/overview'), event)
-    expect.equal(await json(url, '/v1/health'), event.health)
-    reader.close()
-  }))
+  test('send an event at once and after each change, and otherwise only signs of life', () =>
+    withFixture({}, async ({ node, url }) => {
+      node.state = wellState(3, 4)
+      const reader = new StreamReader(url)
+      await reader.until('the first event', ({ health }) => health.status === 'ok')
+      await eventually('a sign of life', () => reader.text.includes(': alive\n\n'))
+      expect.is(reader.seen.length, 1)
+      node.state = withMembers(node.state, 'n2', { running: false })
+      const { atMs: _atMs, ...event } = await reader.until('the change', ({ health }) => health.status === 'warning')
+      expect.equal(await json(url, '/v1/overview'), event)
+      expect.equal(await json(url, '/v1/health'), event.health)
+      reader.close()
+    }))
 
-  test('look at the node once for all readers, and not at all without one', () => withFixture({}, async ({ node, url }) => {
-    let looks = 0
-    node.clusterState = () => ({ ...wellState(3, 4), epoch: ++looks })
-    const readers = Array.from({ length: 10 }, () => new StreamReader(url))
-    const fromEpoch = Math.max(...await Promise.all(readers.map(async (reader) => (await reader.until('an event', () => true)).epoch)))
-    for (const reader of readers) await reader.until('more events', ({ epoch }) => epoch > fromEpoch + 2)
-    for (const { seen } of readers) expect.ok(seen.some(({ epoch }) => epoch === fromEpoch + 1), 'every reader gets the result of the same look')
-    for (const reader of readers) reader.close()
-    await eventually('the looks have stopped', async () => {
-      const before = looks
-      await sleep(350)
-      return looks === before
-    })
-  }))
+  test('look at the node once for all readers, and not at all without one', () =>
+    withFixture({}, async ({ node, url }) => {
+      let looks = 0
+      node.clusterState = () => ({ ...wellState(3, 4), epoch: ++looks })
+      const readers = Array.from({ length: 10 }, () => new StreamReader(url))
+      const fromEpoch = Math.max(
+        ...(await Promise.all(readers.map(async (reader) => (await reader.until('an event', () => true)).epoch)))
+      )
+      for (const reader of readers) await reader.until('more events', ({ epoch }) => epoch > fromEpoch + 2)
+      for (const { seen } of readers)
+        expect.ok(
+          seen.some(({ epoch }) => epoch === fromEpoch + 1),
+          'every reader gets the result of the same look'
+        )
+      for (const reader of readers) reader.close()
+      await eventually('the looks have stopped', async () => {
+        const before = looks
+        await sleep(350)
+        return looks === before
+      })
+    }))
 
-  test('wait for the end of an election before they give a single answer', () => withFixture({}, async ({ node, url }) => {
-    let looks = 0
-    node.clusterState = () => withPartition(wellState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
-    expect.match((await ask(url, 'GET', '/v1/overview')).body, '"master":"n1"')
-  }))
+  test('wait for the end of an election before they give a single answer', () =>
+    withFixture({}, async ({ node, url }) => {
+      let looks = 0
+      node.clusterState = () => withPartition(wellState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
+      expect.match((await ask(url, 'GET', '/v1/overview')).body, '"master":"n1"')
+    }))
 
-  test('learn a new partition\'s master from news that first came before the partition', () => withFixture({}, async ({ node, url }) => {
-    const seenFromAfar = (count: number): ClusterState => {
-      const state = wellState(3, count)
-      return { ...state, epoch: count, hearsMasters: false, partitions: state.partitions.map((partition) => ({ ...partition, master: undefined, term: undefined })) }
-    }
-    node.state = seenFromAfar(1)
-    const split = seenFromAfar(2)
-    node.surveyMasters = (_members, answer) => {
-      node.state = split
-      setImmediate(() => { answer([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] }))) })
-    }
-    expect.match((await ask(url, 'GET', '/v1/health')).body, 'All is well: 3 nodes, 2 partitions')
-  }))
+  test("learn a new partition's master from news that first came before the partition", () =>
+    withFixture({}, async ({ node, url }) => {
+      const seenFromAfar = (count: number): ClusterState => {
+        const state = wellState(3, count)
+        return {
+          ...state,
+          epoch: count,
+          hearsMasters: false,
+          partitions: state.partitions.map((partition) => ({ ...partition, master: undefined, term: undefined }))
+        }
+      }
+      node.state = seenFromAfar(1)
+      const split = seenFromAfar(2)
+      node.surveyMasters = (_members, answer) => {
+        node.state = split
+        setImmediate(() => {
+          answer([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] })))
+        })
+      }
+      expect.match((await ask(url, 'GET', '/v1/health')).body, 'All is well: 3 nodes, 2 partitions')
+    }))
 
-  test('skip editions for a reader that does not read, and then send it the newest', () => withFixture({}, async ({ node, url }) => {
-    const state = wellState(1, 1)
-    const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) })) // so that the kernel's buffers are soon full
-    let looks = 0
-    node.clusterState = () => ({ ...state, members, epoch: Math.min(++looks, 14) })
-    const response = await new Promise<IncomingMessage>((resolve) => { get(`${url}/v1/overview`, { agent: false, headers: { accept: 'text/event-stream' } }, resolve) })
-    await eventually('the last edition is made', () => looks > 14)
-    let text = ''
-    for await (const more of response.setEncoding('latin1')) {
-      text += (more as string).replaceAll(/x{2,}/g, '')
-      if (text.includes('"epoch":14')) break
-    }
-    expect.ok(text.split('data: ').length < 10, text.match(/"epoch":\d+/g)?.join())
-  }))
+  test('skip editions for a reader that does not read, and then send it the newest', () =>
+    withFixture({}, async ({ node, url }) => {
+      const state = wellState(1, 1)
+      const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) })) // so that the kernel's buffers are soon full
+      let looks = 0
+      node.clusterState = () => ({ ...state, members, epoch: Math.min(++looks, 14) })
+      const response = await new Promise<IncomingMessage>((resolve) => {
+        get(`${url}/v1/overview`, { agent: false, headers: { accept: 'text/event-stream' } }, resolve)
+      })
+      await eventually('the last edition is made', () => looks > 14)
+      let text = ''
+      for await (const more of response.setEncoding('latin1')) {
+        text += (more as string).replaceAll(/x{2,}/g, '')
+        if (text.includes('"epoch":14')) break
+      }
+      expect.ok(text.split('data: ').length < 10, text.match(/"epoch":\d+/g)?.join())
+    }))
 
-  test('end a stream with the reason when the server drains', () => withFixture({}, async ({ node, url, server }) => {
-    node.state = wellState(1, 1)
-    const reader = new StreamReader(url)
-    await reader.until('the first event', () => true)
-    server.drain()
-    await eventually('the stream has ended', () => reader.isEnded)
-    expect.match(reader.text, /event: ended\ndata: .*"stopping"/)
-  }))
+  test('end a stream with the reason when the server drains', () =>
+    withFixture({}, async ({ node, url, server }) => {
+      node.state = wellState(1, 1)
+      const reader = new StreamReader(url)
+      await reader.until('the first event', () => true)
+      server.drain()
+      await eventually('the stream has ended', () => reader.isEnded)
+      expect.match(reader.text, /event: ended\ndata: .*"stopping"/)
+    }))
 
-  test('answer 503, and log it, if the state cannot be read', () => withFixture({}, async ({ node, url, log }) => {
-    node.clusterState = () => { throw new Error('planted') }
-    expect.is((await ask(url, 'GET', '/v1/health')).status, 503)
-    expect.match(JSON.stringify(log), 'planted')
-  }))
+  test('answer 503, and log it, if the state cannot be read', () =>
+    withFixture({}, async ({ node, url, log }) => {
+      node.clusterState = () => {
+        throw new Error('planted')
+      }
+      expect.is((await ask(url, 'GET', '/v1/health')).status, 503)
+      expect.match(JSON.stringify(log), 'planted')
+    }))
 
   test('find a lone node well, serve any token, and end its stream when the token is revoked', async () => {
     const node = await startRealNode('solo', '--partitions', '2')
     try {
-      const made = await fetch(`${node.http}/v1/tokens`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":"t","read":["a*"]}' })
-      const reader = new StreamReader(node.http, { authorization: `Bearer ${(await made.json() as { token: string }).token}` })
+      const made = await fetch(`${node.http}/v1/tokens`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: '{"name":"t","read":["a*"]}'
+      })
+      const reader = new StreamReader(node.http, {
+        authorization: `Bearer ${((await made.json()) as { token: string }).token}`
+      })
       await reader.until('all is well', ({ health }) => health.summary === 'All is well: 1 node, 2 partitions.')
       await ask(node.http, 'DELETE', '/v1/tokens?name=t')
       await eventually('the stream has ended', () => reader.isEnded)

@@ -13,12 +13,19 @@ const SURVEY_MS = 100
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 
 /** A node's overview, after one round of questions about masters, which must not wait for any failed member. */
-async function overviewAt (world: World, name: string, heard = new HeardMasters(), limitMs = SURVEY_MS): Promise<Overview> {
+async function overviewAt(
+  world: World,
+  name: string,
+  heard = new HeardMasters(),
+  limitMs = SURVEY_MS
+): Promise<Overview> {
   const { driver } = world.node(name)
   const state = driver?.clusterState()
   expect.ok(driver && state)
   let news: readonly MasterNews[] | undefined
-  driver.surveyMasters(informants(heard.complete(state)), (given) => { news = given })
+  driver.surveyMasters(informants(heard.complete(state)), (given) => {
+    news = given
+  })
   expect.ok(await world.until(() => news !== undefined, limitMs), 'the survey ends at once')
   heard.hear(news ?? [], state)
   return overviewOf(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
@@ -27,20 +34,35 @@ async function overviewAt (world: World, name: string, heard = new HeardMasters(
 const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
 const trueMasters = (world: World): Array<string | undefined> => {
   const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
-  return reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ?? []
+  return (
+    reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ??
+    []
+  )
 }
 
 /** Splits the one partition of four nodes, which gives d its first replica. @returns the nodes that have listed that replica before d had it */
-async function tooEarlyInSplit (): Promise<string[]> {
+async function tooEarlyInSplit(): Promise<string[]> {
   const world = await grown('split', 'abcd', 1)
   const early = new Set<string>()
-  const lists = (name: string): boolean => world.node(name).driver?.clusterState()?.partitions.some(({ holders }) => holders.includes('d')) === true
+  const lists = (name: string): boolean =>
+    world
+      .node(name)
+      .driver?.clusterState()
+      ?.partitions.some(({ holders }) => holders.includes('d')) === true
   world.node('a').driver?.scale(2, { timeoutMs: 10_000 }, () => {})
-  expect.ok(await world.until(() => {
-    if (world.node('d').driver?.partitions().some(({ role }) => role === 'slave') === true) return true
-    for (const name of [...'abcd'].filter(lists)) early.add(name)
-    return false
-  }, 20_000))
+  expect.ok(
+    await world.until(() => {
+      if (
+        world
+          .node('d')
+          .driver?.partitions()
+          .some(({ role }) => role === 'slave') === true
+      )
+        return true
+      for (const name of [...'abcd'].filter(lists)) early.add(name)
+      return false
+    }, 20_000)
+  )
   expect.ok(await world.until(() => [...'abcd'].every(lists), 5000))
   return [...early]
 }
@@ -52,7 +74,9 @@ suite('the overview of simulated nodes', ({ test }) => {
 
   test('lists no replica before it has arrived, also without a report on the new partition', async () => {
     const { of } = PlacementReports.prototype
-    PlacementReports.prototype.of = function (partition) { return partition === 0 || partition === SYSTEM_PARTITION ? of.call(this, partition) : undefined }
+    PlacementReports.prototype.of = function (partition) {
+      return partition === 0 || partition === SYSTEM_PARTITION ? of.call(this, partition) : undefined
+    }
     try {
       expect.equal(await tooEarlyInSplit(), [])
     } finally {
@@ -67,7 +91,9 @@ suite('the overview of simulated nodes', ({ test }) => {
     const watchUntil = async (isOver: () => boolean): Promise<void> => {
       for (let round = 0; round < 1000 && !isOver(); round++) {
         const state = world.node('d').driver?.clusterState()
-        for (const { code } of overviewOf(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue })).health.findings) seen.add(code)
+        for (const { code } of overviewOf(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue }))
+          .health.findings)
+          seen.add(code)
         await world.run(20)
       }
       expect.ok(isOver())
@@ -77,9 +103,15 @@ suite('the overview of simulated nodes', ({ test }) => {
       world.stop(name)
       await watchUntil(() => world.nowMs >= startMs)
       world.start(name)
-      await watchUntil(() => world.node(name).driver?.readiness().ready === true && world.node(name).driver?.readiness().behindCount === 0)
+      await watchUntil(
+        () =>
+          world.node(name).driver?.readiness().ready === true && world.node(name).driver?.readiness().behindCount === 0
+      )
     }
-    expect.equal(['copies_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)), ['copies_unavailable'])
+    expect.equal(
+      ['copies_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)),
+      ['copies_unavailable']
+    )
   })
 
   test('is critical on the small side of a network cut, a warning on the large side, and ok after it', async () => {
@@ -104,10 +136,16 @@ suite('the overview of simulated nodes', ({ test }) => {
     const { partitions } = await overviewAt(world, 'a')
     const renumbered = partitions.find(({ id, partition }) => id !== partition)
     expect.ok(renumbered)
-    const isInside = (bucket: number): boolean => bucket >= renumbered.buckets.first && bucket <= renumbered.buckets.last
-    const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) => isInside(bucketOf(Buffer.from(each)))) as string
+    const isInside = (bucket: number): boolean =>
+      bucket >= renumbered.buckets.first && bucket <= renumbered.buckets.last
+    const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) =>
+      isInside(bucketOf(Buffer.from(each)))
+    ) as string
     const answer = await world.get('a', key, { timeoutMs: 500 })
-    expect.is(answer.kind === 'failed' && answer.detail.code === 'no_quorum' && answer.detail.partition, renumbered.partition)
+    expect.is(
+      answer.kind === 'failed' && answer.detail.code === 'no_quorum' && answer.detail.partition,
+      renumbered.partition
+    )
   })
 
   test('names a member whose clock is wrong, through another node', async () => {
@@ -128,17 +166,30 @@ suite('the overview of simulated nodes', ({ test }) => {
     const seen = new Set<string>()
     for (let round = 0; round < 600 && !seen.has('done'); round++) {
       const { partitions, plan, health } = await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)
-      seen.add(health.status === 'ok' ? 'ok' : health.summary).add(`${partitions.length} partitions`).add(plan?.state ?? 'running')
-      if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? ''))) seen.add('arriving')
+      seen
+        .add(health.status === 'ok' ? 'ok' : health.summary)
+        .add(`${partitions.length} partitions`)
+        .add(plan?.state ?? 'running')
+      if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? '')))
+        seen.add('arriving')
       await world.run(20)
     }
-    expect.equal([...seen].filter((each) => each !== '2 partitions').sort(), ['4 partitions', 'arriving', 'done', 'ok', 'running'])
+    expect.equal([...seen].filter((each) => each !== '2 partitions').sort(), [
+      '4 partitions',
+      'arriving',
+      'done',
+      'ok',
+      'running'
+    ])
     await ends(world)
     const victim = trueMasters(world).find((name) => name !== viewer) as string
     world.crash(victim)
     expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))
     await world.run(20)
     await overviewAt(world, viewer, heard)
-    expect.equal((await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master), trueMasters(world))
+    expect.equal(
+      (await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master),
+      trueMasters(world)
+    )
   })
 })

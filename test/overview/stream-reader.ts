@@ -11,20 +11,39 @@ export class StreamReader {
   isEnded = false
   readonly #request: ClientRequest
 
-  constructor (base: string, headers: Readonly<Record<string, string>> = {}) {
+  constructor(base: string, headers: Readonly<Record<string, string>> = {}) {
     let taken = 0
-    this.#request = get(`${base}/v1/overview`, { agent: false, headers: { accept: 'text/event-stream', ...headers } }, (response) => {
-      response.setEncoding('utf8').on('error', () => {}).on('data', (text: string) => {
-        this.text += text
-        for (let end = this.text.indexOf('\n\n', taken); end >= 0; taken = end + 2, end = this.text.indexOf('\n\n', taken)) {
-          if (this.text.startsWith('data: ', taken)) this.seen.push({ ...JSON.parse(this.text.slice(taken + 6, end)) as Json<Overview>, atMs: performance.now() })
-        }
+    this.#request = get(
+      `${base}/v1/overview`,
+      { agent: false, headers: { accept: 'text/event-stream', ...headers } },
+      (response) => {
+        response
+          .setEncoding('utf8')
+          .on('error', () => {})
+          .on('data', (text: string) => {
+            this.text += text
+            for (
+              let end = this.text.indexOf('\n\n', taken);
+              end >= 0;
+              taken = end + 2, end = this.text.indexOf('\n\n', taken)
+            ) {
+              if (this.text.startsWith('data: ', taken))
+                this.seen.push({
+                  ...(JSON.parse(this.text.slice(taken + 6, end)) as Json<Overview>),
+                  atMs: performance.now()
+                })
+            }
+          })
+      }
+    )
+      .on('error', () => {})
+      .on('close', () => {
+        this.isEnded = true
       })
-    }).on('error', () => {}).on('close', () => { this.isEnded = true })
   }
 
   /** Waits until the newest event fits. */
-  async until (what: string, fits: (seen: Seen) => boolean): Promise<Seen> {
+  async until(what: string, fits: (seen: Seen) => boolean): Promise<Seen> {
     let found: Seen | undefined
     await eventually(what, () => {
       found = this.seen.at(-1)
@@ -34,7 +53,7 @@ export class StreamReader {
     return found as Seen
   }
 
-  close (): void {
+  close(): void {
     this.#request.destroy()
   }
 }

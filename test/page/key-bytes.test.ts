@@ -1,54 +1,120 @@
 import fc from 'fast-check'
-import { type Bytes, afterPrefix, fromArray, fromJson, fromText, keyText, parseKey, percentEncoded, toArray } from '../../src/page/keys/bytes.js'
+import {
+  type Bytes,
+  afterPrefix,
+  fromArray,
+  fromJson,
+  fromText,
+  keyText,
+  parseKey,
+  percentEncoded,
+  toArray
+} from '../../src/page/keys/bytes.js'
 import { compactJson, draftOf, formatsOf, hexDump, indentedJson, readDraft } from '../../src/page/keys/values.js'
 import { expect, suite } from '../harness.js'
 
 const RUNS = { seed: 24, numRuns: 1000 }
 const bytes = (latin1: string): Bytes => latin1 as Bytes
-const pieces = fc.constantFrom('\\', 'x', '4', '1', ' ', '\r', '\n', '\r\n', '\xc3', '\xa9', '\xef\xbb\xbf', '\xed\xa0\x80', '\xe2\x80\xae', '\0')
-const anyBytes = fc.oneof(fc.uint8Array().map(fromArray), fc.string({ unit: 'binary' }).map(fromText), fc.array(pieces).map((parts) => bytes(parts.join(''))))
+const pieces = fc.constantFrom(
+  '\\',
+  'x',
+  '4',
+  '1',
+  ' ',
+  '\r',
+  '\n',
+  '\r\n',
+  '\xc3',
+  '\xa9',
+  '\xef\xbb\xbf',
+  '\xed\xa0\x80',
+  '\xe2\x80\xae',
+  '\0'
+)
+const anyBytes = fc.oneof(
+  fc.uint8Array().map(fromArray),
+  fc.string({ unit: 'binary' }).map(fromText),
+  fc.array(pieces).map((parts) => bytes(parts.join('')))
+)
 
 suite('a key on the page', ({ test }) => {
   test('shows what cannot be seen as \\xNN', () => {
-    const shown = ['a b', ' a ', 'gr\xc3\xbc\xc3\x9f', '\xff\x00\n', 'a\xe2\x80\xaeb', 'C:\\temp', '\\x41', '\xc2\xa0'].map((key) => keyText(bytes(key)))
-    expect.equal(shown, ['a b', '\\x20a\\x20', 'grüß', '\\xff\\x00\\x0a', 'a\\xe2\\x80\\xaeb', 'C:\\temp', '\\x5cx41', '\\xc2\\xa0'])
+    const shown = [
+      'a b',
+      ' a ',
+      'gr\xc3\xbc\xc3\x9f',
+      '\xff\x00\n',
+      'a\xe2\x80\xaeb',
+      'C:\\temp',
+      '\\x41',
+      '\xc2\xa0'
+    ].map((key) => keyText(bytes(key)))
+    expect.equal(shown, [
+      'a b',
+      '\\x20a\\x20',
+      'grüß',
+      '\\xff\\x00\\x0a',
+      'a\\xe2\\x80\\xaeb',
+      'C:\\temp',
+      '\\x5cx41',
+      '\\xc2\\xa0'
+    ])
   })
 
   test('is the same after it was shown and typed again, or sent in a URL or in JSON', () => {
-    fc.assert(fc.property(anyBytes, (key) => {
-      expect.is(parseKey(keyText(key)), key)
-      expect.is(unescape(new URL(`http://node/?key=${percentEncoded(key)}`).search.slice('?key='.length)), key)
-      expect.is(fromJson(Buffer.from(toArray(key)).toString('base64'), 'base64'), key)
-    }), RUNS)
+    fc.assert(
+      fc.property(anyBytes, (key) => {
+        expect.is(parseKey(keyText(key)), key)
+        expect.is(unescape(new URL(`http://node/?key=${percentEncoded(key)}`).search.slice('?key='.length)), key)
+        expect.is(fromJson(Buffer.from(toArray(key)).toString('base64'), 'base64'), key)
+      }),
+      RUNS
+    )
   })
 
   test('has a first key after its prefix, unless all its bytes are 0xff', () => {
-    expect.equal(['a/', 'a\xff\xff', '\xff'].map((prefix) => afterPrefix(bytes(prefix))), ['a0', 'b', undefined])
+    expect.equal(
+      ['a/', 'a\xff\xff', '\xff'].map((prefix) => afterPrefix(bytes(prefix))),
+      ['a0', 'b', undefined]
+    )
   })
 })
 
 suite('a value on the page', ({ test }) => {
   test('opens in the format that fits it', () => {
-    expect.equal(['{"a":1}', '42', 'hello', '', '\xff', 'a\0'].map((value) => formatsOf(bytes(value))[0]), ['json', 'text', 'text', 'text', 'hex', 'hex'])
+    expect.equal(
+      ['{"a":1}', '42', 'hello', '', '\xff', 'a\0'].map((value) => formatsOf(bytes(value))[0]),
+      ['json', 'text', 'text', 'text', 'hex', 'hex']
+    )
   })
 
   test('keeps each byte through every editor that accepts it', () => {
-    fc.assert(fc.property(anyBytes, fc.constantFrom('text', 'json', 'hex'), (value, format) => {
-      const draft = draftOf(value, format)
-      expect.ok(draft !== undefined || format !== 'hex')
-      if (draft !== undefined) expect.is(readDraft({ ...draft, text: draft.text.replace(/\r\n?/g, '\n') }).value, value) // as a text area does
-    }), RUNS)
+    fc.assert(
+      fc.property(anyBytes, fc.constantFrom('text', 'json', 'hex'), (value, format) => {
+        const draft = draftOf(value, format)
+        expect.ok(draft !== undefined || format !== 'hex')
+        if (draft !== undefined)
+          expect.is(readDraft({ ...draft, text: draft.text.replace(/\r\n?/g, '\n') }).value, value) // as a text area does
+      }),
+      RUNS
+    )
   })
 
   test('is indented like JSON.stringify does it', () => {
-    fc.assert(fc.property(fc.jsonValue(), (value) => {
-      expect.is(indentedJson(JSON.stringify(value)), JSON.stringify(value, undefined, 2))
-      expect.is(compactJson(JSON.stringify(value, undefined, '\t')), JSON.stringify(value))
-    }), RUNS)
+    fc.assert(
+      fc.property(fc.jsonValue(), (value) => {
+        expect.is(indentedJson(JSON.stringify(value)), JSON.stringify(value, undefined, 2))
+        expect.is(compactJson(JSON.stringify(value, undefined, '\t')), JSON.stringify(value))
+      }),
+      RUNS
+    )
   })
 
   test('keeps large numbers, escapes, repeated names and their order when it is indented', () => {
-    expect.is(indentedJson('{"2":12345678901234567890,"1":1.10,"1":"\\u0041\\\\"}'), '{\n  "2": 12345678901234567890,\n  "1": 1.10,\n  "1": "\\u0041\\\\"\n}')
+    expect.is(
+      indentedJson('{"2":12345678901234567890,"1":1.10,"1":"\\u0041\\\\"}'),
+      '{\n  "2": 12345678901234567890,\n  "1": 1.10,\n  "1": "\\u0041\\\\"\n}'
+    )
   })
 
   test('is not indented beyond the size of a value', () => {
@@ -56,7 +122,8 @@ suite('a value on the page', ({ test }) => {
   })
 
   test('cannot be saved as wrong hex, as wrong JSON, or above 1 MiB', () => {
-    const problem = (format: 'text' | 'json' | 'hex', text: string): string => readDraft({ format, text, lineBreak: '\n' }).problem ?? 'none'
+    const problem = (format: 'text' | 'json' | 'hex', text: string): string =>
+      readDraft({ format, text, lineBreak: '\n' }).problem ?? 'none'
     expect.is(problem('hex', '00\n0g'), '"g" in line 2 is not a hex digit.')
     expect.is(problem('hex', '0 1'), 'Each byte needs two hex digits.')
     expect.match(problem('json', '{"a":}'), 'not valid JSON')

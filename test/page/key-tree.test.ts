@@ -1,13 +1,20 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import type { Bytes } from '../../src/page/keys/bytes.js'
-import { type Change, KeyTree, OPEN_FOLDER_COUNT_MAX, PAGE_ENTRY_COUNT, type Scan } from '../../src/page/keys/key-tree.js'
+import {
+  type Change,
+  KeyTree,
+  OPEN_FOLDER_COUNT_MAX,
+  PAGE_ENTRY_COUNT,
+  type Scan
+} from '../../src/page/keys/key-tree.js'
 import { type Watch, followChanges } from '../../src/page/keys/live-changes.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 
 const bytes = (latin1: string): Bytes => latin1 as Bytes
-const numbered = (prefix: string, count: number, end = ''): string[] => Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(6, '0')}${end}`)
+const numbered = (prefix: string, count: number, end = ''): string[] =>
+  Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(6, '0')}${end}`)
 
 /** A store whose scans are answered a turn after they have read, so that changes can overtake them. */
 class World {
@@ -16,7 +23,7 @@ class World {
   scanCount = 0
   failure: Error | undefined
 
-  constructor (keys: readonly string[], limitMax = Infinity) {
+  constructor(keys: readonly string[], limitMax = Infinity) {
     this.keys = new Set(keys)
     const scan: Scan = async ({ prefix, from, limit }) => {
       this.scanCount++
@@ -29,13 +36,13 @@ class World {
     this.tree = new KeyTree({ scan, prefix: bytes(''), separators: '/:', onChange: () => {} })
   }
 
-  change (kind: 'set' | 'delete', key: string): void {
+  change(kind: 'set' | 'delete', key: string): void {
     if (kind === 'set') this.keys.add(key)
     else this.keys.delete(key)
     this.tree.apply([{ kind, key: bytes(key), revision: 2 }])
   }
 
-  lines (): string[] {
+  lines(): string[] {
     return this.tree.rows().map((row) => ' '.repeat(row.depth) + ('name' in row ? row.name : `(${row.kind})`))
   }
 }
@@ -79,7 +86,10 @@ suite('the tree of keys', ({ test }) => {
   test('drops a folder with its last key, and not before', async () => {
     const world = new World(['f/a', 'f/b'])
     await world.tree.refresh()
-    for (const [key, left] of [['f/a', ['f/']], ['f/b', []]] as const) {
+    for (const [key, left] of [
+      ['f/a', ['f/']],
+      ['f/b', []]
+    ] as const) {
       world.change('delete', key)
       await world.tree.dropEmptyFolders()
       expect.equal(world.lines(), left)
@@ -108,25 +118,30 @@ suite('the tree of keys', ({ test }) => {
   test('ends like a tree that is read anew, however changes and scans interleave', async () => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', '/', ':', '\xff'), minLength: 1, maxLength: 4 })
     const step = fc.tuple(fc.constantFrom('set', 'delete', 'delete', 'open', 'refresh', 'probe', 'wait'), key, fc.nat())
-    await fc.assert(fc.asyncProperty(fc.array(key), fc.array(step, { size: 'medium' }), async (keys, steps) => {
-      const world = new World(keys, 2)
-      const running = [world.tree.refresh()]
-      for (const [kind, key, choice] of steps) {
-        const folders = world.tree.rows().flatMap((row) => row.kind === 'folder' ? row.entry.key : [])
-        if (kind === 'set') world.change(kind, key)
-        else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
-        else if (kind === 'open' && folders.length > 0) running.push(world.tree.open(folders[choice % folders.length]!))
-        else if (kind === 'refresh') running.push(world.tree.refresh())
-        else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
-        else await turn()
-      }
-      await Promise.all(running)
-      for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
-      const fresh = new World([...world.keys])
-      await fresh.tree.refresh()
-      for (const row of world.tree.rows()) if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
-      expect.equal(world.lines(), fresh.lines())
-    }), { seed: 24, numRuns: 500 })
+    await fc.assert(
+      fc.asyncProperty(fc.array(key), fc.array(step, { size: 'medium' }), async (keys, steps) => {
+        const world = new World(keys, 2)
+        const running = [world.tree.refresh()]
+        for (const [kind, key, choice] of steps) {
+          const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
+          if (kind === 'set') world.change(kind, key)
+          else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
+          else if (kind === 'open' && folders.length > 0)
+            running.push(world.tree.open(folders[choice % folders.length]!))
+          else if (kind === 'refresh') running.push(world.tree.refresh())
+          else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
+          else await turn()
+        }
+        await Promise.all(running)
+        for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
+        const fresh = new World([...world.keys])
+        await fresh.tree.refresh()
+        for (const row of world.tree.rows())
+          if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
+        expect.equal(world.lines(), fresh.lines())
+      }),
+      { seed: 24, numRuns: 500 }
+    )
   })
 })
 
@@ -134,14 +149,25 @@ suite('following changes', ({ test }) => {
   const change: Change = { kind: 'set', key: bytes('a'), revision: 1 }
 
   /** Runs until `count` things have happened, and returns them. */
-  async function story (watch: Watch, count: number): Promise<string[]> {
+  async function story(watch: Watch, count: number): Promise<string[]> {
     const seen: string[] = []
     const stop = new AbortController()
-    const following = followChanges(watch, {
-      apply: (changes) => { if (changes.length > 0) seen.push(`apply ${changes.length}`) },
-      refresh: async () => { seen.push('refresh') },
-      onLiveness: (liveness) => { seen.push(liveness) }
-    }, stop.signal, { changeCountMax: 3, sizeBytesMax: 100, pauseMs: 1, floodMs: 0 })
+    const following = followChanges(
+      watch,
+      {
+        apply: (changes) => {
+          if (changes.length > 0) seen.push(`apply ${changes.length}`)
+        },
+        refresh: async () => {
+          seen.push('refresh')
+        },
+        onLiveness: (liveness) => {
+          seen.push(liveness)
+        }
+      },
+      stop.signal,
+      { changeCountMax: 3, sizeBytesMax: 100, pauseMs: 1, floodMs: 0 }
+    )
     await eventually('enough has happened', () => seen.length >= count)
     stop.abort()
     await following
@@ -154,16 +180,35 @@ suite('following changes', ({ test }) => {
       onChanges([change], 1)
       throw new Error('the node has stopped')
     }
-    expect.equal(await story(breaking, 8), ['connecting', 'live', 'refresh', 'apply 1', 'broken', 'refresh', 'live', 'refresh'])
+    expect.equal(await story(breaking, 8), [
+      'connecting',
+      'live',
+      'refresh',
+      'apply 1',
+      'broken',
+      'refresh',
+      'live',
+      'refresh'
+    ])
   })
 
-  for (const [what, changes, sizeBytes] of [['many', [change, change], 1], ['large', [change], 60]] as const) {
+  for (const [what, changes, sizeBytes] of [
+    ['many', [change, change], 1],
+    ['large', [change], 60]
+  ] as const) {
     test(`ends the watch and reads instead if the changes are too ${what}`, async () => {
       const flooding: Watch = async (onChanges, signal) => {
         onChanges([], 0)
         while (!signal.aborted) onChanges(changes, sizeBytes)
       }
-      expect.equal(await story(flooding, 6), ['connecting', 'live', 'refresh', `apply ${changes.length}`, 'flooded', 'refresh'])
+      expect.equal(await story(flooding, 6), [
+        'connecting',
+        'live',
+        'refresh',
+        `apply ${changes.length}`,
+        'flooded',
+        'refresh'
+      ])
     })
   }
 })

@@ -3,32 +3,75 @@ import type { Json, Overview, OverviewMember, OverviewPartition } from '../../sr
 export type Seen = Json<Overview>
 
 /** A healthy cluster with three replicas of each partition. The master of partition 0 is node1, that of partition 1 node2, and so on. */
-export function healthy (nodeCount: number, partitionCount: number): Seen {
-  const nameOf = (index: number): string => `node${index % nodeCount + 1}`
+export function healthy(nodeCount: number, partitionCount: number): Seen {
+  const nameOf = (index: number): string => `node${(index % nodeCount) + 1}`
   const size = 1024 / partitionCount
-  const partitions = Array.from({ length: partitionCount }, (_, at) => (
-    { partition: at, id: at + 1, buckets: { first: at * size, last: (at + 1) * size - 1 }, master: nameOf(at), slaves: [nameOf(at + 1), nameOf(at + 2)], arriving: [], term: 1 }
-  ))
+  const partitions = Array.from({ length: partitionCount }, (_, at) => ({
+    partition: at,
+    id: at + 1,
+    buckets: { first: at * size, last: (at + 1) * size - 1 },
+    master: nameOf(at),
+    slaves: [nameOf(at + 1), nameOf(at + 2)],
+    arriving: [],
+    term: 1
+  }))
   const members = Array.from({ length: nodeCount }, (_, at) => {
     const name = nameOf(at)
     const masters = partitions.filter(({ master }) => master === name).length
     const replicas = masters + partitions.filter(({ slaves }) => slaves.includes(name)).length
-    return { name, health: 'alive' as const, http: `http://10.0.0.${at + 1}:8080`, self: at === 0, leaving: false, revoked: false, masters, replicas }
+    return {
+      name,
+      health: 'alive' as const,
+      http: `http://10.0.0.${at + 1}:8080`,
+      self: at === 0,
+      leaving: false,
+      revoked: false,
+      masters,
+      replicas
+    }
   })
-  const health = { status: 'ok' as const, summary: `All is well: ${nodeCount} nodes, ${partitionCount} partitions; any 1 node may fail.`, findings: [] }
-  return { node: 'node1', version: '0.1.0', clusterName: 'made-up', epoch: 1, failureTolerance: 1, health, members, partitions, plan: null }
+  const health = {
+    status: 'ok' as const,
+    summary: `All is well: ${nodeCount} nodes, ${partitionCount} partitions; any 1 node may fail.`,
+    findings: []
+  }
+  return {
+    node: 'node1',
+    version: '0.1.0',
+    clusterName: 'made-up',
+    epoch: 1,
+    failureTolerance: 1,
+    health,
+    members,
+    partitions,
+    plan: null
+  }
 }
 
-export const withMember = (overview: Seen, name: string, fields: Partial<Json<OverviewMember>>): Seen =>
-  ({ ...overview, members: overview.members.map((member) => member.name === name ? { ...member, ...fields } : member) })
+export const withMember = (overview: Seen, name: string, fields: Partial<Json<OverviewMember>>): Seen => ({
+  ...overview,
+  members: overview.members.map((member) => (member.name === name ? { ...member, ...fields } : member))
+})
 
-export const withPartitions = (overview: Seen, change: (partition: Json<OverviewPartition>) => Partial<Json<OverviewPartition>> | false): Seen =>
-  ({ ...overview, partitions: overview.partitions.map((partition) => ({ ...partition, ...change(partition) })) })
+export const withPartitions = (
+  overview: Seen,
+  change: (partition: Json<OverviewPartition>) => Partial<Json<OverviewPartition>> | false
+): Seen => ({
+  ...overview,
+  partitions: overview.partitions.map((partition) => ({ ...partition, ...change(partition) }))
+})
 
 /** The node does not answer, and its partitions have no master yet. */
 export const during = (overview: Seen, name: string): Seen =>
-  withPartitions(withMember(overview, name, { health: 'suspect' }), ({ master, slaves }) => master === name && { master: null, slaves: [name, ...slaves] })
+  withPartitions(
+    withMember(overview, name, { health: 'suspect' }),
+    ({ master, slaves }) => master === name && { master: null, slaves: [name, ...slaves] }
+  )
 
 /** The node is dead, and the first slave of each of its partitions has taken over. */
 export const after = (overview: Seen, name: string): Seen =>
-  withPartitions(withMember(overview, name, { health: 'dead' }), ({ master, slaves: [first = '', ...others] }) => master === name && { master: first, slaves: [name, ...others], term: 2 })
+  withPartitions(
+    withMember(overview, name, { health: 'dead' }),
+    ({ master, slaves: [first = '', ...others] }) =>
+      master === name && { master: first, slaves: [name, ...others], term: 2 }
+  )

@@ -36,25 +36,47 @@ suite('buckets', ({ test }) => {
   })
 
   for (const [name, tag] of [
-    ['{user}:name', 'user'], ['name:{user}', 'user'], ['a{b}{c}', 'b'], ['{}{user}', 'user'], ['{}a{}b{tag}', 'tag'], ['{{a}', '{a'],
-    ['{a{b}', 'a{b'], ['}{x}', 'x'], ['{é}1', 'é']
+    ['{user}:name', 'user'],
+    ['name:{user}', 'user'],
+    ['a{b}{c}', 'b'],
+    ['{}{user}', 'user'],
+    ['{}a{}b{tag}', 'tag'],
+    ['{{a}', '{a'],
+    ['{a{b}', 'a{b'],
+    ['}{x}', 'x'],
+    ['{é}1', 'é']
   ] as const) {
-    test(`of ${name} is that of its tag ${tag}`, () => { expect.is(bucketOf(key(name)), wholeKeyBucket(tag)) })
+    test(`of ${name} is that of its tag ${tag}`, () => {
+      expect.is(bucketOf(key(name)), wholeKeyBucket(tag))
+    })
   }
 
   for (const name of ['plain', '{', '}', '{}', 'a{}', '{open', 'close}', '}a{', '{}{', '{}{}', '{}{open']) {
-    test(`of ${name}, which has no tag, is that of the whole key`, () => { expect.is(bucketOf(key(name)), wholeKeyBucket(name)) })
+    test(`of ${name}, which has no tag, is that of the whole key`, () => {
+      expect.is(bucketOf(key(name)), wholeKeyBucket(name))
+    })
   }
 
   test('of keys with the same tag are the same, whatever surrounds the tag', () => {
     const plain = fc.string({ maxLength: 20 }).map((value) => value.replaceAll(/[{}]/g, ''))
-    fc.assert(fc.property(plain, plain.filter((value) => value.length > 0), fc.string(), (before, tag, after) => {
-      expect.is(bucketOf(key(`${before}{${tag}}${after}`)), wholeKeyBucket(tag))
-    }))
+    fc.assert(
+      fc.property(
+        plain,
+        plain.filter((value) => value.length > 0),
+        fc.string(),
+        (before, tag, after) => {
+          expect.is(bucketOf(key(`${before}{${tag}}${after}`)), wholeKeyBucket(tag))
+        }
+      )
+    )
   })
 
   test('get equal numbers of keys that follow one pattern', () => {
-    for (const pattern of [(i: number) => `user:${i}`, (i: number) => `${i}`, (i: number) => `session/${i.toString(16).padStart(8, '0')}/state`]) {
+    for (const pattern of [
+      (i: number) => `user:${i}`,
+      (i: number) => `${i}`,
+      (i: number) => `session/${i.toString(16).padStart(8, '0')}/state`
+    ]) {
       const hits = new Array<number>(BUCKET_COUNT).fill(0)
       const keyCount = 200 * BUCKET_COUNT
       for (let i = 0; i < keyCount; i++) hits[bucketOf(key(pattern(i)))]!++
@@ -68,7 +90,8 @@ suite('buckets', ({ test }) => {
 suite('partitions', ({ test }) => {
   test('are counted in powers of two up to 1024', () => {
     expect.equal(Array.from({ length: 2050 }, (_, value) => value).filter(isPartitionCount), COUNTS)
-    for (const value of [-1, 0.5, 1.5, NaN, Infinity, 2 ** 32, 2 ** 33]) expect.not(isPartitionCount(value), String(value))
+    for (const value of [-1, 0.5, 1.5, NaN, Infinity, 2 ** 32, 2 ** 33])
+      expect.not(isPartitionCount(value), String(value))
   })
 
   test('have all buckets if there is one, and one bucket each if there are 1024', () => {
@@ -84,7 +107,8 @@ suite('partitions', ({ test }) => {
       for (let partition = 0; partition < count; partition++) {
         const { first, last } = bucketRange(toPartitionId(partition), count)
         expect.is(first, next)
-        for (let bucket: number = first; bucket <= last; bucket++) expect.is(partitionOf(toBucket(bucket), count), partition)
+        for (let bucket: number = first; bucket <= last; bucket++)
+          expect.is(partitionOf(toBucket(bucket), count), partition)
         next = last + 1
       }
       expect.is(next, BUCKET_COUNT)
@@ -92,19 +116,31 @@ suite('partitions', ({ test }) => {
   })
 
   test('are divided exactly in two if their number doubles', () => {
-    fc.assert(fc.property(anyBucket, fc.integer({ min: 0, max: 9 }), (bucket, bits) => {
-      const parent = partitionOf(bucket, 2 ** bits)
-      const child = partitionOf(bucket, 2 ** (bits + 1))
-      expect.ok(child === 2 * parent || child === 2 * parent + 1)
-      const [range, left, right] = [bucketRange(parent, 2 ** bits), bucketRange(toPartitionId(2 * parent), 2 ** (bits + 1)), bucketRange(toPartitionId(2 * parent + 1), 2 ** (bits + 1))]
-      expect.equal([left.first, left.last + 1, right.last], [range.first, right.first, range.last])
-    }))
+    fc.assert(
+      fc.property(anyBucket, fc.integer({ min: 0, max: 9 }), (bucket, bits) => {
+        const parent = partitionOf(bucket, 2 ** bits)
+        const child = partitionOf(bucket, 2 ** (bits + 1))
+        expect.ok(child === 2 * parent || child === 2 * parent + 1)
+        const [range, left, right] = [
+          bucketRange(parent, 2 ** bits),
+          bucketRange(toPartitionId(2 * parent), 2 ** (bits + 1)),
+          bucketRange(toPartitionId(2 * parent + 1), 2 ** (bits + 1))
+        ]
+        expect.equal([left.first, left.last + 1, right.last], [range.first, right.first, range.last])
+      })
+    )
   })
 
   test('are the top bits of the hash', () => {
-    fc.assert(fc.property(fc.string({ minLength: 1 }).filter((value) => !value.includes('{')), fc.integer({ min: 1, max: 10 }), (value, bits) => {
-      expect.is(partitionOf(bucketOf(key(value)), 2 ** bits), murmur3_32(key(value)) >>> (32 - bits))
-    }))
+    fc.assert(
+      fc.property(
+        fc.string({ minLength: 1 }).filter((value) => !value.includes('{')),
+        fc.integer({ min: 1, max: 10 }),
+        (value, bits) => {
+          expect.is(partitionOf(bucketOf(key(value)), 2 ** bits), murmur3_32(key(value)) >>> (32 - bits))
+        }
+      )
+    )
   })
 
   test('refuse a number that is no power of two, and a partition beyond it', () => {
@@ -115,11 +151,17 @@ suite('partitions', ({ test }) => {
 })
 
 suite('groups', ({ test }) => {
-  const sample = [{ master: 'node1', slaves: ['node2', 'node3'] }, { master: 'node4', slaves: ['node5', 'node6'] }]
+  const sample = [
+    { master: 'node1', slaves: ['node2', 'node3'] },
+    { master: 'node4', slaves: ['node5', 'node6'] }
+  ]
 
   test('get the partitions in turn, with their master first', () => {
     expect.equal(placeGroups(4, sample), [
-      ['node1', 'node2', 'node3'], ['node4', 'node5', 'node6'], ['node1', 'node2', 'node3'], ['node4', 'node5', 'node6']
+      ['node1', 'node2', 'node3'],
+      ['node4', 'node5', 'node6'],
+      ['node1', 'node2', 'node3'],
+      ['node4', 'node5', 'node6']
     ])
   })
 

@@ -1,7 +1,15 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
 import { setBodyBytesMax } from '../../src/http/body.js'
 import { httpOptionsDefault } from '../../src/http/index.js'
-import { defaultTuning, mapTuning, MEMORY_BUDGETS, MEMORY_BYTES_AMPLE, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
+import {
+  defaultTuning,
+  mapTuning,
+  MEMORY_BUDGETS,
+  MEMORY_BYTES_AMPLE,
+  MEMORY_BYTES_MIN,
+  memoryBudgetsOf,
+  nodeTuningOf
+} from '../../src/ports/index.js'
 import type { MemoryBudgetName, MemoryBudgets } from '../../src/ports/index.js'
 import { defaultGroupOptions } from '../../src/replication/index.js'
 import { defaultLevelDiskOptions, toLevelDiskOptions } from '../../src/storage/options.js'
@@ -14,7 +22,7 @@ const NAMES = Object.keys(MEMORY_BUDGETS) as MemoryBudgetName[]
 const LIMITS = Array.from({ length: 64 }, (_, step) => MEMORY_BYTES_MIN + step * 32 * MIB)
 const configured = mapTuning((row) => row.default)
 
-function budgetsOf (limitBytes: number): MemoryBudgets {
+function budgetsOf(limitBytes: number): MemoryBudgets {
   const budgets = memoryBudgetsOf(limitBytes)
   if (budgets === undefined) throw new Error(`a limit of ${limitBytes} bytes has no budgets`)
   return budgets
@@ -34,20 +42,32 @@ suite('the budgets of a memory limit', ({ test }) => {
     expect.equal(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets), defaultLevelDiskOptions(LARGE_DISK_BYTES))
     expect.equal(
       [budgets.bodiesBytesMax, budgets.answersBytesMax, budgets.clientConnectionsMax, budgets.sendQueueBytesMax],
-      [httpOptionsDefault.bodiesBytesMax, httpOptionsDefault.answersBytesMax, httpOptionsDefault.connectionsMax, transportLimits.sendQueueBytesMax]
+      [
+        httpOptionsDefault.bodiesBytesMax,
+        httpOptionsDefault.answersBytesMax,
+        httpOptionsDefault.connectionsMax,
+        transportLimits.sendQueueBytesMax
+      ]
     )
   })
 
   test('are whole numbers that never shrink when the limit grows', () => {
     for (const limit of LIMITS) {
-      for (const name of NAMES) expect.ok(Number.isInteger(budgetsOf(limit)[name]) && budgetsOf(limit)[name] <= budgetsOf(limit + MIB)[name], `${name} at ${limit}`)
+      for (const name of NAMES)
+        expect.ok(
+          Number.isInteger(budgetsOf(limit)[name]) && budgetsOf(limit)[name] <= budgetsOf(limit + MIB)[name],
+          `${name} at ${limit}`
+        )
     }
   })
 
   test('leave half of the limit for Node.js, for copies inside LevelDB and for the allocator', () => {
     for (const limit of LIMITS) {
       const { heapBytesMax, writeBufferBytes, blockCacheBytes, openTablesMax } = budgetsOf(limit)
-      expect.ok(heapBytesMax + 2 * writeBufferBytes + blockCacheBytes + openTablesMax * 70 * 1024 <= limit / 2, `at ${limit}`)
+      expect.ok(
+        heapBytesMax + 2 * writeBufferBytes + blockCacheBytes + openTablesMax * 70 * 1024 <= limit / 2,
+        `at ${limit}`
+      )
     }
   })
 
@@ -56,12 +76,18 @@ suite('the budgets of a memory limit', ({ test }) => {
       const budgets = budgetsOf(limit)
       expect.ok(budgets.bodiesBytesMax >= setBodyBytesMax('json'), 'its body fits')
       expect.ok(budgets.answersBytesMax >= setBodyBytesMax('json'), 'its answer fits')
-      expect.ok(budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, 'replication does not overflow its queue')
-      expect.ok(Math.max(budgets.queuedBodiesBytesMax, budgets.unroutedBytesMax) < budgets.bodiesBytesMax, 'other requests have room beside it')
+      expect.ok(
+        budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
+        'replication does not overflow its queue'
+      )
+      expect.ok(
+        Math.max(budgets.queuedBodiesBytesMax, budgets.unroutedBytesMax) < budgets.bodiesBytesMax,
+        'other requests have room beside it'
+      )
     }
   })
 
-  test('keep an operator\'s own limit on requests, and the smaller write buffer of a small disk', () => {
+  test("keep an operator's own limit on requests, and the smaller write buffer of a small disk", () => {
     const budgets = budgetsOf(256 * MIB)
     expect.is(nodeTuningOf(configured, budgets).requestsMax, budgets.requestsMax)
     expect.is(nodeTuningOf({ ...configured, requestsMax: 9000 }, budgets).requestsMax, 9000)

@@ -13,7 +13,8 @@ suite(FILE, ({ test }) => {
     writeFileSync(join(home, '.curlrc'), 'silent\nshow-error\n') // without a terminal, curl would show its progress
     const terminal = await Terminal.open({ CURL_HOME: home })
     try {
-      for (const [, heading = ''] of readFileSync(FILE, 'utf8').matchAll(/^## (.*)$/gm)) await terminal.follow(...page.steps(heading))
+      for (const [, heading = ''] of readFileSync(FILE, 'utf8').matchAll(/^## (.*)$/gm))
+        await terminal.follow(...page.steps(heading))
     } finally {
       await terminal.close()
     }

@@ -4,7 +4,14 @@ import { decodeMembershipFrame, encodeMembershipFrame } from '../../protocols/in
 import { expect, suite } from '../harness.js'
 import { heldMb } from '../memory.js'
 import { closeLinks, Link } from '../transport/links.js'
-import { addressOf, connect, startTestNode, stopTestNodes, trustEachOther, until } from '../transport/transport-helpers.js'
+import {
+  addressOf,
+  connect,
+  startTestNode,
+  stopTestNodes,
+  trustEachOther,
+  until
+} from '../transport/transport-helpers.js'
 import type { TestNode } from '../transport/transport-helpers.js'
 
 /** The rate of the slow link in bytes per second: 100 Mb/s. */
@@ -53,15 +60,15 @@ const describe = (waited: readonly number[]): string =>
 const portOf = (node: TestNode): number => Number(/tcp\/(\d+)/.exec(addressOf(node))?.[1])
 
 /** Connects two nodes over a link of their own. */
-async function connectOver (from: TestNode, to: TestNode, rate?: number): Promise<Link> {
-  const link = await Link.make({ to: portOf(to), ...rate === undefined ? {} : { rate } })
+async function connectOver(from: TestNode, to: TestNode, rate?: number): Promise<Link> {
+  const link = await Link.make({ to: portOf(to), ...(rate === undefined ? {} : { rate }) })
   from.transport.dial(`/ip4/127.0.0.1/tcp/${link.port}/p2p/${to.peer}` as Multiaddr)
   await trustEachOther(from, to)
   return link
 }
 
 /** Answers pings, reads snapshots, and counts the bulk data that arrived. */
-function serve (node: TestNode): { bulkBytes: number } {
+function serve(node: TestNode): { bulkBytes: number } {
   const seen = { bulkBytes: 0 }
   node.onInput = (input) => {
     node.inputs.length = 0
@@ -72,7 +79,8 @@ function serve (node: TestNode): { bulkBytes: number } {
       node.transport.snapshotNext(input.stream)
     } else if (input.kind === 'frame' && input.channel === 'membership') {
       for (const message of decodeMembershipFrame(input.payload)) {
-        if (message.kind === 'ping') node.transport.send(input.peer, 'membership', encodeMembershipFrame([{ ...message, kind: 'ack' }]))
+        if (message.kind === 'ping')
+          node.transport.send(input.peer, 'membership', encodeMembershipFrame([{ ...message, kind: 'ack' }]))
       }
     } else if (input.kind === 'frame') seen.bulkBytes += input.payload.length
   }
@@ -91,7 +99,7 @@ class Prober {
   #timer: NodeJS.Timeout | undefined
 
   /** @param bulk counts the bulk data that arrived at any node */
-  constructor (node: TestNode, peers: readonly TestNode[], bulk: { readonly bulkBytes: number }) {
+  constructor(node: TestNode, peers: readonly TestNode[], bulk: { readonly bulkBytes: number }) {
     this.#node = node
     this.#bulk = bulk
     this.#peers = peers
@@ -99,37 +107,40 @@ class Prober {
     node.onInput = (input) => {
       node.inputs.length = 0
       if (input.kind !== 'frame') return
-      for (const message of decodeMembershipFrame(input.payload)) this.#answered(input.peer, message.kind === 'ack' ? message.sequence : 0)
+      for (const message of decodeMembershipFrame(input.payload))
+        this.#answered(input.peer, message.kind === 'ack' ? message.sequence : 0)
     }
   }
 
-  start (): void {
-    this.#timer = setInterval(() => { for (const { peer } of this.#peers) this.#ping(peer) }, PROBE_EVERY_MS).unref()
+  start(): void {
+    this.#timer = setInterval(() => {
+      for (const { peer } of this.#peers) this.#ping(peer)
+    }, PROBE_EVERY_MS).unref()
   }
 
   /** Waits for the pending pings. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
     await until('every ping is answered', () => this.#sent.size === 0, PATIENCE_MS)
   }
 
   /** Whether every peer has answered often enough. */
-  get isDone (): boolean {
+  get isDone(): boolean {
     return [...this.#waited.values()].every(({ length }) => length >= ANSWERS)
   }
 
   /** Bytes of bulk data that arrived before each answer of one peer. */
-  waited ({ peer }: TestNode): readonly number[] {
+  waited({ peer }: TestNode): readonly number[] {
     return this.#waited.get(peer) ?? []
   }
 
-  #ping (peer: TestNode['peer']): void {
+  #ping(peer: TestNode['peer']): void {
     const sequence = ++this.#sequence
     this.#sent.set(sequence, this.#bulk.bulkBytes)
     this.#node.transport.send(peer, 'membership', ping(sequence))
   }
 
-  #answered (peer: TestNode['peer'], sequence: number): void {
+  #answered(peer: TestNode['peer'], sequence: number): void {
     const sentAt = this.#sent.get(sequence)
     if (sentAt === undefined) return
     this.#sent.delete(sequence)
@@ -137,7 +148,8 @@ class Prober {
   }
 }
 
-const ping = (sequence: number): Buffer => encodeMembershipFrame([{ kind: 'ping', sequence, epoch: toEpoch(1), durableBatch: toBatchNumber(1), updates: [] }])
+const ping = (sequence: number): Buffer =>
+  encodeMembershipFrame([{ kind: 'ping', sequence, epoch: toEpoch(1), durableBatch: toBatchNumber(1), updates: [] }])
 
 /** A snapshot that continues until it is told to end. */
 class EndlessSnapshot {
@@ -145,20 +157,20 @@ class EndlessSnapshot {
   error: string | undefined
   #stop = false
 
-  constructor (from: TestNode, to: TestNode) {
+  constructor(from: TestNode, to: TestNode) {
     from.transport.sendSnapshot(to.peer, this.#frames(), (error) => {
       this.ended = true
       this.error = error
     })
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#stop = true
     await until('the snapshot has arrived', () => this.ended, PATIENCE_MS)
     expect.is(this.error, undefined)
   }
 
-  async * #frames (): AsyncGenerator<Uint8Array> {
+  async *#frames(): AsyncGenerator<Uint8Array> {
     while (!this.#stop) yield Buffer.alloc(64 * 1024, 1)
   }
 }
@@ -169,78 +181,101 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
     await closeLinks()
   })
 
-  test('[M24] bulk data do not starve probes, even during a snapshot transfer and with another peer that reads nothing', async () => {
-    const [a, b, c, d] = await Promise.all([startTestNode(), startTestNode(), startTestNode(), startTestNode()])
-    const toC = await connectOver(a, c)
-    await connectOver(a, b, LINK_RATE)
-    await connect(a, d)
-    const read = serve(b)
-    serve(d)
-    toC.swallow()
-    const snapshot = new EndlessSnapshot(a, b)
-    await until('the snapshot has begun', () => read.bulkBytes > 0, PATIENCE_MS)
-    const idleMb = heldMb()
-    let unread = 0
-    const prober = new Prober(a, [b, d], read)
-    prober.start()
-    await until('all of it was sent', () => {
-      if (unread < UNREAD_BYTES) {
-        a.transport.send(c.peer, 'kv', Buffer.alloc(VALUE_BYTES / 2))
-        a.transport.send(c.peer, 'membership', ping(0))
-        unread += VALUE_BYTES / 2
+  test(
+    '[M24] bulk data do not starve probes, even during a snapshot transfer and with another peer that reads nothing',
+    async () => {
+      const [a, b, c, d] = await Promise.all([startTestNode(), startTestNode(), startTestNode(), startTestNode()])
+      const toC = await connectOver(a, c)
+      await connectOver(a, b, LINK_RATE)
+      await connect(a, d)
+      const read = serve(b)
+      serve(d)
+      toC.swallow()
+      const snapshot = new EndlessSnapshot(a, b)
+      await until('the snapshot has begun', () => read.bulkBytes > 0, PATIENCE_MS)
+      const idleMb = heldMb()
+      let unread = 0
+      const prober = new Prober(a, [b, d], read)
+      prober.start()
+      await until(
+        'all of it was sent',
+        () => {
+          if (unread < UNREAD_BYTES) {
+            a.transport.send(c.peer, 'kv', Buffer.alloc(VALUE_BYTES / 2))
+            a.transport.send(c.peer, 'membership', ping(0))
+            unread += VALUE_BYTES / 2
+          }
+          return unread >= UNREAD_BYTES && read.bulkBytes > BULK_BYTES && prober.isDone
+        },
+        PATIENCE_MS
+      )
+      const heldMore = heldMb() - idleMb
+      await snapshot.stop()
+      await prober.stop()
+
+      const [toB, toD] = [prober.waited(b), prober.waited(d)]
+      const measured = `A–B ${describe(toB)}; A–D ${describe(toD)}; memory +${Math.round(heldMore)} MB`
+      if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
+      expect.ok(percentile(toB, 0.95) < BYTES_BEFORE_ANSWER, measured)
+      expect.ok(percentile(toD, 0.5) < BYTES_BEFORE_OTHERS_ANSWER, measured)
+      expect.ok(heldMore < HELD_MB_MORE, measured)
+      expect.is(
+        a.transport.isConnected(c.peer),
+        true,
+        'a peer that reads nothing loses its streams, not its connection'
+      )
+    },
+    { limitMs: 2 * PATIENCE_MS }
+  )
+
+  test(
+    '[M24] bulk data do not starve probes that share the link with 1 MiB values on both channels and four snapshots',
+    async () => {
+      const [a, b] = await Promise.all([startTestNode(), startTestNode()])
+      await connectOver(a, b, LINK_RATE)
+      const read = serve(b)
+      const kinds = ['replication', 'kv'] as const
+      const perChannel = { replication: 0, kv: 0 }
+      const onInput = b.onInput
+      b.onInput = (input) => {
+        if (input.kind === 'frame' && (input.channel === 'replication' || input.channel === 'kv'))
+          perChannel[input.channel] += input.payload.length
+        onInput?.(input)
       }
-      return unread >= UNREAD_BYTES && read.bulkBytes > BULK_BYTES && prober.isDone
-    }, PATIENCE_MS)
-    const heldMore = heldMb() - idleMb
-    await snapshot.stop()
-    await prober.stop()
+      // These streams are opened before the one for probes. By itself, libp2p would send the data of the oldest streams first.
+      for (const kind of kinds) a.transport.send(b.peer, kind, Buffer.alloc(1))
+      await until('both streams are open', () => kinds.every((kind) => perChannel[kind] > 0), PATIENCE_MS)
+      const prober = new Prober(a, [b], read)
+      const feed = setInterval(() => {
+        for (const kind of kinds) if (perChannel[kind] + 4 * VALUE_BYTES > sent[kind]) send(kind)
+      }, 5).unref()
+      const sent = { replication: 0, kv: 0 }
+      const send = (kind: (typeof kinds)[number]): void => {
+        a.transport.send(b.peer, kind, Buffer.alloc(VALUE_BYTES))
+        sent[kind] += VALUE_BYTES
+      }
+      const snapshots = Array.from({ length: 4 }, () => new EndlessSnapshot(a, b))
+      await until('all have begun', () => read.bulkBytes > 4 * VALUE_BYTES, PATIENCE_MS)
+      prober.start()
+      const begun = read.bulkBytes
+      await until('all of it was sent', () => read.bulkBytes - begun > BULK_BYTES && prober.isDone, PATIENCE_MS)
+      clearInterval(feed)
+      await prober.stop()
+      await Promise.all(
+        snapshots.map(async (snapshot) => {
+          await snapshot.stop()
+        })
+      )
 
-    const [toB, toD] = [prober.waited(b), prober.waited(d)]
-    const measured = `A–B ${describe(toB)}; A–D ${describe(toD)}; memory +${Math.round(heldMore)} MB`
-    if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
-    expect.ok(percentile(toB, 0.95) < BYTES_BEFORE_ANSWER, measured)
-    expect.ok(percentile(toD, 0.5) < BYTES_BEFORE_OTHERS_ANSWER, measured)
-    expect.ok(heldMore < HELD_MB_MORE, measured)
-    expect.is(a.transport.isConnected(c.peer), true, 'a peer that reads nothing loses its streams, not its connection')
-  }, { limitMs: 2 * PATIENCE_MS })
-
-  test('[M24] bulk data do not starve probes that share the link with 1 MiB values on both channels and four snapshots', async () => {
-    const [a, b] = await Promise.all([startTestNode(), startTestNode()])
-    await connectOver(a, b, LINK_RATE)
-    const read = serve(b)
-    const kinds = ['replication', 'kv'] as const
-    const perChannel = { replication: 0, kv: 0 }
-    const onInput = b.onInput
-    b.onInput = (input) => {
-      if (input.kind === 'frame' && (input.channel === 'replication' || input.channel === 'kv')) perChannel[input.channel] += input.payload.length
-      onInput?.(input)
-    }
-    // These streams are opened before the one for probes. By itself, libp2p would send the data of the oldest streams first.
-    for (const kind of kinds) a.transport.send(b.peer, kind, Buffer.alloc(1))
-    await until('both streams are open', () => kinds.every((kind) => perChannel[kind] > 0), PATIENCE_MS)
-    const prober = new Prober(a, [b], read)
-    const feed = setInterval(() => { for (const kind of kinds) if (perChannel[kind] + 4 * VALUE_BYTES > sent[kind]) send(kind) }, 5).unref()
-    const sent = { replication: 0, kv: 0 }
-    const send = (kind: typeof kinds[number]): void => {
-      a.transport.send(b.peer, kind, Buffer.alloc(VALUE_BYTES))
-      sent[kind] += VALUE_BYTES
-    }
-    const snapshots = Array.from({ length: 4 }, () => new EndlessSnapshot(a, b))
-    await until('all have begun', () => read.bulkBytes > 4 * VALUE_BYTES, PATIENCE_MS)
-    prober.start()
-    const begun = read.bulkBytes
-    await until('all of it was sent', () => read.bulkBytes - begun > BULK_BYTES && prober.isDone, PATIENCE_MS)
-    clearInterval(feed)
-    await prober.stop()
-    await Promise.all(snapshots.map(async (snapshot) => { await snapshot.stop() }))
-
-    const toB = prober.waited(b)
-    const total = read.bulkBytes
-    const share = (bytes: number): string => `${Math.round(100 * bytes / total)} %`
-    const measured = `${describe(toB)}; replication ${share(perChannel.replication)}, kv ${share(perChannel.kv)} of ${(total / 1e6).toFixed(1)} MB`
-    if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
-    expect.ok(percentile(toB, 0.95) < MIXED_BYTES_BEFORE_ANSWER, measured)
-    for (const kind of kinds) expect.ok(perChannel[kind] > total / 20, `every kind gets its share: ${measured}`)
-    expect.is(a.transport.counters().streamsLost, 0)
-  }, { limitMs: 2 * PATIENCE_MS })
+      const toB = prober.waited(b)
+      const total = read.bulkBytes
+      const share = (bytes: number): string => `${Math.round((100 * bytes) / total)} %`
+      const measured = `${describe(toB)}; replication ${share(perChannel.replication)}, kv ${share(perChannel.kv)} of ${(total / 1e6).toFixed(1)} MB`
+      if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
+      expect.ok(percentile(toB, 0.95) < MIXED_BYTES_BEFORE_ANSWER, measured)
+      for (const kind of kinds) expect.ok(perChannel[kind] > total / 20, `every kind gets its share: ${measured}`)
+      expect.is(a.transport.counters().streamsLost, 0)
+    },
+    { limitMs: 2 * PATIENCE_MS }
+  )
 })

@@ -12,19 +12,28 @@ const SUSPICION_MS = 4 * PROBE_INTERVAL_MS
 /** How late this test might notice an event, in ms, because of clocks, timers and HTTP. */
 const SLACK_MS = 300
 
-interface Member { readonly name: string, readonly health: string, readonly generation: number, readonly incarnation: number, readonly localHealth?: number }
+interface Member {
+  readonly name: string
+  readonly health: string
+  readonly generation: number
+  readonly incarnation: number
+  readonly localHealth?: number
+}
 
-const both = [['a', 'b'], ['b', 'a']] as const
+const both = [
+  ['a', 'b'],
+  ['b', 'a']
+] as const
 
 /** Two nodes that reach each other only through TCP proxies (`Link`), which the tests can cut. */
 class Pair {
   readonly #directory = temporaryDirectory()
-  readonly #ports = new Map<string, { readonly http: number, readonly peer: number }>()
+  readonly #ports = new Map<string, { readonly http: number; readonly peer: number }>()
   readonly links = new Map<string, Link>()
   readonly nodes = new Map<string, NodeProcess>()
   #config = ''
 
-  async make (): Promise<void> {
+  async make(): Promise<void> {
     const first = await freePorts(4)
     for (const [i, name] of ['a', 'b'].entries()) {
       this.#ports.set(name, { http: first + i, peer: first + 2 + i })
@@ -32,38 +41,53 @@ class Pair {
     }
     this.#config = join(this.#directory, 'config.yaml')
     const hosts = [...this.links].map(([name, { port }]) => `    ${name}: /ip4/127.0.0.1/tcp/${port}\n`).join('')
-    writeFileSync(this.#config, `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nstorage:\n  path: ${join(this.#directory, 'data')}\n` +
-      `network:\n  hosts:\n${hosts}tuning:\n  probe_interval_ms: ${PROBE_INTERVAL_MS}\n  probe_timeout_ms: 500\n`)
+    writeFileSync(
+      this.#config,
+      `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nstorage:\n  path: ${join(this.#directory, 'data')}\n` +
+        `network:\n  hosts:\n${hosts}tuning:\n  probe_interval_ms: ${PROBE_INTERVAL_MS}\n  probe_timeout_ms: 500\n`
+    )
   }
 
-  start (name: string): void {
+  start(name: string): void {
     const ports = this.#ports.get(name)
-    this.nodes.set(name, new NodeProcess([
-      `-config=${this.#config}`, `-node=${name}`, `--port=${ports?.http}`, `--listen=/ip4/127.0.0.1/tcp/${ports?.peer}`,
-      `--announce=/ip4/127.0.0.1/tcp/${this.link(name).port}`
-    ]))
+    this.nodes.set(
+      name,
+      new NodeProcess([
+        `-config=${this.#config}`,
+        `-node=${name}`,
+        `--port=${ports?.http}`,
+        `--listen=/ip4/127.0.0.1/tcp/${ports?.peer}`,
+        `--announce=/ip4/127.0.0.1/tcp/${this.link(name).port}`
+      ])
+    )
   }
 
-  link (name: string): Link {
+  link(name: string): Link {
     return this.links.get(name) as Link
   }
 
-  node (name: string): NodeProcess {
+  node(name: string): NodeProcess {
     return this.nodes.get(name) as NodeProcess
   }
 
   /** What the node `at` reports about the node `of`. */
-  async belief (at: string, of: string): Promise<Member> {
-    const { members } = (await json(`http://127.0.0.1:${this.#ports.get(at)?.http}`, '/v1/members')) as { members: Member[] }
+  async belief(at: string, of: string): Promise<Member> {
+    const { members } = (await json(`http://127.0.0.1:${this.#ports.get(at)?.http}`, '/v1/members')) as {
+      members: Member[]
+    }
     const member = members.find(({ name }) => name === of)
     if (member === undefined) throw new Error(`${at} does not know ${of}`)
     return member
   }
 
   /** Waits until the node `at` reports this `health` for the node `of`. Returns how long that took, in ms. */
-  async believes (at: string, of: string, health: string, limitMs: number): Promise<number> {
+  async believes(at: string, of: string, health: string, limitMs: number): Promise<number> {
     const startMs = performance.now()
-    await eventually(`${at} believes ${of} ${health}`, async () => (await this.belief(at, of)).health === health, limitMs)
+    await eventually(
+      `${at} believes ${of} ${health}`,
+      async () => (await this.belief(at, of)).health === health,
+      limitMs
+    )
     return performance.now() - startMs
   }
 }
@@ -79,56 +103,90 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
     await pair.believes('b', 'a', 'alive', 20_000)
   })
   after(async () => {
-    await Promise.all([...pair.nodes.values()].map(async (node) => { if (node.exit === undefined) await node.kill() }))
+    await Promise.all(
+      [...pair.nodes.values()].map(async (node) => {
+        if (node.exit === undefined) await node.kill()
+      })
+    )
     await closeLinks()
   })
 
-  test('[M23] close is only a hint, in real processes: (a) a connection that is cut between two live nodes changes nothing', async () => {
-    const before = [await pair.belief('a', 'b'), await pair.belief('b', 'a')]
-    const seen = new Set<string>()
-    const logged = ['a', 'b'].map((name) => pair.node(name).err.length)
-    for (let i = 0; i < 3; i++) {
-      for (const link of pair.links.values()) link.cut()
-      // a failed probe would show within an interval
-      const endMs = performance.now() + PROBE_INTERVAL_MS + SLACK_MS
-      await eventually('an interval is over', async () => {
-        for (const [at, of] of both) seen.add((await pair.belief(at, of)).health)
-        return performance.now() > endMs
-      })
-    }
-    expect.equal([...seen], ['alive'])
-    for (const [i, [at, of]] of both.entries()) {
-      const { health, generation, incarnation } = await pair.belief(at, of)
-      expect.equal({ health, generation, incarnation }, { health: 'alive', generation: before[i]?.generation, incarnation: before[i]?.incarnation })
-      expect.not.match(pair.node(at).err.slice(logged[i]), /"a member /)
-    }
-  }, { limitMs: 30_000 })
+  test(
+    '[M23] close is only a hint, in real processes: (a) a connection that is cut between two live nodes changes nothing',
+    async () => {
+      const before = [await pair.belief('a', 'b'), await pair.belief('b', 'a')]
+      const seen = new Set<string>()
+      const logged = ['a', 'b'].map((name) => pair.node(name).err.length)
+      for (let i = 0; i < 3; i++) {
+        for (const link of pair.links.values()) link.cut()
+        // a failed probe would show within an interval
+        const endMs = performance.now() + PROBE_INTERVAL_MS + SLACK_MS
+        await eventually('an interval is over', async () => {
+          for (const [at, of] of both) seen.add((await pair.belief(at, of)).health)
+          return performance.now() > endMs
+        })
+      }
+      expect.equal([...seen], ['alive'])
+      for (const [i, [at, of]] of both.entries()) {
+        const { health, generation, incarnation } = await pair.belief(at, of)
+        expect.equal(
+          { health, generation, incarnation },
+          { health: 'alive', generation: before[i]?.generation, incarnation: before[i]?.incarnation }
+        )
+        expect.not.match(pair.node(at).err.slice(logged[i]), /"a member /)
+      }
+    },
+    { limitMs: 30_000 }
+  )
 
-  test('[M23] close is only a hint, in real processes: (b) a killed process is suspected within a second, and dead no sooner than the suspicion ends', async () => {
-    const { incarnation } = await pair.belief('a', 'b')
-    pair.link('b').refuse()
-    pair.node('b').signal('SIGKILL')
-    const suspectMs = await pair.believes('a', 'b', 'suspect', 10_000)
-    expect.ok(suspectMs < 1000 * slowness(), `suspected after ${Math.round(suspectMs)} ms; a failed probe takes ${PROBE_INTERVAL_MS}`)
-    const deadMs = await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
-    expect.ok(deadMs >= SUSPICION_MS - SLACK_MS, `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`)
-    expect.is((await pair.belief('a', 'b')).incarnation, incarnation)
-  }, { limitMs: 60_000 })
+  test(
+    '[M23] close is only a hint, in real processes: (b) a killed process is suspected within a second, and dead no sooner than the suspicion ends',
+    async () => {
+      const { incarnation } = await pair.belief('a', 'b')
+      pair.link('b').refuse()
+      pair.node('b').signal('SIGKILL')
+      const suspectMs = await pair.believes('a', 'b', 'suspect', 10_000)
+      expect.ok(
+        suspectMs < 1000 * slowness(),
+        `suspected after ${Math.round(suspectMs)} ms; a failed probe takes ${PROBE_INTERVAL_MS}`
+      )
+      const deadMs = await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
+      expect.ok(
+        deadMs >= SUSPICION_MS - SLACK_MS,
+        `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`
+      )
+      expect.is((await pair.belief('a', 'b')).incarnation, incarnation)
+    },
+    { limitMs: 60_000 }
+  )
 
-  test('[M23] close is only a hint, in real processes: (c) if a link drops everything, a member is suspected only after a probe, and dead only after the suspicion ends', async () => {
-    await pair.link('b').listen()
-    pair.start('b')
-    await pair.node('b').listening()
-    await pair.believes('a', 'b', 'alive', 20_000)
-    await eventually('the local health of a is good again', async () => (await pair.belief('a', 'a')).localHealth === 0)
-    for (const link of pair.links.values()) link.swallow()
-    const suspectMs = await pair.believes('a', 'b', 'suspect', 10 * PROBE_INTERVAL_MS)
-    expect.ok(suspectMs >= PROBE_INTERVAL_MS - SLACK_MS, `suspected after ${Math.round(suspectMs)} ms; a probe takes ${PROBE_INTERVAL_MS}`)
-    const suspectedMs = performance.now()
-    for (const link of pair.links.values()) link.cut() // closed connections and unanswered dials are only hints: they do not shorten the suspicion
-    await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
-    const deadMs = performance.now() - suspectedMs
-    expect.ok(deadMs >= SUSPICION_MS - SLACK_MS, `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`)
-    expect.is((await pair.belief('a', 'b')).incarnation, 0)
-  }, { limitMs: 60_000 })
+  test(
+    '[M23] close is only a hint, in real processes: (c) if a link drops everything, a member is suspected only after a probe, and dead only after the suspicion ends',
+    async () => {
+      await pair.link('b').listen()
+      pair.start('b')
+      await pair.node('b').listening()
+      await pair.believes('a', 'b', 'alive', 20_000)
+      await eventually(
+        'the local health of a is good again',
+        async () => (await pair.belief('a', 'a')).localHealth === 0
+      )
+      for (const link of pair.links.values()) link.swallow()
+      const suspectMs = await pair.believes('a', 'b', 'suspect', 10 * PROBE_INTERVAL_MS)
+      expect.ok(
+        suspectMs >= PROBE_INTERVAL_MS - SLACK_MS,
+        `suspected after ${Math.round(suspectMs)} ms; a probe takes ${PROBE_INTERVAL_MS}`
+      )
+      const suspectedMs = performance.now()
+      for (const link of pair.links.values()) link.cut() // closed connections and unanswered dials are only hints: they do not shorten the suspicion
+      await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
+      const deadMs = performance.now() - suspectedMs
+      expect.ok(
+        deadMs >= SUSPICION_MS - SLACK_MS,
+        `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`
+      )
+      expect.is((await pair.belief('a', 'b')).incarnation, 0)
+    },
+    { limitMs: 60_000 }
+  )
 })

@@ -4,24 +4,55 @@ import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
 import { RawClient } from '../http/fixture.js'
 import { slowness } from '../slowness.js'
-import { ask, each, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import {
+  ask,
+  each,
+  eventually,
+  freePorts,
+  getKey,
+  json,
+  MAIN,
+  NodeProcess,
+  setKey,
+  temporaryDirectory
+} from './processes.js'
 import { hasTerminals, InTerminal } from './terminal.js'
 
 const lone = (directory: string, ...more: string[]): NodeProcess =>
   new NodeProcess(['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
 
 /** The shutdown messages in a node's log output, each with its reason if it has one. */
-const stopLines = (log: string): string[] => log.split('\n').filter((line) => line.includes('"msg":"stop'))
-  .map((line) => JSON.parse(line) as { msg: string, reason?: string }).map(({ msg, reason }) => reason === undefined ? msg : `${msg} (${reason})`)
+const stopLines = (log: string): string[] =>
+  log
+    .split('\n')
+    .filter((line) => line.includes('"msg":"stop'))
+    .map((line) => JSON.parse(line) as { msg: string; reason?: string })
+    .map(({ msg, reason }) => (reason === undefined ? msg : `${msg} (${reason})`))
 
-const STOP_STEPS = ['handing over masterships', 'closing the connections of clients', 'finishing requests', 'telling the other members', 'flushing the disk', 'closing the ports and the database']
-const stopLinesAfter = (signal: string): string[] => [`stopping (${signal})`, ...STOP_STEPS.map((step) => `stopping: ${step}`), `stopped (${signal})`]
+const STOP_STEPS = [
+  'handing over masterships',
+  'closing the connections of clients',
+  'finishing requests',
+  'telling the other members',
+  'flushing the disk',
+  'closing the ports and the database'
+]
+const stopLinesAfter = (signal: string): string[] => [
+  `stopping (${signal})`,
+  ...STOP_STEPS.map((step) => `stopping: ${step}`),
+  `stopped (${signal})`
+]
 
 suite('the command line, in real processes', ({ test }) => {
   test('all errors of a configuration are reported, with line and column; the exit code is 2, and nothing is created', async () => {
     const directory = temporaryDirectory()
     const config = join(directory, 'config.yaml')
-    writeFileSync(config, 'cluster:\n  nodes: 3\n  master_slaves:\n    - master: node1\n      slaves: [node1]\nstorage:\n  path: ' + join(directory, 'data') + '\n  size: big\n')
+    writeFileSync(
+      config,
+      'cluster:\n  nodes: 3\n  master_slaves:\n    - master: node1\n      slaves: [node1]\nstorage:\n  path: ' +
+        join(directory, 'data') +
+        '\n  size: big\n'
+    )
     const node = new NodeProcess([`-config=${config}`, '-node=node9'])
     expect.equal(await node.exited, { code: 2, signal: null })
     expect.match(node.err, /config\.yaml:2:10/)
@@ -35,7 +66,10 @@ suite('the command line, in real processes', ({ test }) => {
   test('a file without -node lists the names and exits 2', async () => {
     const directory = temporaryDirectory()
     const config = join(directory, 'config.yaml')
-    writeFileSync(config, `cluster:\n  nodes: 1\n  master_slaves:\n    - master: red\n      slaves: [green]\nstorage:\n  path: ${join(directory, 'data')}\n`)
+    writeFileSync(
+      config,
+      `cluster:\n  nodes: 1\n  master_slaves:\n    - master: red\n      slaves: [green]\nstorage:\n  path: ${join(directory, 'data')}\n`
+    )
     const node = new NodeProcess([`-config=${config}`])
     expect.equal(await node.exited, { code: 2, signal: null })
     expect.match(node.err, /red/)
@@ -74,11 +108,27 @@ suite('the command line, in real processes', ({ test }) => {
   test('a port in use is named, for HTTP and for libp2p; the exit code is 1', async () => {
     const port = await freePorts(1)
     const holder = createServer()
-    await new Promise<void>((resolve) => { holder.listen(port, '127.0.0.1', resolve) })
-    const http = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', String(port), '--listen', '/ip4/127.0.0.1/tcp/0'])
+    await new Promise<void>((resolve) => {
+      holder.listen(port, '127.0.0.1', resolve)
+    })
+    const http = new NodeProcess([
+      '--data',
+      join(temporaryDirectory(), 'data'),
+      '--port',
+      String(port),
+      '--listen',
+      '/ip4/127.0.0.1/tcp/0'
+    ])
     expect.equal(await http.exited, { code: 1, signal: null })
     expect.match(http.err, new RegExp(`127\\.0\\.0\\.1:${port}`))
-    const p2p = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', `/ip4/127.0.0.1/tcp/${port}`])
+    const p2p = new NodeProcess([
+      '--data',
+      join(temporaryDirectory(), 'data'),
+      '--port',
+      '0',
+      '--listen',
+      `/ip4/127.0.0.1/tcp/${port}`
+    ])
     expect.equal(await p2p.exited, { code: 1, signal: null })
     expect.match(p2p.err, new RegExp(`/ip4/127\\.0\\.0\\.1/tcp/${port}`))
     holder.close()
@@ -87,13 +137,17 @@ suite('the command line, in real processes', ({ test }) => {
   test('gokeydb alone says what it has started; the identity is readable by its owner only, and survives a restart', async () => {
     const cwd = temporaryDirectory()
     const directory = join(cwd, 'data')
-    const bare = (): NodeProcess => new NodeProcess([], { GOKEYDB_NETWORK_PORT: '0', GOKEYDB_NETWORK_LISTEN: '/ip4/127.0.0.1/tcp/0' }, cwd)
+    const bare = (): NodeProcess =>
+      new NodeProcess([], { GOKEYDB_NETWORK_PORT: '0', GOKEYDB_NETWORK_LISTEN: '/ip4/127.0.0.1/tcp/0' }, cwd)
     const first = bare()
     const before = await first.listening()
     await eventually('a write succeeds', async () => (await setKey(before.http, 'a', '1')).status === 200)
     await first.kill()
     expect.is(statSync(join(directory, 'identity.key')).mode & 0o777, 0o600)
-    expect.match(first.err, /"msg":"gokeydb founded a new cluster of one node, with data in \S*data, at http.*gokeydb --help/)
+    expect.match(
+      first.err,
+      /"msg":"gokeydb founded a new cluster of one node, with data in \S*data, at http.*gokeydb --help/
+    )
     const second = bare()
     const after = await second.listening()
     expect.is(after.multiaddr.split('/p2p/')[1], before.multiaddr.split('/p2p/')[1])
@@ -109,7 +163,8 @@ suite('the command line, in real processes', ({ test }) => {
     await first.listening()
     await eventually('the cluster is founded', () => first.err.includes('belongs to a cluster'))
     await first.kill()
-    for (const name of readdirSync(directory)) if (name !== 'identity.key') rmSync(join(directory, name), { recursive: true })
+    for (const name of readdirSync(directory))
+      if (name !== 'identity.key') rmSync(join(directory, name), { recursive: true })
     const second = lone(directory)
     expect.equal(await second.exited, { code: 1, signal: null })
     expect.match(second.err, /lost/)
@@ -118,8 +173,13 @@ suite('the command line, in real processes', ({ test }) => {
   test('a node refuses the requests of web pages, except of those that --origin allows', async () => {
     const node = lone(join(temporaryDirectory(), 'data'), '--origin', 'https://shop.example')
     const { port } = new URL((await node.listening()).http)
-    for (const [origin, status] of [['http://evil.example', 403], ['https://shop.example', 200]] as const) {
-      const client = new RawClient(Number(port)).send(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nOrigin: ${origin}\r\n\r\n`)
+    for (const [origin, status] of [
+      ['http://evil.example', 403],
+      ['https://shop.example', 200]
+    ] as const) {
+      const client = new RawClient(Number(port)).send(
+        `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nOrigin: ${origin}\r\n\r\n`
+      )
       expect.is((await client.answer()).status, status, origin)
       client.close()
     }
@@ -127,14 +187,23 @@ suite('the command line, in real processes', ({ test }) => {
   })
 
   test('a stopping node reports that it is not ready but keeps serving; a second SIGTERM ends that wait', async () => {
-    const node = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain', '10m'])
+    const node = new NodeProcess([
+      '--data',
+      join(temporaryDirectory(), 'data'),
+      '--port',
+      '0',
+      '--listen',
+      '/ip4/127.0.0.1/tcp/0',
+      '--drain',
+      '10m'
+    ])
     const { http } = await node.ready()
     expect.is((await ask(http, 'GET', '/readyz')).status, 200)
     node.signal('SIGTERM')
     await eventually('it says that it stops', async () => (await ask(http, 'GET', '/readyz')).status === 503)
     const set = await setKey(http, 'a', '1')
     expect.equal([set.status, set.headers['connection'], (await getKey(http, 'a')).body], [200, 'close', '1'])
-    expect.is((await json(http, '/status') as { ready: boolean }).ready, false)
+    expect.is(((await json(http, '/status')) as { ready: boolean }).ready, false)
     node.signal('SIGTERM')
     expect.equal(await node.exited, { code: 0, signal: null })
   })
@@ -142,7 +211,10 @@ suite('the command line, in real processes', ({ test }) => {
   test('a node whose terminal is closed stops in all its steps, and exits with 0', async () => {
     if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
     const directory = temporaryDirectory()
-    const terminal = new InTerminal(directory, `${process.execPath} ${MAIN} --data data --port 0 --listen /ip4/127.0.0.1/tcp/0 2> log`)
+    const terminal = new InTerminal(
+      directory,
+      `${process.execPath} ${MAIN} --data data --port 0 --listen /ip4/127.0.0.1/tcp/0 2> log`
+    )
     await eventually('it is ready', () => /^ready /m.test(terminal.screen))
     expect.is(await terminal.close(), 0)
     expect.equal(stopLines(readFileSync(join(directory, 'log'), 'utf8')), stopLinesAfter('SIGHUP'))
@@ -166,7 +238,10 @@ suite('the command line, in real processes', ({ test }) => {
     socket.write('POST /set HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nkey=a')
     await eventually('the node answers', async () => (await ask(http, 'GET', '/livez')).status === 200)
     node.signal('SIGTERM')
-    await eventually('it is stopping', async () => (await ask(http, 'GET', '/readyz').catch(() => ({ status: 503 }))).status !== 200)
+    await eventually(
+      'it is stopping',
+      async () => (await ask(http, 'GET', '/readyz').catch(() => ({ status: 503 }))).status !== 200
+    )
     const begunMs = performance.now()
     node.signal('SIGTERM')
     expect.equal(await node.exited, { code: 0, signal: null })
@@ -179,12 +254,22 @@ suite('the command line, in real processes', ({ test }) => {
     const { http, multiaddr } = await node.listening()
     const ports = [Number(new URL(http).port), Number(multiaddr.split('/')[4])]
     for (const port of ports) {
-      for (const bytes of [Buffer.alloc(100_000, 0x41), Buffer.from('\u0000\u0001\r\n\r\n'), Buffer.from(`GET / HTTP/1.1\r\nX: ${'y'.repeat(1_000_000)}\r\n\r\n`)]) {
+      for (const bytes of [
+        Buffer.alloc(100_000, 0x41),
+        Buffer.from('\u0000\u0001\r\n\r\n'),
+        Buffer.from(`GET / HTTP/1.1\r\nX: ${'y'.repeat(1_000_000)}\r\n\r\n`)
+      ]) {
         await new Promise<void>((resolve) => {
-          const socket = connect(port, '127.0.0.1', () => { socket.write(bytes) })
+          const socket = connect(port, '127.0.0.1', () => {
+            socket.write(bytes)
+          })
           socket.on('error', () => {})
-          socket.on('close', () => { resolve() })
-          setTimeout(() => { socket.destroy() }, 500)
+          socket.on('close', () => {
+            resolve()
+          })
+          setTimeout(() => {
+            socket.destroy()
+          }, 500)
         })
       }
     }
@@ -197,19 +282,33 @@ suite('the command line, in real processes', ({ test }) => {
     if (process.platform !== 'linux') return skipped('the open files of a process are counted in /proc')
     const [filesMax, clientCount] = [512, 700]
     const limited = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`]
-    const node = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {}, undefined, limited)
+    const node = new NodeProcess(
+      ['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'],
+      {},
+      undefined,
+      limited
+    )
     const { http } = await node.listening()
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
     let answeredCount = 0
-    await each(Array.from({ length: clientCount }), 50, () => new Promise((resolve) => {
-      const client = connect(Number(new URL(http).port), '127.0.0.1')
-      client.on('error', () => {}).on('close', () => { resolve() })
-      client.once('data', () => {
-        answeredCount++
-        resolve()
-      })
-      client.write('GET /livez HTTP/1.1\r\nHost: a\r\n\r\n')
-    }))
+    await each(
+      Array.from({ length: clientCount }),
+      50,
+      () =>
+        new Promise((resolve) => {
+          const client = connect(Number(new URL(http).port), '127.0.0.1')
+          client
+            .on('error', () => {})
+            .on('close', () => {
+              resolve()
+            })
+          client.once('data', () => {
+            answeredCount++
+            resolve()
+          })
+          client.write('GET /livez HTTP/1.1\r\nHost: a\r\n\r\n')
+        })
+    )
     expect.ok(answeredCount > 0)
     const openCount = readdirSync(`/proc/${node.child.pid}/fd`).length
     expect.ok(openCount < 0.75 * filesMax, `${openCount} of ${filesMax} file descriptors are in use`)

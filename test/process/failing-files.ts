@@ -16,12 +16,12 @@ export class Died extends Error {}
 export class FailingFiles {
   readonly #original = { open: files.open, rename: files.rename, mkdir: files.mkdir, writeFile: files.writeFile }
   /** Functions that undo changes that are not durable yet. Each change becomes durable when the file or directory in `until` is synced. */
-  readonly #unsynced: Array<{ readonly until: string, readonly takeBack: () => Promise<void> }> = []
+  readonly #unsynced: Array<{ readonly until: string; readonly takeBack: () => Promise<void> }> = []
   readonly #diesBefore: number
   #steps = 0
 
   /** @param diesBefore the number of the step before which the process dies, counted from 1 */
-  constructor (diesBefore = Infinity) {
+  constructor(diesBefore = Infinity) {
     this.#diesBefore = diesBefore
     const { rename, mkdir, writeFile } = this.#original
     Object.assign(files, {
@@ -41,12 +41,16 @@ export class FailingFiles {
       }
     })
     syncBuiltinESMExports()
-    const step = (): void => { this.#step() }
-    const { prototype } = ClassicLevel as unknown as { prototype: { batch: (...given: unknown[]) => { write: (options: unknown) => Promise<void> } } }
+    const step = (): void => {
+      this.#step()
+    }
+    const { prototype } = ClassicLevel as unknown as {
+      prototype: { batch: (...given: unknown[]) => { write: (options: unknown) => Promise<void> } }
+    }
     const inherited = prototype.batch
     Object.defineProperty(prototype, 'batch', {
       configurable: true,
-      value (this: unknown, ...given: unknown[]) {
+      value(this: unknown, ...given: unknown[]) {
         const batch = inherited.apply(this, given)
         if (given.length > 0) return batch
         const write = batch.write.bind(batch)
@@ -59,15 +63,15 @@ export class FailingFiles {
     })
   }
 
-  get steps (): number {
+  get steps(): number {
     return this.#steps
   }
 
-  #step (): void {
+  #step(): void {
     if (++this.#steps >= this.#diesBefore) throw new Died(`before step ${this.#diesBefore}`)
   }
 
-  async #open (path: string, flags: string | undefined, mode: number | undefined): Promise<files.FileHandle> {
+  async #open(path: string, flags: string | undefined, mode: number | undefined): Promise<files.FileHandle> {
     const { open } = this.#original
     const writes = flags !== undefined && flags !== 'r'
     if (writes) this.#step()
@@ -80,13 +84,14 @@ export class FailingFiles {
     handle.sync = async () => {
       this.#step()
       await sync()
-      for (let at = this.#unsynced.length - 1; at >= 0; at--) if (this.#unsynced[at]?.until === resolve(path)) this.#unsynced.splice(at, 1)
+      for (let at = this.#unsynced.length - 1; at >= 0; at--)
+        if (this.#unsynced[at]?.until === resolve(path)) this.#unsynced.splice(at, 1)
     }
     return handle
   }
 
   /** Ends the simulation: files can be changed again, and contain what a new process would find after this kind of death. */
-  async end (death: Death): Promise<void> {
+  async end(death: Death): Promise<void> {
     Object.assign(files, this.#original)
     syncBuiltinESMExports()
     Reflect.deleteProperty(ClassicLevel.prototype, 'batch')

@@ -14,13 +14,13 @@ import { temporaryDirectory } from './processes.js'
 const claim = { name: toNodeName('node1'), configuration: () => '', tuning: defaultTuning }
 
 /** Opens a node's data directory as at the start of the node, and closes it again. */
-async function start (directory: string): Promise<void> {
+async function start(directory: string): Promise<void> {
   const { disk } = await openDataDirectory(directory, claim, silentLogger)
   await disk.close()
 }
 
 /** Starts, and simulates a crash just before file operation number `diesBefore`. @returns false if the start finished before that operation */
-async function startAndDie (directory: string, diesBefore: number, death: Death): Promise<boolean> {
+async function startAndDie(directory: string, diesBefore: number, death: Death): Promise<boolean> {
   const failing = new FailingFiles(diesBefore)
   try {
     await start(directory)
@@ -35,24 +35,29 @@ async function startAndDie (directory: string, diesBefore: number, death: Death)
 
 const isDeath = (error: unknown): boolean => error instanceof Died || (error instanceof Error && isDeath(error.cause))
 
-async function refusal (directory: string): Promise<string | undefined> {
-  return await start(directory).then(() => undefined, (error: unknown) => error instanceof DiskError ? error.code : String(error))
+async function refusal(directory: string): Promise<string | undefined> {
+  return await start(directory).then(
+    () => undefined,
+    (error: unknown) => (error instanceof DiskError ? error.code : String(error))
+  )
 }
 
 /** Makes the next small write to LevelDB (a chained batch) fail as if the disk were full. */
-function failOnce (): void {
+function failOnce(): void {
   const original: unknown = Reflect.get(ClassicLevel.prototype, '_chainedBatch')
   if (typeof original !== 'function') throw new Error('classic-level makes its batches elsewhere')
   Reflect.set(ClassicLevel.prototype, '_chainedBatch', function (this: unknown): unknown {
     Reflect.set(ClassicLevel.prototype, '_chainedBatch', original)
     const batch: unknown = Reflect.apply(original, this, [])
-    Reflect.set(batch as object, '_write', () => Promise.reject(new Error('IO error: 000005.ldb: No space left on device')))
+    Reflect.set(batch as object, '_write', () =>
+      Promise.reject(new Error('IO error: 000005.ldb: No space left on device'))
+    )
     return batch
   })
 }
 
 /** Makes the next small write to LevelDB outlast the startup's timeout for free disk space, which is cut from 30 s to 1 ms for this. */
-function delayOnce (): void {
+function delayOnce(): void {
   const { setTimeout: original } = globalThis
   const batch: unknown = Reflect.get(ClassicLevel.prototype, '_chainedBatch')
   if (typeof batch !== 'function') throw new Error('classic-level makes its batches elsewhere')
@@ -62,7 +67,9 @@ function delayOnce (): void {
     const made = Reflect.apply(batch, this, []) as { _write: (...options: unknown[]) => Promise<void> }
     const write = made._write.bind(made)
     made._write = async (...options) => {
-      await new Promise((resolve) => { original(resolve, 50) })
+      await new Promise((resolve) => {
+        original(resolve, 50)
+      })
       Reflect.set(globalThis, 'setTimeout', original)
       await write(...options)
     }
@@ -70,21 +77,25 @@ function delayOnce (): void {
   })
 }
 
-suite('a node\'s very first start', ({ test }) => {
+suite("a node's very first start", ({ test }) => {
   const root = temporaryDirectory()
 
   for (const death of ['killed', 'without power'] as const) {
-    test(`may end before any of its steps, ${death}: the next start continues from there, and a loss of the disk is noticed from then on`, async () => {
-      let step = 1
-      for (; ; step++) {
-        const directory = join(root, `${death} ${step}`)
-        if (!await startAndDie(directory, step, death)) break
-        await start(directory)
-        await rename(join(directory, 'db'), join(directory, 'gone'))
-        expect.is(await refusal(directory), 'lost', `killed before step ${step}, the loss of its disk is not noticed`)
-      }
-      expect.ok(step > 10, `there were only ${step} steps`)
-    }, { limitMs: 60_000 })
+    test(
+      `may end before any of its steps, ${death}: the next start continues from there, and a loss of the disk is noticed from then on`,
+      async () => {
+        let step = 1
+        for (; ; step++) {
+          const directory = join(root, `${death} ${step}`)
+          if (!(await startAndDie(directory, step, death))) break
+          await start(directory)
+          await rename(join(directory, 'db'), join(directory, 'gone'))
+          expect.is(await refusal(directory), 'lost', `killed before step ${step}, the loss of its disk is not noticed`)
+        }
+        expect.ok(step > 10, `there were only ${step} steps`)
+      },
+      { limitMs: 60_000 }
+    )
 
     test(`may end repeatedly, ${death}, and is still completed in the end`, async () => {
       const directory = join(root, `again ${death}`)
@@ -106,7 +117,10 @@ suite('a node\'s very first start', ({ test }) => {
     const directory = join(root, 'no identity')
     await start(directory)
     await rename(join(directory, 'identity.key'), join(root, 'saved.key'))
-    expect.match(await start(directory).then(() => '', String), /identity\.key is missing: restore .* move the data directory away/)
+    expect.match(
+      await start(directory).then(() => '', String),
+      /identity\.key is missing: restore .* move the data directory away/
+    )
     await rename(join(root, 'saved.key'), join(directory, 'identity.key'))
     await start(directory)
   })
@@ -115,7 +129,9 @@ suite('a node\'s very first start', ({ test }) => {
     const directory = join(root, 'slow')
     delayOnce()
     const { disk } = await openDataDirectory(directory, claim, silentLogger)
-    await new Promise((resolve) => { setTimeout(resolve, 50) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 50)
+    })
     expect.ok(disk.get(nodeKey()) !== undefined)
     await disk.close()
   })
@@ -125,7 +141,12 @@ suite('a node\'s very first start', ({ test }) => {
     await start(directory)
     const warnings: string[] = []
     failOnce()
-    const { disk } = await openDataDirectory(directory, claim, { ...silentLogger, warn: (message) => { warnings.push(message) } })
+    const { disk } = await openDataDirectory(directory, claim, {
+      ...silentLogger,
+      warn: (message) => {
+        warnings.push(message)
+      }
+    })
     expect.equal(warnings, ['there was no disk space for a write: the database is being reopened'])
     await disk.close()
     await start(directory)

@@ -18,12 +18,17 @@ export class Page {
   readonly #unread = new Set<Step>()
 
   /** @param file the page's path, relative to the root of the repository */
-  constructor (file: string) {
+  constructor(file: string) {
     for (const section of readFileSync(file, 'utf8').split(/^## /m).slice(1)) {
-      const blocks = [...section.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language = '', text = '']) => ({ language, text }))
+      const blocks = [...section.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language = '', text = '']) => ({
+        language,
+        text
+      }))
       const steps = blocks.flatMap(({ language, text }, at): Step[] => {
         const next = blocks[at + 1]
-        return language === 'bash' ? [{ commands: text, prints: next?.language === 'text' ? next.text : undefined }] : []
+        return language === 'bash'
+          ? [{ commands: text, prints: next?.language === 'text' ? next.text : undefined }]
+          : []
       })
       this.#sections.set(section.split('\n')[0] as string, steps)
       for (const step of steps) this.#unread.add(step)
@@ -31,15 +36,16 @@ export class Page {
   }
 
   /** Returns the steps of a section, and removes them from `unread`. */
-  steps (heading: string): readonly Step[] {
+  steps(heading: string): readonly Step[] {
     const steps = this.#sections.get(heading)
-    if (steps === undefined) throw new Error(`the page has no section "${heading}", but ${[...this.#sections.keys()].join(', ')}`)
+    if (steps === undefined)
+      throw new Error(`the page has no section "${heading}", but ${[...this.#sections.keys()].join(', ')}`)
     for (const step of steps) this.#unread.delete(step)
     return steps
   }
 
   /** The commands of those sections for which `steps` was never called. */
-  get unread (): readonly string[] {
+  get unread(): readonly string[] {
     return [...this.#unread].map(({ commands }) => commands)
   }
 }
@@ -57,7 +63,7 @@ export class Terminal {
   readonly #firstPort: number
   readonly #jobs = new Set<ChildProcess>()
 
-  private constructor (firstPort: number, environment: Readonly<Record<string, string>>) {
+  private constructor(firstPort: number, environment: Readonly<Record<string, string>>) {
     this.#firstPort = firstPort
     const bin = (name: string, program: string): string => {
       const directory = join(this.directory, '.bin', name)
@@ -67,25 +73,31 @@ export class Terminal {
       return directory
     }
     const curl = fileURLToPath(new URL('curl.js', import.meta.url)) // for machines without curl
-    this.#environment = { ...environment, PATH: `${bin('gokeydb', MAIN)}:${process.env['PATH'] ?? ''}:${bin('curl', curl)}` }
+    this.#environment = {
+      ...environment,
+      PATH: `${bin('gokeydb', MAIN)}:${process.env['PATH'] ?? ''}:${bin('curl', curl)}`
+    }
   }
 
   /** @param environment the environment variables for all commands */
-  static async open (environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
+  static async open(environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
     return new Terminal(await freePorts(2 * PORTS), environment)
   }
 
   /** Replaces the page's ports in `text` with this terminal's ports. */
-  here (text: string): string {
-    return text.replace(/\b([89])0([89]\d)\b/g, (_, kind: string, port: string) => String(this.#firstPort + (kind === '8' ? 0 : PORTS) + Number(port) - 80))
+  here(text: string): string {
+    return text.replace(/\b([89])0([89]\d)\b/g, (_, kind: string, port: string) =>
+      String(this.#firstPort + (kind === '8' ? 0 : PORTS) + Number(port) - 80)
+    )
   }
 
-  async follow (...steps: readonly Step[]): Promise<void> {
-    for (const { commands, prints } of steps) await followStep({ commands, prints: prints && this.here(prints) }, (text) => this.type(text))
+  async follow(...steps: readonly Step[]): Promise<void> {
+    for (const { commands, prints } of steps)
+      await followStep({ commands, prints: prints && this.here(prints) }, (text) => this.type(text))
   }
 
   /** Runs shell commands; those that end with "&" continue in the background. Returns the output of the others. */
-  async type (commands: string): Promise<string> {
+  async type(commands: string): Promise<string> {
     let output = ''
     for (const line of this.here(commands).trim().split('\n')) {
       if (line.endsWith('&')) this.#spawn(`exec ${line.slice(0, -1)}`, 'ignore')
@@ -94,48 +106,90 @@ export class Terminal {
     return output
   }
 
-  #run (line: string): Promise<string> {
+  #run(line: string): Promise<string> {
     const child = this.#spawn(line, 'pipe')
     const told = { out: '', err: '' }
-    child.stdout?.setEncoding('utf8').on('data', (text: string) => { told.out += text })
-    child.stderr?.setEncoding('utf8').on('data', (text: string) => { told.err += text })
-    return new Promise((resolve) => { child.on('close', () => { resolve(`${told.out}\n${told.err}\n`) }) })
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      told.out += text
+    })
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      told.err += text
+    })
+    return new Promise((resolve) => {
+      child.on('close', () => {
+        resolve(`${told.out}\n${told.err}\n`)
+      })
+    })
   }
 
-  #spawn (line: string, output: 'pipe' | 'ignore'): ChildProcess {
-    const child = spawn('bash', ['-c', line], { cwd: this.directory, env: this.#environment, stdio: ['ignore', output, output] })
+  #spawn(line: string, output: 'pipe' | 'ignore'): ChildProcess {
+    const child = spawn('bash', ['-c', line], {
+      cwd: this.directory,
+      env: this.#environment,
+      stdio: ['ignore', output, output]
+    })
     endWithTests(child)
     this.#jobs.add(child)
-    child.on('close', () => { this.#jobs.delete(child) })
+    child.on('close', () => {
+      this.#jobs.delete(child)
+    })
     return child
   }
 
   /** Ends all commands that are still running. */
-  async close (signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    await Promise.all([...this.#jobs].map((job) => new Promise((resolve) => {
-      job.on('close', resolve)
-      job.kill(signal)
-    })))
+  async close(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    await Promise.all(
+      [...this.#jobs].map(
+        (job) =>
+          new Promise((resolve) => {
+            job.on('close', resolve)
+            job.kill(signal)
+          })
+      )
+    )
   }
 }
 
 /** Runs a step's commands through the `type` callback, and compares the output that it returns with what the page shows. */
-export async function followStep ({ commands, prints = '' }: Step, type: (commands: string) => Promise<string>): Promise<void> {
+export async function followStep(
+  { commands, prints = '' }: Step,
+  type: (commands: string) => Promise<string>
+): Promise<void> {
   const expected = patternOf(prints)
   const fits = async (): Promise<boolean> => {
     const output = await type(commands)
     if (expected.test(output)) return true
     throw new Error(`"${commands.trim()}" prints\n${output.trim()}\nand not\n${prints.trim()}`)
   }
-  if (commands.trim().split('\n').every((line) => READ_ONLY.test(line))) await eventually('the output is as on the page', fits, 120_000, CHECK_EVERY_MS)
+  if (
+    commands
+      .trim()
+      .split('\n')
+      .every((line) => READ_ONLY.test(line))
+  )
+    await eventually('the output is as on the page', fits, 120_000, CHECK_EVERY_MS)
   else await fits()
 }
 
 /** A pattern that finds the lines of `prints`, one after another, anywhere in the output. Column widths are ignored. */
-function patternOf (prints: string): RegExp {
+function patternOf(prints: string): RegExp {
   if (prints === '') return /(?:)/
-  const lines = prints.trim().split('\n').map((line) => line === '…'
-    ? '(?:.*\\n)*?'
-    : `${line.trim().split(/\s+/).map((word) => word.split('…').map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('.*')).join('[^\\S\\n]+')}\\s*\\n`)
+  const lines = prints
+    .trim()
+    .split('\n')
+    .map((line) =>
+      line === '…'
+        ? '(?:.*\\n)*?'
+        : `${line
+            .trim()
+            .split(/\s+/)
+            .map((word) =>
+              word
+                .split('…')
+                .map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+                .join('.*')
+            )
+            .join('[^\\S\\n]+')}\\s*\\n`
+    )
   return new RegExp(`^${lines.join('')}`, 'm')
 }

@@ -13,19 +13,34 @@ suite('large values in a real node', ({ test }) => {
     let node = new NodeProcess(loneFlags(directory))
     let { http } = await node.ready()
     const batch = async (checks: readonly object[], operation: object): Promise<void> => {
-      const answer = await fetch(`${http}/v1/batch`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ checks, operations: [operation] }) })
+      const answer = await fetch(`${http}/v1/batch`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ checks, operations: [operation] })
+      })
       expect.is(answer.status, 200, await answer.text())
     }
     const { revision } = JSON.parse((await setKey(http, 'a', one)).body) as { readonly revision: number }
     expect.is((await ask(http, 'POST', '/set', `key=b&value=${other}&ttl=600`)).status, 200)
     const segment = (): Buffer => readFileSync(join(directory, 'log', '0000000001.segment'))
-    await eventually('the states are stored', () => [Buffer.from('a'), Buffer.from('b')].every((key) => segment().includes(dataKey(bucketOf(key), key))))
+    await eventually('the states are stored', () =>
+      [Buffer.from('a'), Buffer.from('b')].every((key) => segment().includes(dataKey(bucketOf(key), key)))
+    )
     await node.kill()
-    expect.equal([one, other].map((value) => segment().toString('latin1').split(value).length - 1), [1, 1])
+    expect.equal(
+      [one, other].map((value) => segment().toString('latin1').split(value).length - 1),
+      [1, 1]
+    )
 
     node = new NodeProcess(loneFlags(directory))
     ;({ http } = await node.ready())
-    await batch([{ key: 'a', revision }, { key: 'a', value: one }], { op: 'set', key: 'a', value: 'small' })
+    await batch(
+      [
+        { key: 'a', revision },
+        { key: 'a', value: one }
+      ],
+      { op: 'set', key: 'a', value: 'small' }
+    )
     await batch([], { op: 'persist', key: 'b' })
     const { body, headers } = await getKey(http, 'b')
     expect.equal([body, headers['x-expires-at']], [other, undefined])
@@ -36,11 +51,13 @@ suite('large values in a real node', ({ test }) => {
   test('are never served if they are damaged, but can be listed, replaced and deleted, also under a watch', async () => {
     const directory = temporaryDirectory()
     const value = randomBytes(4096).toString('hex')
-    const start = (): NodeProcess => new NodeProcess(loneFlags(directory), { GOKEYDB_TUNING_LOG_RETAIN_BYTES: String(8 * 1024 * 1024) })
+    const start = (): NodeProcess =>
+      new NodeProcess(loneFlags(directory), { GOKEYDB_TUNING_LOG_RETAIN_BYTES: String(8 * 1024 * 1024) })
     let node = start()
     let { http } = await node.ready()
     for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
-    for (let count = 0; count < 30; count++) await setKey(http, '{t}c', 'pushes the others out of the Raft log'.repeat(10_000))
+    for (let count = 0; count < 30; count++)
+      await setKey(http, '{t}c', 'pushes the others out of the Raft log'.repeat(10_000))
     node.signal('SIGTERM')
     await node.exited
     const path = join(directory, 'log', '0000000001.segment')
@@ -49,12 +66,19 @@ suite('large values in a real node', ({ test }) => {
     node = start()
     ;({ http } = await node.ready())
     expect.match((await getKey(http, '{t}a')).body, 'is damaged')
-    expect.match((await ask(http, 'POST', '/v1/batch', JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] }))).body, 'is damaged')
+    expect.match(
+      (await ask(http, 'POST', '/v1/batch', JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] })))
+        .body,
+      'is damaged'
+    )
     expect.match((await ask(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
     const watch = await fetch(`${http}/v1/watch`)
     expect.is((await ask(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
     await ask(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
-    expect.equal([watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status], [200, 'new', 404])
+    expect.equal(
+      [watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status],
+      [200, 'new', 404]
+    )
     await watch.body?.cancel()
     await node.kill()
   })

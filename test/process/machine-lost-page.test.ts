@@ -11,22 +11,26 @@ const [check] = page.steps('Check the cluster first') as [Step]
 const [replace, isWhole] = page.steps('One machine is gone for good') as [Step, Step]
 const [declareC = '', startC = ''] = replace.commands.trim().split('\n')
 const [start, isStarted, set, loseC] = page.steps('Practise first') as [Step, Step, Step, Step]
-const FILE = 'cluster:\n  nodes: 4\n  master_slaves:\n    - {master: a, slaves: [b, c]}\nstorage: {path: data}\nnetwork: {port: 8081, p2p_port: 9081}\n'
+const FILE =
+  'cluster:\n  nodes: 4\n  master_slaves:\n    - {master: a, slaves: [b, c]}\nstorage: {path: data}\nnetwork: {port: 8081, p2p_port: 9081}\n'
 
 /** Rewrites commands that the page gives for node c, so that they use the name and ports of node `name`. */
-const as = (name: string, commands: string): string => commands.replace(/\bc\b/g, name).replace(/\b([89]0)83\b/g, (_, front: string) => `${front}8${'abcdefghi'.indexOf(name) + 1}`)
+const as = (name: string, commands: string): string =>
+  commands
+    .replace(/\bc\b/g, name)
+    .replace(/\b([89]0)83\b/g, (_, front: string) => `${front}8${'abcdefghi'.indexOf(name) + 1}`)
 
 const MEBIBYTE = 1024 * 1024
 const smallDisk = mount(128 * MEBIBYTE)
 const terminals: Terminal[] = []
-async function open (environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
+async function open(environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
   const terminal = await Terminal.open(environment)
   terminals.push(terminal)
   return terminal
 }
 
 /** Starts the page's practice cluster, and one extra node for each letter in `more`. */
-async function practise (more = '', environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
+async function practise(more = '', environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
   const terminal = await open(environment)
   await terminal.follow(start)
   for (const name of more) await terminal.type(as(name, startC))
@@ -37,25 +41,29 @@ async function practise (more = '', environment: Readonly<Record<string, string>
 const logOf = ({ directory }: Terminal, name: string): string => readFileSync(join(directory, `${name}.log`), 'utf8')
 
 const flows: Readonly<Record<string, () => Promise<void>>> = {
-  'one of three nodes is lost for good: it is declared lost before its successor starts, and another time only afterwards': async () => {
-    const terminal = await practise()
-    await terminal.follow(loseC, check, replace, isWhole, ...page.steps('When everything is replicated again'), loseC)
-    await terminal.type(startC)
-    await eventually('the new one says what it waits for', () => logOf(terminal, 'c').includes('gokeydb leave HOST:PORT -node=c'))
-    expect.match(await terminal.type(declareC), /c is lost, and another node has its name and its place/)
-    await terminal.follow(isWhole)
-    await terminal.close()
-  },
+  'one of three nodes is lost for good: it is declared lost before its successor starts, and another time only afterwards':
+    async () => {
+      const terminal = await practise()
+      await terminal.follow(loseC, check, replace, isWhole, ...page.steps('When everything is replicated again'), loseC)
+      await terminal.type(startC)
+      await eventually('the new one says what it waits for', () =>
+        logOf(terminal, 'c').includes('gokeydb leave HOST:PORT -node=c')
+      )
+      expect.match(await terminal.type(declareC), /c is lost, and another node has its name and its place/)
+      await terminal.follow(isWhole)
+      await terminal.close()
+    },
 
-  'a lost node is not declared lost, and its successor has another name; then the lost node is replaced as well': async () => {
-    const terminal = await practise('', { GOKEYDB_TUNING_REPLACE_AFTER_MS: '2000' })
-    await terminal.type(loseC.commands.split('\n')[0] as string)
-    await terminal.type(as('d', startC))
-    await terminal.follow(isWhole)
-    const [, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
-    await terminal.follow(replaced, { ...isWhole, prints: `c alive …\n…\n${isWhole.prints}` })
-    await terminal.close()
-  },
+  'a lost node is not declared lost, and its successor has another name; then the lost node is replaced as well':
+    async () => {
+      const terminal = await practise('', { GOKEYDB_TUNING_REPLACE_AFTER_MS: '2000' })
+      await terminal.type(loseC.commands.split('\n')[0] as string)
+      await terminal.type(as('d', startC))
+      await terminal.follow(isWhole)
+      const [, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
+      await terminal.follow(replaced, { ...isWhole, prints: `c alive …\n…\n${isWhole.prints}` })
+      await terminal.close()
+    },
 
   'two of five nodes are lost, one after the other; then copies of the data directories are tested': async () => {
     const terminal = await practise('de')
@@ -89,7 +97,9 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     await terminal.follow(...page.steps('If too many are lost at once'))
     await terminal.type(startC)
     await terminal.follow(isWhole)
-    await terminal.type(`${loseC.commands.split('\n')[0]}\nfor file in data/c/db/MANIFEST*; do echo damaged > $file; done\n${startC}`)
+    await terminal.type(
+      `${loseC.commands.split('\n')[0]}\nfor file in data/c/db/MANIFEST*; do echo damaged > $file; done\n${startC}`
+    )
     const [damaged, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
     await terminal.follow(damaged, replaced, isWhole)
     await terminal.close()
@@ -108,14 +118,24 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const terminal = await open()
     const [startA = '', startB = ''] = start.commands.trim().split('\n')
     await terminal.type(`${startA}\n${startB}`)
-    await terminal.follow({ ...isStarted, prints: 'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies' }, set)
+    await terminal.follow(
+      {
+        ...isStarted,
+        prints: 'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+      },
+      set
+    )
     await terminal.type(as('b', loseC.commands))
     expect.match(await terminal.type(as('b', declareC)), /is no longer a member/)
     await terminal.type(startB)
-    await terminal.follow({ ...isStarted, prints: 'b alive …\n…\nno node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies' })
+    await terminal.follow({
+      ...isStarted,
+      prints:
+        'b alive …\n…\nno node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+    })
     if (smallDisk === undefined) process.stdout.write('no disk is filled: this test may not mount one\n')
     else {
-      const [,, isFull] = page.steps('A disk is damaged, or full') as [Step, Step, Step]
+      const [, , isFull] = page.steps('A disk is damaged, or full') as [Step, Step, Step]
       symlinkSync(smallDisk, join(terminal.directory, 'data/c'))
       await terminal.type(startC)
       await terminal.follow(isWhole)
@@ -137,14 +157,20 @@ suite('the page "when a machine is lost", followed to the letter', ({ test, afte
   // All flows run at the same time, because each of them mostly waits until a lost node is replaced.
   let running: Map<string, Promise<void>> | undefined
   for (const name of Object.keys(flows)) {
-    test(name, async () => {
-      running ??= new Map(Object.entries(flows).map(([each, follow]) => {
-        const followed = follow()
-        followed.catch(() => {}) // reported by its own test
-        return [each, followed]
-      }))
-      await running.get(name)
-    }, { limitMs: 300_000 })
+    test(
+      name,
+      async () => {
+        running ??= new Map(
+          Object.entries(flows).map(([each, follow]) => {
+            const followed = follow()
+            followed.catch(() => {}) // reported by its own test
+            return [each, followed]
+          })
+        )
+        await running.get(name)
+      },
+      { limitMs: 300_000 }
+    )
   }
 
   test('all its commands were run', () => {

@@ -11,14 +11,18 @@ class ControlGroup {
    * @param files what to write into which file, for each version of cgroups
    * @throws if this machine or this user cannot make such a group
    */
-  constructor (controller: 'memory' | 'cpu', files: Readonly<Record<'v1' | 'v2', Readonly<Record<string, string>>>>) {
+  constructor(controller: 'memory' | 'cpu', files: Readonly<Record<'v1' | 'v2', Readonly<Record<string, string>>>>) {
     const own = readFileSync('/proc/self/cgroup', 'utf8')
     const [, firstVersion] = new RegExp(`^\\d+:${controller}(?:,\\w+)?:(.*)$`, 'm').exec(own) ?? []
-    const parent = firstVersion === undefined ? join('/sys/fs/cgroup', /^0::(.*)$/m.exec(own)?.[1] ?? '') : join('/sys/fs/cgroup', controller, firstVersion)
+    const parent =
+      firstVersion === undefined
+        ? join('/sys/fs/cgroup', /^0::(.*)$/m.exec(own)?.[1] ?? '')
+        : join('/sys/fs/cgroup', controller, firstVersion)
     this.#directory = join(parent, `gokeydb-${process.pid}-${++groupCount}`)
     mkdirSync(this.#directory)
     try {
-      for (const [name, text] of Object.entries(firstVersion === undefined ? files.v2 : files.v1)) writeFileSync(join(this.#directory, name), text, { flag: 'r+' })
+      for (const [name, text] of Object.entries(firstVersion === undefined ? files.v2 : files.v1))
+        writeFileSync(join(this.#directory, name), text, { flag: 'r+' })
     } catch (error) {
       this.remove()
       throw error
@@ -26,23 +30,23 @@ class ControlGroup {
   }
 
   /** Moves a running process into the group. */
-  add (pid: number): void {
+  add(pid: number): void {
     writeFileSync(join(this.#directory, 'cgroup.procs'), String(pid))
   }
 
   /** A command prefix for `NodeProcess` that runs the process in this cgroup. */
-  get prefix (): readonly string[] {
+  get prefix(): readonly string[] {
     return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#directory, 'cgroup.procs')]
   }
 
   /** To be called when the processes in the group have ended. */
-  remove (): void {
+  remove(): void {
     rmdirSync(this.#directory)
   }
 }
 
 export class MemoryGroup extends ControlGroup {
-  constructor (limitMib: number) {
+  constructor(limitMib: number) {
     super('memory', { v1: { 'memory.limit_in_bytes': `${limitMib}M` }, v2: { 'memory.max': `${limitMib}M` } })
   }
 }
@@ -53,8 +57,8 @@ const CPU_PERIOD_US = 20_000
 /** Its processes get no more than a share of a core, and by their weight not much less on a busy machine. */
 export class CpuGroup extends ControlGroup {
   /** @param percent of one core, at least 5 */
-  constructor (percent: number) {
-    const quotaUs = CPU_PERIOD_US * percent / 100
+  constructor(percent: number) {
+    const quotaUs = (CPU_PERIOD_US * percent) / 100
     super('cpu', {
       v1: { 'cpu.cfs_period_us': `${CPU_PERIOD_US}`, 'cpu.cfs_quota_us': `${quotaUs}`, 'cpu.shares': '16384' },
       v2: { 'cpu.max': `${quotaUs} ${CPU_PERIOD_US}`, 'cpu.weight': '1600' }
@@ -63,7 +67,7 @@ export class CpuGroup extends ControlGroup {
 }
 
 /** Whether `MemoryGroup` works here. It needs Linux, and usually root. */
-export function canLimitMemory (): boolean {
+export function canLimitMemory(): boolean {
   try {
     new MemoryGroup(256).remove()
     return true
@@ -76,7 +80,7 @@ export function canLimitMemory (): boolean {
  * A process's anonymous resident memory, which the kernel cannot reclaim, in MiB, or 0 if the process has ended or this is not Linux. Mapped
  * files, such as the tables of the database, are not counted: the kernel drops their pages before it kills a process.
  */
-export function anonymousMib (pid: number | undefined): number {
+export function anonymousMib(pid: number | undefined): number {
   const path = `/proc/${pid}/status`
   try {
     return Number(/^RssAnon:\s+(\d+) kB/m.exec(readFileSync(path, 'utf8'))?.[1] ?? 0) / 1024

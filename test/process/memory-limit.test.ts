@@ -9,38 +9,57 @@ const LIMIT_MIB = 256
 const CONNECTIONS = 64
 
 const startIn = (group: MemoryGroup | undefined, ...flags: string[]): NodeProcess =>
-  new NodeProcess(['--data', temporaryDirectory(), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...flags], {}, undefined, group?.prefix)
+  new NodeProcess(
+    ['--data', temporaryDirectory(), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...flags],
+    {},
+    undefined,
+    group?.prefix
+  )
 
 suite('a node with a memory limit', ({ test }) => {
-  test('keeps to it while 64 clients write and read the largest values: in a cgroup if one can be made, or else by --memory', async () => {
-    const group = canLimitMemory() ? new MemoryGroup(LIMIT_MIB) : undefined
-    const node = group === undefined ? startIn(undefined, `--memory=${LIMIT_MIB}MiB`) : startIn(group)
-    let peakMib = 0
-    const answered = async (send: () => Promise<HttpAnswer>): Promise<string> => {
-      let body = ''
-      await eventually('a request succeeds', async () => {
-        if (node.exit !== undefined) throw new Stop(`the node ended with ${JSON.stringify(node.exit)}: ${node.err.slice(-1000)}`)
-        const answer = await send()
-        peakMib = Math.max(peakMib, anonymousMib(node.child.pid))
-        body = answer.body
-        return answer.status === 200
-      }, 60_000, 250)
-      return body
-    }
-    try {
-      const { http } = await node.ready()
-      const value = randomBytes(VALUE_BYTES_MAX / 2).toString('hex')
-      const keys = Array.from({ length: CONNECTIONS }, (_, i) => `key-${i}`)
-      await each(keys, CONNECTIONS, async (key) => { await answered(() => ask(http, 'POST', '/set', `key=${key}&value=${value}`)) })
-      await each(keys, CONNECTIONS, async (key) => { expect.ok(await answered(() => getKey(http, key)) === value, key) })
-      expect.match(node.err, `"limitBytes":${LIMIT_MIB * 1024 * 1024}`)
-      expect.match((await ask(http, 'GET', '/status')).body, `"memoryBytes":${LIMIT_MIB * 1024 * 1024}`)
-      expect.ok(peakMib < LIMIT_MIB, `the node took ${peakMib} MiB`)
-    } finally {
-      await node.kill()
-      group?.remove()
-    }
-  }, { limitMs: 120_000 })
+  test(
+    'keeps to it while 64 clients write and read the largest values: in a cgroup if one can be made, or else by --memory',
+    async () => {
+      const group = canLimitMemory() ? new MemoryGroup(LIMIT_MIB) : undefined
+      const node = group === undefined ? startIn(undefined, `--memory=${LIMIT_MIB}MiB`) : startIn(group)
+      let peakMib = 0
+      const answered = async (send: () => Promise<HttpAnswer>): Promise<string> => {
+        let body = ''
+        await eventually(
+          'a request succeeds',
+          async () => {
+            if (node.exit !== undefined)
+              throw new Stop(`the node ended with ${JSON.stringify(node.exit)}: ${node.err.slice(-1000)}`)
+            const answer = await send()
+            peakMib = Math.max(peakMib, anonymousMib(node.child.pid))
+            body = answer.body
+            return answer.status === 200
+          },
+          60_000,
+          250
+        )
+        return body
+      }
+      try {
+        const { http } = await node.ready()
+        const value = randomBytes(VALUE_BYTES_MAX / 2).toString('hex')
+        const keys = Array.from({ length: CONNECTIONS }, (_, i) => `key-${i}`)
+        await each(keys, CONNECTIONS, async (key) => {
+          await answered(() => ask(http, 'POST', '/set', `key=${key}&value=${value}`))
+        })
+        await each(keys, CONNECTIONS, async (key) => {
+          expect.ok((await answered(() => getKey(http, key))) === value, key)
+        })
+        expect.match(node.err, `"limitBytes":${LIMIT_MIB * 1024 * 1024}`)
+        expect.match((await ask(http, 'GET', '/status')).body, `"memoryBytes":${LIMIT_MIB * 1024 * 1024}`)
+        expect.ok(peakMib < LIMIT_MIB, `the node took ${peakMib} MiB`)
+      } finally {
+        await node.kill()
+        group?.remove()
+      }
+    },
+    { limitMs: 120_000 }
+  )
 
   test('does not start in a container that is too small, and says what to do', async () => {
     if (!canLimitMemory()) return skipped('no memory cgroup can be made here')
@@ -49,7 +68,10 @@ suite('a node with a memory limit', ({ test }) => {
     try {
       await eventually('the node ends or starts', () => node.exit !== undefined || node.out !== '')
       expect.is(node.exit?.code, 2)
-      expect.match(node.err, /^the container \(cgroup\): allows 192MiB of memory, but a node needs at least 256MiB; raise the limit/)
+      expect.match(
+        node.err,
+        /^the container \(cgroup\): allows 192MiB of memory, but a node needs at least 256MiB; raise the limit/
+      )
     } finally {
       await node.kill()
       group.remove()

@@ -18,10 +18,26 @@ class Eight {
   readonly http = new Map<string, string>()
   #joinAt: string | undefined
 
-  async start (names: readonly string[]): Promise<void> {
+  async start(names: readonly string[]): Promise<void> {
     for (const name of names) {
       const join_ = this.#joinAt === undefined ? [] : ['--join', this.#joinAt]
-      this.nodes.set(name, new NodeProcess(['start', '--name', name, '--data', join(this.directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--partitions', '4', ...join_]))
+      this.nodes.set(
+        name,
+        new NodeProcess([
+          'start',
+          '--name',
+          name,
+          '--data',
+          join(this.directory, name),
+          '--port',
+          '0',
+          '--listen',
+          '/ip4/127.0.0.1/tcp/0',
+          '--partitions',
+          '4',
+          ...join_
+        ])
+      )
     }
     for (const name of names) {
       const { http, multiaddr } = await this.node(name).listening(60_000)
@@ -30,16 +46,16 @@ class Eight {
     }
   }
 
-  node (name: string): NodeProcess {
+  node(name: string): NodeProcess {
     return this.nodes.get(name) as NodeProcess
   }
 
-  at (name: string): string {
+  at(name: string): string {
     return this.http.get(name) as string
   }
 
   /** Whether all nodes see all eight alive at their current ports. If not, throws an error with what one node sees. */
-  async isWhole (): Promise<boolean> {
+  async isWhole(): Promise<boolean> {
     const expected = NAMES.map((name) => `${name} alive ${this.at(name)}`)
     for (const name of NAMES) {
       const { members } = JSON.parse((await ask(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
@@ -49,8 +65,10 @@ class Eight {
     return true
   }
 
-  async stop (): Promise<void> {
-    await Promise.all([...this.nodes.values()].map((node) => node.exit === undefined ? node.kill() : Promise.resolve()))
+  async stop(): Promise<void> {
+    await Promise.all(
+      [...this.nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve()))
+    )
   }
 }
 
@@ -58,28 +76,44 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
   const cluster = new Eight()
   after(() => cluster.stop())
 
-  test('find each other through one address', async () => {
-    await cluster.start(['n1'])
-    await cluster.start(NAMES.slice(1))
-    await eventually('all nodes see each other', () => cluster.isWhole(), 60_000)
-    await eventually('a write succeeds', async () => (await setKey(cluster.at('n8'), 'kept', 'value')).status === 200)
-  }, { limitMs: 110_000 })
+  test(
+    'find each other through one address',
+    async () => {
+      await cluster.start(['n1'])
+      await cluster.start(NAMES.slice(1))
+      await eventually('all nodes see each other', () => cluster.isWhole(), 60_000)
+      await eventually('a write succeeds', async () => (await setKey(cluster.at('n8'), 'kept', 'value')).status === 200)
+    },
+    { limitMs: 110_000 }
+  )
 
-  test('reconnect after all were restarted on other ports one after another, although the address that they joined through no longer exists', async () => {
-    for (const name of NAMES) {
-      await cluster.node(name).kill()
-      await cluster.start([name])
-    }
-    await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
-    await each(NAMES, 8, async (name) => { expect.is((await getKey(cluster.at(name), 'kept')).body, 'value') })
-  }, { limitMs: 110_000 })
+  test(
+    'reconnect after all were restarted on other ports one after another, although the address that they joined through no longer exists',
+    async () => {
+      for (const name of NAMES) {
+        await cluster.node(name).kill()
+        await cluster.start([name])
+      }
+      await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
+      await each(NAMES, 8, async (name) => {
+        expect.is((await getKey(cluster.at(name), 'kept')).body, 'value')
+      })
+    },
+    { limitMs: 110_000 }
+  )
 
-  test('reconnect after half of them were restarted on other ports at the same time', async () => {
-    const half = NAMES.filter((_, i) => i % 2 === 0) // the founder is among them
-    await Promise.all(half.map((name) => cluster.node(name).kill()))
-    await cluster.start(half)
-    await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
-    await each(NAMES, 8, async (name) => { expect.is((await getKey(cluster.at(name), 'kept')).body, 'value') })
-    await eventually('a write succeeds', async () => (await setKey(cluster.at('n2'), 'kept', 'other')).status === 200)
-  }, { limitMs: 110_000 })
+  test(
+    'reconnect after half of them were restarted on other ports at the same time',
+    async () => {
+      const half = NAMES.filter((_, i) => i % 2 === 0) // the founder is among them
+      await Promise.all(half.map((name) => cluster.node(name).kill()))
+      await cluster.start(half)
+      await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
+      await each(NAMES, 8, async (name) => {
+        expect.is((await getKey(cluster.at(name), 'kept')).body, 'value')
+      })
+      await eventually('a write succeeds', async () => (await setKey(cluster.at('n2'), 'kept', 'other')).status === 200)
+    },
+    { limitMs: 110_000 }
+  )
 })

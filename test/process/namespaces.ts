@@ -10,39 +10,55 @@ const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
  * Runs this program again with the same arguments in a new network namespace, and exits with the exit code of that second run. In the second run,
  * this function returns undefined. If the machine cannot make namespaces, it returns the reason, and the caller has nothing to test.
  */
-export function insideNamespace (file: string): { readonly cannot: string } | undefined {
+export function insideNamespace(file: string): { readonly cannot: string } | undefined {
   if (process.env[INSIDE] !== undefined) return undefined
-  for (const [command, ...args] of [['unshare', ...asRoot, '--net', 'true'], ['nsenter', '--version'], ['ip', '-Version']] as const) {
+  for (const [command, ...args] of [
+    ['unshare', ...asRoot, '--net', 'true'],
+    ['nsenter', '--version'],
+    ['ip', '-Version']
+  ] as const) {
     const { error, status, stderr } = spawnSync(command, args, { encoding: 'utf8' })
     if (error !== undefined || status !== 0) return { cannot: error?.message ?? `${command}: ${stderr.trim()}` }
   }
-  const { status } = spawnSync('unshare', [...asRoot, '--net', process.execPath, fileURLToPath(file), ...process.argv.slice(2)], { stdio: 'inherit', env: { ...process.env, [INSIDE]: '1' } })
+  const { status } = spawnSync(
+    'unshare',
+    [...asRoot, '--net', process.execPath, fileURLToPath(file), ...process.argv.slice(2)],
+    { stdio: 'inherit', env: { ...process.env, [INSIDE]: '1' } }
+  )
   process.exit(status ?? 1)
 }
 
 /** Runs a command to its end. If it fails, throws its error output. */
-export function run (command: string, args: readonly string[], input = ''): void {
+export function run(command: string, args: readonly string[], input = ''): void {
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8', input })
   if (status !== 0) throw new Error(`${command} ${args.join(' ')}: ${error?.message ?? stderr}`)
 }
 
-export const ip = (...args: string[]): void => { run('ip', args) }
+export const ip = (...args: string[]): void => {
+  run('ip', args)
+}
 
 /** A network namespace, kept alive by a process that sleeps in it. */
 export class Namespace {
   readonly #holder: ChildProcess
 
-  private constructor (holder: ChildProcess) {
+  private constructor(holder: ChildProcess) {
     this.#holder = holder
   }
 
-  static async make (): Promise<Namespace> {
-    const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo up; exec sleep 3600'], { stdio: ['ignore', 'pipe', 'inherit'] })
+  static async make(): Promise<Namespace> {
+    const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo up; exec sleep 3600'], {
+      stdio: ['ignore', 'pipe', 'inherit']
+    })
     endWithTests(holder)
     await new Promise<void>((resolve, reject) => {
-      holder.stdout.once('data', () => { resolve() })
+      holder.stdout.once('data', () => {
+        resolve()
+      })
       holder.once('error', reject)
-      holder.once('exit', () => { reject(new Error('a namespace could not be made')) })
+      holder.once('exit', () => {
+        reject(new Error('a namespace could not be made'))
+      })
     })
     const namespace = new Namespace(holder)
     namespace.ip('link', 'set', 'lo', 'up')
@@ -50,7 +66,7 @@ export class Namespace {
   }
 
   /** Connects the caller's namespace to this one with a veth pair, and brings both ends up. @param address for `there`, in CIDR notation */
-  wire (here: string, there: string, address: string): void {
+  wire(here: string, there: string, address: string): void {
     ip('link', 'add', here, 'type', 'veth', 'peer', 'name', there, 'netns', this.id)
     ip('link', 'set', here, 'up')
     this.ip('address', 'add', address, 'dev', there)
@@ -58,24 +74,24 @@ export class Namespace {
   }
 
   /** The identifier for `ip` and `nsenter`. */
-  get id (): string {
+  get id(): string {
     return String(this.#holder.pid)
   }
 
   /** The command prefix that runs a command in this namespace. */
-  get prefix (): readonly string[] {
+  get prefix(): readonly string[] {
     return ['nsenter', '-t', this.id, '-n']
   }
 
-  run (command: string, args: readonly string[], input = ''): void {
+  run(command: string, args: readonly string[], input = ''): void {
     run('nsenter', [...this.prefix.slice(1), command, ...args], input)
   }
 
-  ip (...args: string[]): void {
+  ip(...args: string[]): void {
     this.run('ip', args)
   }
 
-  end (): void {
+  end(): void {
     this.#holder.kill('SIGKILL')
   }
 }
@@ -92,7 +108,7 @@ export class Machine {
   readonly #namespace: Namespace
   readonly #plug: string
 
-  private constructor (namespace: Namespace, number: number) {
+  private constructor(namespace: Namespace, number: number) {
     this.#namespace = namespace
     this.#plug = `plug${number}`
     this.address = `10.77.0.${number}`
@@ -100,7 +116,7 @@ export class Machine {
   }
 
   /** @param number 1–254, different for each machine */
-  static async make (number: number): Promise<Machine> {
+  static async make(number: number): Promise<Machine> {
     const namespace = await Namespace.make()
     const machine = new Machine(namespace, number)
     namespace.wire(machine.#plug, 'wire', `${machine.address}/24`)
@@ -111,7 +127,7 @@ export class Machine {
   }
 
   /** Connects the machine to the switch, so that packets from and to the other machines arrive. */
-  plugIn (): void {
+  plugIn(): void {
     if (spawnSync('ip', ['link', 'show', SWITCH]).status !== 0) {
       ip('link', 'add', SWITCH, 'type', 'bridge')
       ip('link', 'set', SWITCH, 'up')
@@ -122,16 +138,16 @@ export class Machine {
   /**
    * Disconnects the machine from the switch, so that packets from and to the others are lost. Its own link stays up, so that no process is notified.
    */
-  unplug (): void {
+  unplug(): void {
     ip('link', 'set', this.#plug, 'nomaster')
   }
 
   /** The command prefix that runs a command on this machine. */
-  get prefix (): readonly string[] {
+  get prefix(): readonly string[] {
     return this.#namespace.prefix
   }
 
-  end (): void {
+  end(): void {
     this.#namespace.end()
   }
 }

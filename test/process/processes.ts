@@ -19,13 +19,15 @@ process.on('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1))
 
 /** Kills a child process when the tests end, if it is still running. */
-export function endWithTests (child: ChildProcess): void {
+export function endWithTests(child: ChildProcess): void {
   children.add(child)
-  child.on('close', () => { children.delete(child) })
+  child.on('close', () => {
+    children.delete(child)
+  })
 }
 
 /** A directory that is deleted when the tests end. */
-export function temporaryDirectory (): string {
+export function temporaryDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-test-'))
   directories.add(directory)
   return directory
@@ -46,22 +48,34 @@ export class NodeProcess {
   /** The last 200,000 characters of the output to stderr. */
   err = ''
   /** Undefined while it runs. */
-  exit: { readonly code: number | null, readonly signal: NodeJS.Signals | null } | undefined
-  readonly exited: Promise<{ readonly code: number | null, readonly signal: NodeJS.Signals | null }>
+  exit: { readonly code: number | null; readonly signal: NodeJS.Signals | null } | undefined
+  readonly exited: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>
 
   /**
    * Starts the process. Its drain time is 0 unless `environment` overrides it: there is no load balancer to wait for when it stops.
    * @param prefix a command that runs the process elsewhere, such as in a network namespace
    * @param main the program, if it is not this checkout's
    */
-  constructor (args: readonly string[], environment: Readonly<Record<string, string>> = {}, cwd?: string, prefix: readonly string[] = [], main = MAIN) {
+  constructor(
+    args: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+    cwd?: string,
+    prefix: readonly string[] = [],
+    main = MAIN
+  ) {
     const [command = process.execPath, ...words] = [...prefix, process.execPath, main, ...args]
     this.child = spawn(command, words, {
-      env: { PATH: process.env['PATH'] ?? '', GOKEYDB_NETWORK_DRAIN: '0', ...environment }, stdio: ['ignore', 'pipe', 'pipe'], ...(cwd === undefined ? {} : { cwd })
+      env: { PATH: process.env['PATH'] ?? '', GOKEYDB_NETWORK_DRAIN: '0', ...environment },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      ...(cwd === undefined ? {} : { cwd })
     })
     endWithTests(this.child)
-    this.child.stdout?.setEncoding('utf8').on('data', (text: string) => { this.out += text })
-    this.child.stderr?.setEncoding('utf8').on('data', (text: string) => { this.err = (this.err + text).slice(-200_000) })
+    this.child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      this.out += text
+    })
+    this.child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      this.err = (this.err + text).slice(-200_000)
+    })
     this.exited = new Promise((resolve) => {
       this.child.on('close', (code, signal) => {
         this.exit = { code, signal }
@@ -71,31 +85,37 @@ export class NodeProcess {
   }
 
   /** Waits until the node's ports listen. It may still be waiting for other nodes. */
-  listening (limitMs = 90_000): Promise<StartLine> {
+  listening(limitMs = 90_000): Promise<StartLine> {
     return this.#startLine('listening', 0, limitMs)
   }
 
   /** Waits until the node says that `/readyz` answers 200. For that, enough other nodes of its cluster must be running. */
-  ready (limitMs = 90_000): Promise<StartLine> {
+  ready(limitMs = 90_000): Promise<StartLine> {
     return this.#startLine('ready', 1, limitMs)
   }
 
-  async #startLine (expected: string, index: number, limitMs: number): Promise<StartLine> {
-    await eventually(`the node is ${expected}; stderr: ${this.err.slice(-2000)}`, () => {
-      if (this.exit !== undefined) throw new Stop(`the node ended with ${JSON.stringify(this.exit)}: ${this.err.slice(-2000)}`)
-      return this.out.split('\n').length > index + 1
-    }, limitMs)
+  async #startLine(expected: string, index: number, limitMs: number): Promise<StartLine> {
+    await eventually(
+      `the node is ${expected}; stderr: ${this.err.slice(-2000)}`,
+      () => {
+        if (this.exit !== undefined)
+          throw new Stop(`the node ended with ${JSON.stringify(this.exit)}: ${this.err.slice(-2000)}`)
+        return this.out.split('\n').length > index + 1
+      },
+      limitMs
+    )
     const [word, name, http, multiaddr] = (this.out.split('\n')[index] ?? '').split(' ')
-    if (word !== expected || name === undefined || http === undefined || multiaddr === undefined) throw new Error(`not a ${expected} line: ${this.out}`)
+    if (word !== expected || name === undefined || http === undefined || multiaddr === undefined)
+      throw new Error(`not a ${expected} line: ${this.out}`)
     return { name, http, multiaddr }
   }
 
-  signal (signal: NodeJS.Signals): void {
+  signal(signal: NodeJS.Signals): void {
     this.child.kill(signal)
   }
 
   /** Kills the process and waits until it has ended. */
-  async kill (): Promise<void> {
+  async kill(): Promise<void> {
     this.child.kill('SIGKILL')
     await this.exited
   }
@@ -105,7 +125,12 @@ export class NodeProcess {
 export class Stop extends Error {}
 
 /** Waits until a condition holds. If the condition throws an error, that means "not yet", except for `Stop`. */
-export async function eventually (what: string, condition: () => boolean | Promise<boolean>, limitMs = 60_000, everyMs = 25): Promise<void> {
+export async function eventually(
+  what: string,
+  condition: () => boolean | Promise<boolean>,
+  limitMs = 60_000,
+  everyMs = 25
+): Promise<void> {
   const endMs = performance.now() + limitMs
   let last: unknown
   for (;;) {
@@ -116,8 +141,11 @@ export async function eventually (what: string, condition: () => boolean | Promi
       if (error instanceof Stop) throw error
       last = error
     }
-    if (performance.now() > endMs) throw new Error(`after ${limitMs} ms still not true: ${what}${last instanceof Error ? ` (${last.message})` : ''}`)
-    await new Promise((resolve) => { setTimeout(resolve, everyMs) })
+    if (performance.now() > endMs)
+      throw new Error(`after ${limitMs} ms still not true: ${what}${last instanceof Error ? ` (${last.message})` : ''}`)
+    await new Promise((resolve) => {
+      setTimeout(resolve, everyMs)
+    })
   }
 }
 
@@ -130,19 +158,44 @@ export interface HttpAnswer {
 const agent = new Agent({ keepAlive: true, maxSockets: 64 })
 
 /** One HTTP request; rejects if no answer came. */
-export function ask (base: string, method: string, path: string, form?: string, headers: Readonly<Record<string, string>> = {}): Promise<HttpAnswer> {
+export function ask(
+  base: string,
+  method: string,
+  path: string,
+  form?: string,
+  headers: Readonly<Record<string, string>> = {}
+): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
-    const sent = request(base + path, {
-      method, agent, timeout: 60_000,
-      headers: form === undefined ? headers : { ...headers, 'content-type': 'application/x-www-form-urlencoded', 'content-length': Buffer.byteLength(form) }
-    }, (response) => {
-      let body = ''
-      response.setEncoding('utf8').on('data', (text: string) => { body += text })
-      response.on('end', () => { resolve({ status: response.statusCode ?? 0, body, headers: response.headers }) })
-      response.on('error', reject)
-    })
+    const sent = request(
+      base + path,
+      {
+        method,
+        agent,
+        timeout: 60_000,
+        headers:
+          form === undefined
+            ? headers
+            : {
+                ...headers,
+                'content-type': 'application/x-www-form-urlencoded',
+                'content-length': Buffer.byteLength(form)
+              }
+      },
+      (response) => {
+        let body = ''
+        response.setEncoding('utf8').on('data', (text: string) => {
+          body += text
+        })
+        response.on('end', () => {
+          resolve({ status: response.statusCode ?? 0, body, headers: response.headers })
+        })
+        response.on('error', reject)
+      }
+    )
     sent.on('error', reject)
-    sent.on('timeout', () => { sent.destroy(new Error('no answer within 60 s')) })
+    sent.on('timeout', () => {
+      sent.destroy(new Error('no answer within 60 s'))
+    })
     sent.end(form)
   })
 }
@@ -153,20 +206,26 @@ export const setKey = (base: string, key: string, value: string, query = ''): Pr
 export const getKey = (base: string, key: string, query = ''): Promise<HttpAnswer> =>
   ask(base, 'GET', `/get?key=${encodeURIComponent(key)}${query}`)
 
-export async function json (base: string, path: string): Promise<unknown> {
+export async function json(base: string, path: string): Promise<unknown> {
   return JSON.parse((await ask(base, 'GET', path)).body)
 }
 
 /** Runs `work` for every item, at most `width` at once. */
-export async function each<Item> (items: readonly Item[], width: number, work: (item: Item) => Promise<void>): Promise<void> {
+export async function each<Item>(
+  items: readonly Item[],
+  width: number,
+  work: (item: Item) => Promise<void>
+): Promise<void> {
   let next = 0
-  await Promise.all(Array.from({ length: width }, async () => {
-    while (next < items.length) await work(items[next++] as Item)
-  }))
+  await Promise.all(
+    Array.from({ length: width }, async () => {
+      while (next < items.length) await work(items[next++] as Item)
+    })
+  )
 }
 
 /** The first of `count` consecutive TCP ports that are free now. */
-export async function freePorts (count: number): Promise<number> {
+export async function freePorts(count: number): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
     const first = 20_000 + Math.floor(Math.random() * 12_000) // below the ephemeral ports of Linux, which begin at 32768
     const free = await Promise.all(Array.from({ length: count }, (_, i) => isFree(first + i)))
@@ -175,13 +234,26 @@ export async function freePorts (count: number): Promise<number> {
   throw new Error(`no ${count} free ports in a row`)
 }
 
-function isFree (port: number): Promise<boolean> {
+function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer()
-    server.once('error', () => { resolve(false) })
-    server.listen(port, '0.0.0.0', () => { server.close(() => { resolve(true) }) })
+    server.once('error', () => {
+      resolve(false)
+    })
+    server.listen(port, '0.0.0.0', () => {
+      server.close(() => {
+        resolve(true)
+      })
+    })
   })
 }
 
 /** The flags with which a lone node runs on `directory`, at ports that the system chooses. */
-export const loneFlags = (directory: string): string[] => ['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']
+export const loneFlags = (directory: string): string[] => [
+  '--data',
+  directory,
+  '--port',
+  '0',
+  '--listen',
+  '/ip4/127.0.0.1/tcp/0'
+]

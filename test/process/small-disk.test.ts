@@ -15,10 +15,10 @@ const takenBytes = (directory: string): number => {
 }
 
 /** Random text, which hardly compresses and needs no URL encoding in a POST body. */
-const randomText = (): string => randomBytes(VALUE_BYTES * 3 / 4).toString('base64url')
+const randomText = (): string => randomBytes((VALUE_BYTES * 3) / 4).toString('base64url')
 
 /** Writes values until a `/set` request is refused. Returns the number of accepted values, and the refusal. */
-async function fill (http: string): Promise<{ readonly count: number, readonly refusal: HttpAnswer }> {
+async function fill(http: string): Promise<{ readonly count: number; readonly refusal: HttpAnswer }> {
   const value = randomText()
   for (let count = 0; ; count++) {
     const answer = await ask(http, 'POST', '/set?timeout=15000', `key=k${count}&value=${count}${value}`)
@@ -31,7 +31,9 @@ if (probe !== undefined) unmount(probe)
 
 suite('A small disk', ({ test, afterEach }) => {
   if (probe === undefined) {
-    test('cannot be made here', () => { skipped('small disks can only be made where this test may mount them (root)') })
+    test('cannot be made here', () => {
+      skipped('small disks can only be made where this test may mount them (root)')
+    })
     return
   }
   const nodes: NodeProcess[] = []
@@ -43,7 +45,16 @@ suite('A small disk', ({ test, afterEach }) => {
     return directory
   }
   const start = (directory: string, ...args: string[]): NodeProcess => {
-    const node = new NodeProcess(['start', '--data', join(directory, 'node'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...args])
+    const node = new NodeProcess([
+      'start',
+      '--data',
+      join(directory, 'node'),
+      '--port',
+      '0',
+      '--listen',
+      '/ip4/127.0.0.1/tcp/0',
+      ...args
+    ])
     nodes.push(node)
     return node
   }
@@ -58,17 +69,30 @@ suite('A small disk', ({ test, afterEach }) => {
     })
   }
   const deleteAll = (http: string, count: number): Promise<void> =>
-    each(Array.from({ length: count }, (_, index) => index), 8, (index) => post(http, '/delete', `key=k${index}`))
+    each(
+      Array.from({ length: count }, (_, index) => index),
+      8,
+      (index) => post(http, '/delete', `key=k${index}`)
+    )
   /** Defines a test. If it fails, the error also contains the state of all nodes. */
   const testNodes = (name: string, body: () => Promise<void>): void => {
-    test(name, async () => {
-      try {
-        await body()
-      } catch (error) {
-        const ends = nodes.map(({ exit, err }, index) => `node ${index + 1}, ${exit === undefined ? 'running' : JSON.stringify(exit)}: ${err.slice(-1500)}`)
-        throw new Error(`${error instanceof Error ? error.message : String(error)}\n${ends.join('\n')}`, { cause: error })
-      }
-    }, { limitMs: 300_000 })
+    test(
+      name,
+      async () => {
+        try {
+          await body()
+        } catch (error) {
+          const ends = nodes.map(
+            ({ exit, err }, index) =>
+              `node ${index + 1}, ${exit === undefined ? 'running' : JSON.stringify(exit)}: ${err.slice(-1500)}`
+          )
+          throw new Error(`${error instanceof Error ? error.message : String(error)}\n${ends.join('\n')}`, {
+            cause: error
+          })
+        }
+      },
+      { limitMs: 300_000 }
+    )
   }
 
   afterEach(async () => {
@@ -92,23 +116,28 @@ suite('A small disk', ({ test, afterEach }) => {
     await post(http, '/set', 'key=again&value=1')
   })
 
-  testNodes('that is filled by other programs stops no node: existing data can be read, and everything works again once there is space', async () => {
-    const directory = disk(160 * MEBIBYTE)
-    const { http } = await start(directory, '--partitions', '1').listening()
-    const value = randomText()
-    for (let index = 0; index < 20; index++) await post(http, '/set', `key=k${index}&value=${index}${value}`)
-    const giveBack = takeSpace(directory)
-    let count = 20
-    for (; count < 60; count++) if ((await ask(http, 'POST', '/set?timeout=1000', `key=k${count}&value=${count}${value}`)).status !== 200) break
-    expect.ok(count < 60, 'the disk cannot take that much')
-    for (const key of ['k0', `k${count - 1}`]) expect.is((await ask(http, 'GET', `/get?key=${key}&consistency=local`)).status, 200, key)
-    giveBack()
-    await post(http, '/set', 'key=again&value=1')
-    for (let index = 0; index < count; index++) {
-      const { body } = await ask(http, 'GET', `/get?key=k${index}`)
-      expect.ok(body === `${index}${value}`, `k${index} is as it was acknowledged`)
+  testNodes(
+    'that is filled by other programs stops no node: existing data can be read, and everything works again once there is space',
+    async () => {
+      const directory = disk(160 * MEBIBYTE)
+      const { http } = await start(directory, '--partitions', '1').listening()
+      const value = randomText()
+      for (let index = 0; index < 20; index++) await post(http, '/set', `key=k${index}&value=${index}${value}`)
+      const giveBack = takeSpace(directory)
+      let count = 20
+      for (; count < 60; count++)
+        if ((await ask(http, 'POST', '/set?timeout=1000', `key=k${count}&value=${count}${value}`)).status !== 200) break
+      expect.ok(count < 60, 'the disk cannot take that much')
+      for (const key of ['k0', `k${count - 1}`])
+        expect.is((await ask(http, 'GET', `/get?key=${key}&consistency=local`)).status, 200, key)
+      giveBack()
+      await post(http, '/set', 'key=again&value=1')
+      for (let index = 0; index < count; index++) {
+        const { body } = await ask(http, 'GET', `/get?key=k${index}`)
+        expect.ok(body === `${index}${value}`, `k${index} is as it was acknowledged`)
+      }
     }
-  })
+  )
 
   testNodes('of one slave does not delay the others, and the slave catches up once there is space', async () => {
     const first = start(disk(512 * MEBIBYTE), '--partitions', '4')
@@ -117,22 +146,37 @@ suite('A small disk', ({ test, afterEach }) => {
     const small = start(disk(160 * MEBIBYTE), '--join', multiaddr)
     await second.listening()
     const { http: smallHttp } = await small.listening()
-    const room = async (): Promise<string> => (await json(smallHttp, '/status') as { storage: { room: string } }).storage.room
-    await eventually('all three have copies of everything', async () => (await json(http, '/status') as { failureTolerance: number }).failureTolerance === 1, 60_000)
+    const room = async (): Promise<string> =>
+      ((await json(smallHttp, '/status')) as { storage: { room: string } }).storage.room
+    await eventually(
+      'all three have copies of everything',
+      async () => ((await json(http, '/status')) as { failureTolerance: number }).failureTolerance === 1,
+      60_000
+    )
     let count = 0
     const value = randomText()
     const set = async (): Promise<void> => {
       await post(http, '/set', `key=k${count}&value=${count}${value}`)
       count++
     }
-    while (await room() !== 'none') await set()
+    while ((await room()) !== 'none') await set()
     expect.ok(count > 20, `${count} values`)
     for (const end = 2 * count; count < end;) await set()
-    for (const key of ['k0', `k${count - 1}`]) expect.is((await ask(smallHttp, 'GET', `/get?key=${key}`)).status, 200, 'it forwards reads of values that it lacks')
+    for (const key of ['k0', `k${count - 1}`])
+      expect.is(
+        (await ask(smallHttp, 'GET', `/get?key=${key}`)).status,
+        200,
+        'it forwards reads of values that it lacks'
+      )
     await deleteAll(http, count)
     await post(http, '/set', 'key=last&value=here')
-    await eventually('the node with the small disk has caught up', async () => (await ask(smallHttp, 'GET', '/get?key=last&consistency=local')).body === 'here', 120_000, 100)
-    await eventually('it has enough space again', async () => await room() === 'ample', 120_000, 100)
+    await eventually(
+      'the node with the small disk has caught up',
+      async () => (await ask(smallHttp, 'GET', '/get?key=last&consistency=local')).body === 'here',
+      120_000,
+      100
+    )
+    await eventually('it has enough space again', async () => (await room()) === 'ample', 120_000, 100)
     expect.equal([first.exit, second.exit, small.exit], [undefined, undefined, undefined])
   })
 })

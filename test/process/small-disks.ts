@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /** Mounts a new file system of `sizeBytes` in a new directory, and returns the directory. Returns undefined if tests may not mount file systems. */
-export function mount (sizeBytes: number): string | undefined {
+export function mount(sizeBytes: number): string | undefined {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-small-'))
   if (spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', directory]).status === 0) return directory
   rmSync(directory, { recursive: true })
@@ -15,13 +15,16 @@ export function mount (sizeBytes: number): string | undefined {
  * Fills a disk, as another program might, until at most `leftBytes` are free. Returns a function that frees the space again.
  * It measures before each piece, because a node writes too: it answers a shrinking disk by writing its ballast file.
  */
-export function takeSpace (directory: string, leftBytes = 0): () => void {
+export function takeSpace(directory: string, leftBytes = 0): () => void {
   const file = join(directory, 'other')
   const piece = Buffer.alloc(1024 * 1024)
   for (;;) {
     const { bavail, bsize } = statfsSync(directory)
     const excessBytes = bavail * bsize - leftBytes
-    if (excessBytes <= 0) return () => { rmSync(file, { force: true }) }
+    if (excessBytes <= 0)
+      return () => {
+        rmSync(file, { force: true })
+      }
     try {
       appendFileSync(file, piece.subarray(0, excessBytes))
     } catch (error) {
@@ -30,7 +33,7 @@ export function takeSpace (directory: string, leftBytes = 0): () => void {
   }
 }
 
-export function unmount (directory: string): void {
+export function unmount(directory: string): void {
   spawnSync('umount', ['-l', directory])
   rmSync(directory, { recursive: true, force: true })
 }

@@ -16,17 +16,22 @@ export class InTerminal {
   readonly #terminal: ChildProcess
 
   /** @param command a line for the shell. It runs in `directory`, and its exit code is written to the file `code` there */
-  constructor (directory: string, command: string) {
+  constructor(directory: string, command: string) {
     this.#directory = directory
     // The trap passes SIGHUP on to the job, as an interactive shell does. The signal interrupts the first `wait`; the second gets the exit code.
     const line = `trap 'kill -HUP $job' HUP; ${command} & job=$!; wait $job; wait $job; echo $? > code`
-    this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd: directory, env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' } })
+    this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], {
+      cwd: directory,
+      env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' }
+    })
     endWithTests(this.#terminal)
-    this.#terminal.stdout?.setEncoding('utf8').on('data', (text: string) => { this.screen += text })
+    this.#terminal.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      this.screen += text
+    })
   }
 
   /** Closes the terminal, and returns the exit code of the command once it has ended. */
-  async close (): Promise<number> {
+  async close(): Promise<number> {
     this.#terminal.kill('SIGKILL')
     await once(this.#terminal, 'exit')
     const code = (): string => readFileSync(join(this.#directory, 'code'), 'utf8')

@@ -24,10 +24,12 @@ class Halves {
   readonly #machines: readonly [Machine, Machine]
   readonly #config = join(this.directory, 'config.yaml')
 
-  constructor (machines: readonly [Machine, Machine]) {
+  constructor(machines: readonly [Machine, Machine]) {
     this.#machines = machines
     const hosts = NAMES.map((name) => `    ${name}: ${this.machineOf(name).address}\n`).join('')
-    writeFileSync(this.#config, `cluster:
+    writeFileSync(
+      this.#config,
+      `cluster:
   nodes: 2
   master_slaves:
     - master: n1
@@ -45,43 +47,54 @@ ${hosts}tuning:
   sync_interval_ms: 500
   reconnect_interval_ms: 1000
   dead_remembered_ms: ${DEAD_REMEMBERED_MS}
-`)
+`
+    )
   }
 
-  machineOf (name: string): Machine {
+  machineOf(name: string): Machine {
     return this.#machines[LEFT.includes(name) ? 0 : 1]
   }
 
-  async start (names: readonly string[]): Promise<void> {
-    for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`], { GOKEYDB_INSECURE: '1' }, undefined, this.machineOf(name).prefix))
+  async start(names: readonly string[]): Promise<void> {
+    for (const name of names)
+      this.nodes.set(
+        name,
+        new NodeProcess(
+          [`-config=${this.#config}`, `-node=${name}`],
+          { GOKEYDB_INSECURE: '1' },
+          undefined,
+          this.machineOf(name).prefix
+        )
+      )
     for (const name of names) await this.node(name).listening(60_000)
   }
 
-  node (name: string): NodeProcess {
+  node(name: string): NodeProcess {
     return this.nodes.get(name) as NodeProcess
   }
 
   /** The HTTP address at which this test reaches a node, even while its machine is unplugged. The ports are numbered per machine. */
-  at (name: string): string {
+  at(name: string): string {
     const order = NAMES.filter((other) => this.machineOf(other) === this.machineOf(name)).indexOf(name)
     return `http://${this.machineOf(name).controlAddress}:${8080 + order}`
   }
 
   /** Whether each node in `names` sees the members in `alive` as alive, and the health of all others matches `others`. */
-  async see (names: readonly string[], alive: readonly string[], others: RegExp): Promise<boolean> {
+  async see(names: readonly string[], alive: readonly string[], others: RegExp): Promise<boolean> {
     for (const name of names) {
       const { members } = JSON.parse((await ask(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
       const wrong = NAMES.filter((other) => {
         const health = members.find((member) => member.name === other)?.health ?? 'missing'
         return alive.includes(other) ? health !== 'alive' : !others.test(health)
       })
-      if (wrong.length > 0) throw new Error(`${name} sees ${members.map((member) => `${member.name} ${member.health}`).join(', ')}`)
+      if (wrong.length > 0)
+        throw new Error(`${name} sees ${members.map((member) => `${member.name} ${member.health}`).join(', ')}`)
     }
     return true
   }
 
   /** Whether each of these nodes acknowledges a write to each of these keys. */
-  async write (names: readonly string[], keys: readonly string[], value: string): Promise<boolean> {
+  async write(names: readonly string[], keys: readonly string[], value: string): Promise<boolean> {
     for (const name of names) {
       for (const key of keys) {
         const { status, body } = await setKey(this.at(name), key, value, '?timeout=2000')
@@ -91,18 +104,23 @@ ${hosts}tuning:
     return true
   }
 
-  async stop (): Promise<void> {
-    await Promise.all([...this.nodes.values()].map((node) => node.exit === undefined ? node.kill() : Promise.resolve()))
+  async stop(): Promise<void> {
+    await Promise.all(
+      [...this.nodes.values()].map((node) => (node.exit === undefined ? node.kill() : Promise.resolve()))
+    )
     for (const machine of this.#machines) machine.end()
   }
 }
 
 const outside = insideNamespace(import.meta.url)
-const machines: readonly [Machine, Machine] | undefined = outside === undefined ? [await Machine.make(1), await Machine.make(2)] : undefined
+const machines: readonly [Machine, Machine] | undefined =
+  outside === undefined ? [await Machine.make(1), await Machine.make(2)] : undefined
 
 suite('eight nodes on two machines, in real processes and network namespaces', ({ test, after }) => {
   if (machines === undefined) {
-    test('cannot run here', () => { skipped(`there are no network namespaces: ${outside?.cannot}`) })
+    test('cannot run here', () => {
+      skipped(`there are no network namespaces: ${outside?.cannot}`)
+    })
     return
   }
   const cluster = new Halves(machines)
@@ -111,41 +129,70 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
   let leftKey = ''
   let rightKey = ''
 
-  test('form one cluster', async () => {
-    await cluster.start(NAMES)
-    await eventually('all nodes see each other', () => cluster.see(NAMES, NAMES, /^$/), 60_000)
-    await eventually('writes succeed', () => cluster.write(NAMES, KEYS, 'before'), 60_000)
-  }, { limitMs: 110_000 })
+  test(
+    'form one cluster',
+    async () => {
+      await cluster.start(NAMES)
+      await eventually('all nodes see each other', () => cluster.see(NAMES, NAMES, /^$/), 60_000)
+      await eventually('writes succeed', () => cluster.write(NAMES, KEYS, 'before'), 60_000)
+    },
+    { limitMs: 110_000 }
+  )
 
-  test('cut for longer than dead members are remembered, each half continues with the partition of which it has a majority', async () => {
-    machines[1].unplug()
-    await eventually('each half considers the other dead', async () =>
-      await cluster.see(LEFT, LEFT, /^(dead|unknown)$/) && await cluster.see(RIGHT, RIGHT, /^(dead|unknown)$/), 60_000)
-    await each(KEYS, KEYS.length, async (key) => {
-      const [left, right] = await Promise.all([setKey(cluster.at('n1'), key, 'left', '?timeout=3000'), setKey(cluster.at('n6'), key, 'right', '?timeout=3000')])
-      const isLeft = left.status === 200
-      const isRight = right.status === 200
-      expect.ok(isLeft !== isRight, `one half has a majority for ${key}, the other refuses: ${isLeft} ${isRight}`)
-      if (isLeft) leftKey = key
-      else rightKey = key
-    })
-    expect.ok(leftKey !== '' && rightKey !== '', 'each half has a majority of one partition')
-    await eventually('each half has forgotten the other', async () =>
-      await cluster.see(LEFT, LEFT, /^unknown$/) && await cluster.see(RIGHT, RIGHT, /^unknown$/), 60_000)
-    // One node of each half is restarted: the new process has never seen the nodes of the other half.
-    await Promise.all(['n3', 'n7'].map((name) => cluster.node(name).kill()))
-    await cluster.start(['n3', 'n7'])
-    await eventually('both are back', async () =>
-      await cluster.see(LEFT, LEFT, /^unknown$/) && await cluster.see(RIGHT, RIGHT, /^unknown$/), 60_000)
-  }, { limitMs: 110_000 })
+  test(
+    'cut for longer than dead members are remembered, each half continues with the partition of which it has a majority',
+    async () => {
+      machines[1].unplug()
+      await eventually(
+        'each half considers the other dead',
+        async () =>
+          (await cluster.see(LEFT, LEFT, /^(dead|unknown)$/)) && (await cluster.see(RIGHT, RIGHT, /^(dead|unknown)$/)),
+        60_000
+      )
+      await each(KEYS, KEYS.length, async (key) => {
+        const [left, right] = await Promise.all([
+          setKey(cluster.at('n1'), key, 'left', '?timeout=3000'),
+          setKey(cluster.at('n6'), key, 'right', '?timeout=3000')
+        ])
+        const isLeft = left.status === 200
+        const isRight = right.status === 200
+        expect.ok(isLeft !== isRight, `one half has a majority for ${key}, the other refuses: ${isLeft} ${isRight}`)
+        if (isLeft) leftKey = key
+        else rightKey = key
+      })
+      expect.ok(leftKey !== '' && rightKey !== '', 'each half has a majority of one partition')
+      await eventually(
+        'each half has forgotten the other',
+        async () => (await cluster.see(LEFT, LEFT, /^unknown$/)) && (await cluster.see(RIGHT, RIGHT, /^unknown$/)),
+        60_000
+      )
+      // One node of each half is restarted: the new process has never seen the nodes of the other half.
+      await Promise.all(['n3', 'n7'].map((name) => cluster.node(name).kill()))
+      await cluster.start(['n3', 'n7'])
+      await eventually(
+        'both are back',
+        async () => (await cluster.see(LEFT, LEFT, /^unknown$/)) && (await cluster.see(RIGHT, RIGHT, /^unknown$/)),
+        60_000
+      )
+    },
+    { limitMs: 110_000 }
+  )
 
-  test('merge by themselves when the network is healed, with all writes of both halves', async () => {
-    machines[1].plugIn()
-    await eventually('all nodes see each other', () => cluster.see(NAMES, NAMES, /^$/), 60_000)
-    await each(NAMES, 8, async (name) => {
-      await eventually(`${name} answers for both`, async () =>
-        (await getKey(cluster.at(name), leftKey)).body === 'left' && (await getKey(cluster.at(name), rightKey)).body === 'right')
-    })
-    await eventually('writes succeed everywhere', () => cluster.write(NAMES, [leftKey, rightKey], 'after'), 30_000)
-  }, { limitMs: 110_000 })
+  test(
+    'merge by themselves when the network is healed, with all writes of both halves',
+    async () => {
+      machines[1].plugIn()
+      await eventually('all nodes see each other', () => cluster.see(NAMES, NAMES, /^$/), 60_000)
+      await each(NAMES, 8, async (name) => {
+        await eventually(
+          `${name} answers for both`,
+          async () =>
+            (await getKey(cluster.at(name), leftKey)).body === 'left' &&
+            (await getKey(cluster.at(name), rightKey)).body === 'right'
+        )
+      })
+      await eventually('writes succeed everywhere', () => cluster.write(NAMES, [leftKey, rightKey], 'after'), 30_000)
+    },
+    { limitMs: 110_000 }
+  )
 })

@@ -1,19 +1,55 @@
 import fc from 'fast-check'
 import type { Arbitrary } from 'fast-check'
 import {
-  decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
-  decodeMembershipFrame, decodeCommandEntry, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
-  encodeClusterMap, encodeHardState, encodeKvFrame, encodeMapCommand, encodeMembershipFrame,
-  encodeCommandEntry, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame
+  decodeClusterFrame,
+  decodeClusterMap,
+  decodeHardState,
+  decodeKvFrame,
+  decodeLogEntries,
+  decodeMapCommand,
+  decodeMembershipFrame,
+  decodeCommandEntry,
+  decodeReplicationFrame,
+  decodeSliceCommand,
+  decodeSnapshotFrame,
+  encodeClusterFrame,
+  encodeClusterMap,
+  encodeHardState,
+  encodeKvFrame,
+  encodeMapCommand,
+  encodeMembershipFrame,
+  encodeCommandEntry,
+  encodeReplicationFrame,
+  encodeSliceCommand,
+  encodeSnapshotFrame
 } from '../../protocols/index.js'
 import {
-  clusterMap, clusterMessage, hardState, kvMessage, logEntries, mapCommand, membershipMessage, commandEntry,
-  replicationMessage, sliceCommand, snapshotFrame
+  clusterMap,
+  clusterMessage,
+  hardState,
+  kvMessage,
+  logEntries,
+  mapCommand,
+  membershipMessage,
+  commandEntry,
+  replicationMessage,
+  sliceCommand,
+  snapshotFrame
 } from './arbitraries.js'
 import { encodeLogEntries } from './log-entries.js'
 import {
-  clusterMapPlain, clusterPlain, hardStatePlain, kvPlain, logRunPlain, mapCommandPlain, membershipPlain,
-  commandEntryPlain, replicationPlain, schemaType, sliceCommandPlain, snapshotPlain
+  clusterMapPlain,
+  clusterPlain,
+  hardStatePlain,
+  kvPlain,
+  logRunPlain,
+  mapCommandPlain,
+  membershipPlain,
+  commandEntryPlain,
+  replicationPlain,
+  schemaType,
+  sliceCommandPlain,
+  snapshotPlain
 } from './schema.js'
 import type { Plain } from './schema.js'
 
@@ -22,10 +58,10 @@ export interface CodecCase {
   readonly name: string
   readonly type: ReturnType<typeof schemaType>
   /** Runs `check` with `runs` generated values, each with its bytes and its form for protobufjs. */
-  each (seed: number, runs: number, check: (sample: Sample) => void): void
-  decode (bytes: Uint8Array): unknown
+  each(seed: number, runs: number, check: (sample: Sample) => void): void
+  decode(bytes: Uint8Array): unknown
   /** `bytes` after one decode-encode round trip, and after two. The two results are equal if decoding loses nothing. */
-  again (bytes: Uint8Array): readonly [Buffer, Buffer]
+  again(bytes: Uint8Array): readonly [Buffer, Buffer]
 }
 
 export interface Sample {
@@ -36,19 +72,22 @@ export interface Sample {
 
 interface Codec<Value> {
   readonly arbitrary: Arbitrary<Value>
-  encode (value: Value): Buffer
-  decode (bytes: Uint8Array): Value
-  plain (value: Value): Plain
+  encode(value: Value): Buffer
+  decode(bytes: Uint8Array): Value
+  plain(value: Value): Plain
 }
 
-function codecCase<Value> (protocol: string, message: string, codec: Codec<Value>): CodecCase {
+function codecCase<Value>(protocol: string, message: string, codec: Codec<Value>): CodecCase {
   return {
     name: `${protocol} ${message}`,
     type: schemaType(protocol, message),
     each: (seed, runs, check) => {
-      fc.assert(fc.property(codec.arbitrary, (value) => {
-        check({ value, bytes: codec.encode(value), plain: codec.plain(value) })
-      }), { seed, numRuns: runs })
+      fc.assert(
+        fc.property(codec.arbitrary, (value) => {
+          check({ value, bytes: codec.encode(value), plain: codec.plain(value) })
+        }),
+        { seed, numRuns: runs }
+      )
     },
     decode: (bytes) => codec.decode(bytes),
     again: (bytes) => {
@@ -63,25 +102,69 @@ const several = <Message>(message: Arbitrary<Message>): Arbitrary<Message[]> => 
 /** The codecs of all network frames and disk records. */
 export const codecCases: readonly CodecCase[] = [
   codecCase('membership', 'MembershipFrame', {
-    arbitrary: several(membershipMessage), encode: encodeMembershipFrame, decode: decodeMembershipFrame, plain: membershipPlain
+    arbitrary: several(membershipMessage),
+    encode: encodeMembershipFrame,
+    decode: decodeMembershipFrame,
+    plain: membershipPlain
   }),
   codecCase('replication', 'ReplicationFrame', {
-    arbitrary: several(replicationMessage), encode: encodeReplicationFrame, decode: decodeReplicationFrame,
+    arbitrary: several(replicationMessage),
+    encode: encodeReplicationFrame,
+    decode: decodeReplicationFrame,
     plain: (messages) => replicationPlain(messages, true)
   }),
-  codecCase('kv', 'KvFrame', { arbitrary: several(kvMessage), encode: encodeKvFrame, decode: decodeKvFrame, plain: kvPlain }),
+  codecCase('kv', 'KvFrame', {
+    arbitrary: several(kvMessage),
+    encode: encodeKvFrame,
+    decode: decodeKvFrame,
+    plain: kvPlain
+  }),
   codecCase('cluster', 'ClusterFrame', {
-    arbitrary: several(clusterMessage), encode: encodeClusterFrame, decode: decodeClusterFrame, plain: clusterPlain
+    arbitrary: several(clusterMessage),
+    encode: encodeClusterFrame,
+    decode: decodeClusterFrame,
+    plain: clusterPlain
   }),
   codecCase('snapshot', 'SnapshotFrame', {
-    arbitrary: snapshotFrame, encode: encodeSnapshotFrame, decode: decodeSnapshotFrame, plain: snapshotPlain
+    arbitrary: snapshotFrame,
+    encode: encodeSnapshotFrame,
+    decode: decodeSnapshotFrame,
+    plain: snapshotPlain
   }),
-  codecCase('replication', 'LogRun', { arbitrary: logEntries, encode: encodeLogEntries, decode: decodeLogEntries, plain: logRunPlain }),
-  codecCase('replication', 'HardState', { arbitrary: hardState, encode: encodeHardState, decode: decodeHardState, plain: hardStatePlain }),
+  codecCase('replication', 'LogRun', {
+    arbitrary: logEntries,
+    encode: encodeLogEntries,
+    decode: decodeLogEntries,
+    plain: logRunPlain
+  }),
+  codecCase('replication', 'HardState', {
+    arbitrary: hardState,
+    encode: encodeHardState,
+    decode: decodeHardState,
+    plain: hardStatePlain
+  }),
   codecCase('kv', 'CommandBatch', {
-    arbitrary: commandEntry, encode: encodeCommandEntry, decode: decodeCommandEntry, plain: commandEntryPlain
+    arbitrary: commandEntry,
+    encode: encodeCommandEntry,
+    decode: decodeCommandEntry,
+    plain: commandEntryPlain
   }),
-  codecCase('kv', 'SliceCommand', { arbitrary: sliceCommand, encode: encodeSliceCommand, decode: decodeSliceCommand, plain: sliceCommandPlain }),
-  codecCase('cluster', 'ClusterMap', { arbitrary: clusterMap, encode: encodeClusterMap, decode: decodeClusterMap, plain: clusterMapPlain }),
-  codecCase('cluster', 'MapCommand', { arbitrary: mapCommand, encode: encodeMapCommand, decode: decodeMapCommand, plain: mapCommandPlain })
+  codecCase('kv', 'SliceCommand', {
+    arbitrary: sliceCommand,
+    encode: encodeSliceCommand,
+    decode: decodeSliceCommand,
+    plain: sliceCommandPlain
+  }),
+  codecCase('cluster', 'ClusterMap', {
+    arbitrary: clusterMap,
+    encode: encodeClusterMap,
+    decode: decodeClusterMap,
+    plain: clusterMapPlain
+  }),
+  codecCase('cluster', 'MapCommand', {
+    arbitrary: mapCommand,
+    encode: encodeMapCommand,
+    decode: decodeMapCommand,
+    plain: mapCommandPlain
+  })
 ]

@@ -1,6 +1,10 @@
 import fc from 'fast-check'
 import { DecodeError, toMemberId } from '../../src/base/index.js'
-import { decodeConfiguration, encodeConfiguration, findConfigurationProblem } from '../../protocols/replication/index.js'
+import {
+  decodeConfiguration,
+  encodeConfiguration,
+  findConfigurationProblem
+} from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { configuration } from './arbitraries.js'
 
@@ -10,16 +14,32 @@ const hex = (text: string): Uint8Array => Buffer.from(text.replaceAll(' ', ''), 
 suite('the payload of a configuration entry', ({ test }) => {
   test('is decoded to the same sets, each in ascending order', () => {
     const sorted = (some: readonly number[]): number[] => [...some].sort((a, b) => a - b)
-    fc.assert(fc.property(configuration, ({ voters, learners }) => {
-      expect.equal(decodeConfiguration(encodeConfiguration({ voters, learners })), { voters: sorted(voters), learners: sorted(learners) })
-    }), { numRuns: 200 })
+    fc.assert(
+      fc.property(configuration, ({ voters, learners }) => {
+        expect.equal(decodeConfiguration(encodeConfiguration({ voters, learners })), {
+          voters: sorted(voters),
+          learners: sorted(learners)
+        })
+      }),
+      { numRuns: 200 }
+    )
   })
 
   test('has these bytes, whatever the order of the members', () => {
-    expect.is(encodeConfiguration({ voters: members(300, 1, 2), learners: members(7) }).toString('hex'), '0a040102ac02120107')
-    expect.is(encodeConfiguration({ voters: members(2, 300, 1), learners: members(7) }).toString('hex'), '0a040102ac02120107')
+    expect.is(
+      encodeConfiguration({ voters: members(300, 1, 2), learners: members(7) }).toString('hex'),
+      '0a040102ac02120107'
+    )
+    expect.is(
+      encodeConfiguration({ voters: members(2, 300, 1), learners: members(7) }).toString('hex'),
+      '0a040102ac02120107'
+    )
     expect.is(encodeConfiguration({ voters: members(1), learners: [] }).toString('hex'), '0a0101')
-    expect.equal(decodeConfiguration(hex('0a0101 1a03ffffff')), { voters: members(1), learners: [] }, 'unknown fields are skipped')
+    expect.equal(
+      decodeConfiguration(hex('0a0101 1a03ffffff')),
+      { voters: members(1), learners: [] },
+      'unknown fields are skipped'
+    )
   })
 
   test('is refused if it is not a valid configuration', () => {
@@ -54,18 +74,24 @@ suite('the payload of a configuration entry', ({ test }) => {
   })
 
   test('of random bytes is decoded or refused, without another error', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
-      try {
-        expect.is(findConfigurationProblem(decodeConfiguration(bytes)), undefined)
-      } catch (error) {
-        if (!(error instanceof DecodeError)) throw error
-      }
-    }), { numRuns: 2000 })
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
+        try {
+          expect.is(findConfigurationProblem(decodeConfiguration(bytes)), undefined)
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error
+        }
+      }),
+      { numRuns: 2000 }
+    )
   })
 
   test('is never written with values that others would refuse', () => {
     expect.throws(() => encodeConfiguration({ voters: [], learners: [] }), /0 voters/)
     expect.throws(() => encodeConfiguration({ voters: members(1), learners: members(1) }), /member 1 twice/)
-    expect.throws(() => encodeConfiguration({ voters: Array.from({ length: 15 }, (_, at) => toMemberId(at + 1)), learners: [] }), /15 voters/)
+    expect.throws(
+      () => encodeConfiguration({ voters: Array.from({ length: 15 }, (_, at) => toMemberId(at + 1)), learners: [] }),
+      /15 voters/
+    )
   })
 })

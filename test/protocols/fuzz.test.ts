@@ -10,46 +10,54 @@ const BASES = 120
 /** Only frames up to this size are damaged. In larger ones, nearly all damage would be in payloads and not in fields. */
 const BASE_SIZE_BYTES_MAX = 2500
 
-function basesOf (codec: CodecCase): Buffer[] {
+function basesOf(codec: CodecCase): Buffer[] {
   const bases: Buffer[] = []
-  codec.each(7, BASES, ({ bytes }) => { if (bytes.length > 0 && bytes.length <= BASE_SIZE_BYTES_MAX) bases.push(bytes) })
+  codec.each(7, BASES, ({ bytes }) => {
+    if (bytes.length > 0 && bytes.length <= BASE_SIZE_BYTES_MAX) bases.push(bytes)
+  })
   return bases
 }
 
 suite('damaged bytes', ({ test, before }) => {
   // Shortens stack traces. Full ones for a hundred thousand errors would take most of the time.
-  before(() => { Error.stackTraceLimit = 3 })
+  before(() => {
+    Error.stackTraceLimit = 3
+  })
 
   for (const codec of codecCases) {
     const mutants = codec.name.endsWith('Frame') ? FRAME_MUTANTS : RECORD_MUTANTS
-    test(`${codec.name}: ${mutants} damaged ones are decoded to something legal or refused with a DecodeError, within a short time`, () => {
-      const seed = `damaged ${codec.name}`
-      const prng = new Prng(seed)
-      const bases = basesOf(codec)
-      let refused = 0
-      let slowestMs = 0
-      for (let i = 0; i < mutants; i++) {
-        const base = bases[prng.below(bases.length)] as Buffer
-        const other = bases[prng.below(bases.length)] as Buffer
-        const mutant = mutate(prng, base, other)
-        const where = (): string => `seed "${seed}", mutant ${i}: ${mutant.toString('hex')}`
-        const startMs = performance.now()
-        try {
-          codec.decode(mutant)
-        } catch (error) {
-          if (!(error instanceof DecodeError)) throw new Error(where(), { cause: error })
-          refused++
-          continue
-        } finally {
-          slowestMs = Math.max(slowestMs, performance.now() - startMs)
+    test(
+      `${codec.name}: ${mutants} damaged ones are decoded to something legal or refused with a DecodeError, within a short time`,
+      () => {
+        const seed = `damaged ${codec.name}`
+        const prng = new Prng(seed)
+        const bases = basesOf(codec)
+        let refused = 0
+        let slowestMs = 0
+        for (let i = 0; i < mutants; i++) {
+          const base = bases[prng.below(bases.length)] as Buffer
+          const other = bases[prng.below(bases.length)] as Buffer
+          const mutant = mutate(prng, base, other)
+          const where = (): string => `seed "${seed}", mutant ${i}: ${mutant.toString('hex')}`
+          const startMs = performance.now()
+          try {
+            codec.decode(mutant)
+          } catch (error) {
+            if (!(error instanceof DecodeError)) throw new Error(where(), { cause: error })
+            refused++
+            continue
+          } finally {
+            slowestMs = Math.max(slowestMs, performance.now() - startMs)
+          }
+          // An accepted value must be legal: the encoder writes it without a failed assertion, and its bytes are decoded to the same value.
+          const [once, again] = codec.again(mutant)
+          if (!once.equals(again)) expect.unreachable(where())
         }
-        // An accepted value must be legal: the encoder writes it without a failed assertion, and its bytes are decoded to the same value.
-        const [once, again] = codec.again(mutant)
-        if (!once.equals(again)) expect.unreachable(where())
-      }
-      expect.ok(refused > mutants / 10, `only ${refused} of ${mutants} were refused`)
-      expect.ok(refused < mutants * 0.99, `${refused} of ${mutants} were refused: the bases are not legal`)
-      expect.ok(slowestMs < 20_000, `the slowest took ${slowestMs} ms`)
-    }, { limitMs: 300_000 })
+        expect.ok(refused > mutants / 10, `only ${refused} of ${mutants} were refused`)
+        expect.ok(refused < mutants * 0.99, `${refused} of ${mutants} were refused: the bases are not legal`)
+        expect.ok(slowestMs < 20_000, `the slowest took ${slowestMs} ms`)
+      },
+      { limitMs: 300_000 }
+    )
   }
 })

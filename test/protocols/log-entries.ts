@@ -3,4 +3,5 @@ import { writeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 
 /** A record of the log in one piece. A node writes it in parts. */
-export const encodeLogEntries = (entries: readonly LogEntry[]): Buffer => writeLogEntries(new Writer(256), entries).finish()
+export const encodeLogEntries = (entries: readonly LogEntry[]): Buffer =>
+  writeLogEntries(new Writer(256), entries).finish()

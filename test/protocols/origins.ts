@@ -3,4 +3,5 @@ import type { OriginCommands } from '../../protocols/index.js'
 
 /** For tests of log entries that have commands, and neither a time nor removals. */
 export const encodeOriginCommands = (origins: readonly OriginCommands[]): Buffer => encodeCommandEntry({ origins })
-export const decodeOriginCommands = (payload: Uint8Array): readonly OriginCommands[] => decodeCommandEntry(payload).origins
+export const decodeOriginCommands = (payload: Uint8Array): readonly OriginCommands[] =>
+  decodeCommandEntry(payload).origins

@@ -1,15 +1,42 @@
 import { DecodeError } from '../../src/base/index.js'
 import {
-  decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand, decodeMembershipFrame,
-  decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame
+  decodeClusterFrame,
+  decodeClusterMap,
+  decodeHardState,
+  decodeKvFrame,
+  decodeLogEntries,
+  decodeMapCommand,
+  decodeMembershipFrame,
+  decodeReplicationFrame,
+  decodeSliceCommand,
+  decodeSnapshotFrame
 } from '../../protocols/index.js'
 import { decodeOriginCommands } from './origins.js'
 import { expect, suite } from '../harness.js'
 import {
-  clusterSamples, header, kvSamples, map, membershipSamples, origins, peerA, peerB, record, records, replicationSamples, scalingMap, sync
+  clusterSamples,
+  header,
+  kvSamples,
+  map,
+  membershipSamples,
+  origins,
+  peerA,
+  peerB,
+  record,
+  records,
+  replicationSamples,
+  scalingMap,
+  sync
 } from './samples.js'
 import {
-  clusterMapPlain, clusterPlain, kvPlain, membershipPlain, originCommandsPlain, replicationPlain, schemaEncode, schemaType,
+  clusterMapPlain,
+  clusterPlain,
+  kvPlain,
+  membershipPlain,
+  originCommandsPlain,
+  replicationPlain,
+  schemaEncode,
+  schemaType,
   snapshotPlain
 } from './schema.js'
 import type { Plain } from './schema.js'
@@ -18,7 +45,7 @@ const TOO_LARGE = 2 ** 53
 const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(0x61)
 
 /** Returns a copy of `plain` with new values at the given dotted paths. The value `undefined` removes a field. */
-function changed (plain: Plain, changes: Readonly<Record<string, unknown>>): Plain {
+function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plain {
   const copy = structuredClone(plain)
   for (const [path, value] of Object.entries(changes)) {
     const steps = path.split('.')
@@ -38,13 +65,17 @@ function changed (plain: Plain, changes: Readonly<Record<string, unknown>>): Pla
 type Changes = Readonly<Record<string, unknown>>
 
 /** Returns checks for one message: the decoder has to refuse each change passed to `refused`, and to accept each change passed to `legal`. */
-function table (protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
+function table(protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
   const type = schemaType(protocol, message)
   return {
     refused: (plain: Plain, changes: readonly Changes[]): void => {
       decode(schemaEncode(type, plain))
       for (const change of changes) {
-        expect.throws(() => decode(schemaEncode(type, changed(plain, change))), (error: unknown) => error instanceof DecodeError, `${Object.keys(change).join()}: ${String(Object.values(change)[0]).slice(0, 60)}`)
+        expect.throws(
+          () => decode(schemaEncode(type, changed(plain, change))),
+          (error: unknown) => error instanceof DecodeError,
+          `${Object.keys(change).join()}: ${String(Object.values(change)[0]).slice(0, 60)}`
+        )
       }
     },
     legal: (plain: Plain, changes: readonly Changes[]): void => {
@@ -68,38 +99,69 @@ const each = (path: string, values: readonly unknown[]): Changes[] => values.map
 suite('numbers and texts out of range', ({ test }) => {
   test('replication: partitions, votes and unsafe numbers', () => {
     const { refused, partition } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
-    for (const [place, kind] of ['append', 'appendReply', 'voteRequest', 'voteReply', 'timeoutNow', 'readRequest', 'readReply', 'removalNotice', 'lost'].entries()) {
+    for (const [place, kind] of [
+      'append',
+      'appendReply',
+      'voteRequest',
+      'voteReply',
+      'timeoutNow',
+      'readRequest',
+      'readReply',
+      'removalNotice',
+      'lost'
+    ].entries()) {
       const plain = replicationPlain(replicationSamples.slice(place, place + 1), false)
       partition(plain, `messages.0.${kind}.partition`)
       refused(plain, each(`messages.0.${kind}.term`, [TOO_LARGE]))
     }
     const state = table('replication', 'HardState', decodeHardState)
-    state.refused({ term: 1, vote: 1, commitIndex: 1 }, [...each('term', [TOO_LARGE]), ...each('commitIndex', [TOO_LARGE])])
+    state.refused({ term: 1, vote: 1, commitIndex: 1 }, [
+      ...each('term', [TOO_LARGE]),
+      ...each('commitIndex', [TOO_LARGE])
+    ])
     state.legal({ term: 1, vote: 1, commitIndex: 1 }, each('vote', [0, 1, 2 ** 32 - 1]))
-    expect.throws(() => decodeHardState(Buffer.from('080110808080801018', 'hex')), (error: unknown) => error instanceof DecodeError)
-    expect.throws(() => decodeHardState(Buffer.from('08011080808080101801', 'hex')), /member id out of range: 4294967296/)
+    expect.throws(
+      () => decodeHardState(Buffer.from('080110808080801018', 'hex')),
+      (error: unknown) => error instanceof DecodeError
+    )
+    expect.throws(
+      () => decodeHardState(Buffer.from('08011080808080101801', 'hex')),
+      /member id out of range: 4294967296/
+    )
   })
 
-  test('replication: the entries\' terms never fall, are never 0, and never exceed the message\'s term; kinds are known; entries fit', () => {
+  test("replication: the entries' terms never fall, are never 0, and never exceed the message's term; kinds are known; entries fit", () => {
     const { refused, legal } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
     const plain = replicationPlain(replicationSamples.slice(0, 1), false)
     refused(plain, [
-      { 'messages.0.append.entries.1.term': 8 }, { 'messages.0.append.entries.2.term': 9 }, { 'messages.0.append.entries.2.term': 12 },
-      { 'messages.0.append.term': 9 }, { 'messages.0.append.prevTerm': 10 },
+      { 'messages.0.append.entries.1.term': 8 },
+      { 'messages.0.append.entries.2.term': 9 },
+      { 'messages.0.append.entries.2.term': 12 },
+      { 'messages.0.append.term': 9 },
+      { 'messages.0.append.prevTerm': 10 },
       { 'messages.0.append.prevTerm': 0, 'messages.0.append.entries.0.term': 0 },
       ...each('messages.0.append.entries.1.kind', [0, 6, 2 ** 32 - 1]),
-      { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 2 }, { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER },
+      { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 2 },
+      { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER },
       { 'messages.0.append.entries.0.payload': bytes(5 * 1024 * 1024 + 1) }
     ])
     legal(plain, [
-      { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 3 }, { 'messages.0.append.entries.2.term': 11 }, { 'messages.0.append.entries.1.kind': 5 },
+      { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 3 },
+      { 'messages.0.append.entries.2.term': 11 },
+      { 'messages.0.append.entries.1.kind': 5 },
       { 'messages.0.append.entries.0.payload': bytes(5 * 1024 * 1024) }
     ])
     const run = table('replication', 'LogRun', decodeLogEntries)
     const runPlain = { firstIndex: 5, entries: [{ term: 3, kind: 2, payload: bytes(3) }, { kind: 1 }] }
     run.refused(runPlain, [
-      { firstIndex: 0 }, { firstIndex: Number.MAX_SAFE_INTEGER }, { entries: [] }, { 'entries.0.term': undefined },
-      { 'entries.0.term': 0 }, { 'entries.1.term': 2 }, { 'entries.0.kind': 6 }, { 'entries.0.kind': 0 }
+      { firstIndex: 0 },
+      { firstIndex: Number.MAX_SAFE_INTEGER },
+      { entries: [] },
+      { 'entries.0.term': undefined },
+      { 'entries.0.term': 0 },
+      { 'entries.1.term': 2 },
+      { 'entries.0.kind': 6 },
+      { 'entries.0.kind': 0 }
     ])
     run.legal(runPlain, [{ firstIndex: Number.MAX_SAFE_INTEGER - 1 }, { 'entries.1.term': 4 }])
   })
@@ -109,31 +171,43 @@ suite('numbers and texts out of range', ({ test }) => {
     const get = kvPlain(kvSamples.slice(0, 1))
     const badKeys = [bytes(0), bytes(1025), Uint8Array.of(0xff), Uint8Array.of(0xc3), Uint8Array.of(0xed, 0xa0, 0x80)]
     const goodKeys = [bytes(1), bytes(1024), new Uint8Array(Buffer.from('käse😀\u0000'))]
-    refused(get, [
-      ...each('messages.0.get.key', badKeys), ...each('messages.0.get.id', [TOO_LARGE])
-    ])
+    refused(get, [...each('messages.0.get.key', badKeys), ...each('messages.0.get.id', [TOO_LARGE])])
     legal(get, [...each('messages.0.get.key', goodKeys), ...each('messages.0.get.timeoutMs', [0, 2 ** 32 - 1])])
     partition(get, 'messages.0.get.partition')
     const set = kvPlain(kvSamples.slice(1, 2))
     partition(set, 'messages.0.write.partition')
     refused(set, [
-      ...each('messages.0.write.command.key', badKeys), { 'messages.0.write.command.value': bytes(1024 * 1024 + 1) },
-      { 'messages.0.write.command.value': undefined }, { 'messages.0.write.command.op': 2 },
-      { 'messages.0.write.command.sequence': TOO_LARGE }, { 'messages.0.write.floor': TOO_LARGE }, { 'messages.0.write.generation': TOO_LARGE }
+      ...each('messages.0.write.command.key', badKeys),
+      { 'messages.0.write.command.value': bytes(1024 * 1024 + 1) },
+      { 'messages.0.write.command.value': undefined },
+      { 'messages.0.write.command.op': 2 },
+      { 'messages.0.write.command.sequence': TOO_LARGE },
+      { 'messages.0.write.floor': TOO_LARGE },
+      { 'messages.0.write.generation': TOO_LARGE }
     ])
-    legal(set, [...each('messages.0.write.command.value', [bytes(0), bytes(1024 * 1024)]), ...each('messages.0.write.command.key', goodKeys)])
+    legal(set, [
+      ...each('messages.0.write.command.value', [bytes(0), bytes(1024 * 1024)]),
+      ...each('messages.0.write.command.key', goodKeys)
+    ])
     refused(kvPlain(kvSamples.slice(3, 4)), [{ 'messages.0.setResult.revision': TOO_LARGE }])
-    refused(kvPlain(kvSamples.slice(6, 7)), [{ 'messages.0.value.revision': TOO_LARGE }, { 'messages.0.value.value': bytes(1024 * 1024 + 1) }])
+    refused(kvPlain(kvSamples.slice(6, 7)), [
+      { 'messages.0.value.revision': TOO_LARGE },
+      { 'messages.0.value.value': bytes(1024 * 1024 + 1) }
+    ])
     const failed = kvPlain(kvSamples.slice(8, 9))
     refused(failed, [{ 'messages.0.failed.reason': 'x'.repeat(1025) }])
-    legal(failed, [{ 'messages.0.failed.reason': 'x'.repeat(1024) }, ...each('messages.0.failed.master', [0, 2 ** 32 - 1])])
+    legal(failed, [
+      { 'messages.0.failed.reason': 'x'.repeat(1024) },
+      ...each('messages.0.failed.master', [0, 2 ** 32 - 1])
+    ])
   })
 
   test('kv: the payload of a log entry has only known operations and valid origins', () => {
     const { refused, legal } = table('kv', 'CommandBatch', decodeOriginCommands)
     const plain = originCommandsPlain(origins)
     refused(plain, [
-      ...each('origins.0.commands.0.op', [0, 2, 3, 77]), ...each('origins.0.commands.1.op', [0, 1, 3]),
+      ...each('origins.0.commands.0.op', [0, 2, 3, 77]),
+      ...each('origins.0.commands.1.op', [0, 1, 3]),
       ...each('origins.0.commands.0.key', [bytes(0), bytes(1025), Uint8Array.of(0x80)]),
       ...each('origins.0.peer', ['', 'short', `${peerA}0`, 'x'.repeat(129), `${peerA}\u0000`])
     ])
@@ -147,10 +221,15 @@ suite('numbers and texts out of range', ({ test }) => {
     refused(split, [...each('split.at', [0, 1024]), ...each('split.right', [65_535]), ...each('split.master', [0])])
     legal(split, [...each('split.at', [1023]), ...each('split.right', [0, 65_536, 2 ** 32 - 1])])
     refused(absorb, [
-      ...each('absorb.right', [65_535]), ...each('absorb.last', [0, 1024]), ...each('absorb.seal', [0, TOO_LARGE]), ...each('absorb.mapEpoch', [0]),
-      ...each('absorb.index', [0, TOO_LARGE]), ...each('absorb.term', [0, TOO_LARGE])
+      ...each('absorb.right', [65_535]),
+      ...each('absorb.last', [0, 1024]),
+      ...each('absorb.seal', [0, TOO_LARGE]),
+      ...each('absorb.mapEpoch', [0]),
+      ...each('absorb.index', [0, TOO_LARGE]),
+      ...each('absorb.term', [0, TOO_LARGE])
     ])
-    for (const kind of ['seal', 'unseal']) refused({ [kind]: { mapEpoch: 1, seal: 1 } }, each(`${kind}.seal`, [undefined, 0, TOO_LARGE]))
+    for (const kind of ['seal', 'unseal'])
+      refused({ [kind]: { mapEpoch: 1, seal: 1 } }, each(`${kind}.seal`, [undefined, 0, TOO_LARGE]))
     expect.throws(() => decodeSliceCommand(Buffer.from('2a00', 'hex')), /unknown kind/)
   })
 
@@ -161,39 +240,79 @@ suite('numbers and texts out of range', ({ test }) => {
     refused(plain, [
       ...each(`${at}.peer`, ['', 'node1', `${peerA}l`, peerA.repeat(3)]),
       ...each(`${at}.name`, ['', '.hidden', 'a/b', 'a b', 'ä', 'x'.repeat(65), '../../etc']),
-      ...each(`${at}.multiaddrs`, [[''], ['/'], ['ip4/1.2.3.4'], ['/ip4/1.2.3.4 /tcp/1'], ['/ä'], ['/a\n'], [`/${'a'.repeat(256)}`], Array(17).fill('/a')]),
+      ...each(`${at}.multiaddrs`, [
+        [''],
+        ['/'],
+        ['ip4/1.2.3.4'],
+        ['/ip4/1.2.3.4 /tcp/1'],
+        ['/ä'],
+        ['/a\n'],
+        [`/${'a'.repeat(256)}`],
+        Array(17).fill('/a')
+      ]),
       ...each(`${at}.http`, ['http://a b', 'http://ä', 'a\u0000', `http://${'a'.repeat(250)}`]),
-      ...each(`${at}.generation`, [TOO_LARGE]), ...each(`${at}.incarnation`, [TOO_LARGE]),
+      ...each(`${at}.generation`, [TOO_LARGE]),
+      ...each(`${at}.incarnation`, [TOO_LARGE]),
       ...each(`${at}.signature`, [undefined, bytes(0), bytes(63), bytes(65)])
     ])
     legal(plain, [
-      ...each(`${at}.name`, ['a', 'A-1_b.c', 'x'.repeat(64)]), ...each(`${at}.multiaddrs`, [[], [`/${'a'.repeat(255)}`], Array(16).fill('/a')]),
+      ...each(`${at}.name`, ['a', 'A-1_b.c', 'x'.repeat(64)]),
+      ...each(`${at}.multiaddrs`, [[], [`/${'a'.repeat(255)}`], Array(16).fill('/a')]),
       ...each(`${at}.http`, ['', `http://${'a'.repeat(249)}`])
     ])
     const nack = membershipPlain(membershipSamples.slice(3, 4))
-    refused(nack, [{ 'messages.0.nack.target': undefined }, { 'messages.0.nack.target': 'nobody' }, { 'messages.0.nack.sequence': TOO_LARGE }])
+    refused(nack, [
+      { 'messages.0.nack.target': undefined },
+      { 'messages.0.nack.target': 'nobody' },
+      { 'messages.0.nack.sequence': TOO_LARGE }
+    ])
     const digest = membershipPlain(membershipSamples.filter(({ kind }) => kind === 'digest'))
-    refused(digest, ['listed', 'remembered'].flatMap((list) => [
-      ...each(`messages.0.digest.${list}.0.peer`, [undefined, '', 'nobody']), ...each(`messages.0.digest.${list}.0.generation`, [TOO_LARGE]),
-      ...each(`messages.0.digest.${list}.0.incarnation`, [TOO_LARGE])
-    ]))
+    refused(
+      digest,
+      ['listed', 'remembered'].flatMap((list) => [
+        ...each(`messages.0.digest.${list}.0.peer`, [undefined, '', 'nobody']),
+        ...each(`messages.0.digest.${list}.0.generation`, [TOO_LARGE]),
+        ...each(`messages.0.digest.${list}.0.incarnation`, [TOO_LARGE])
+      ])
+    )
   })
 
   test('snapshot: headers, record sizes', () => {
     const { refused, legal } = table('snapshot', 'SnapshotFrame', decodeSnapshotFrame)
     legal(snapshotPlain(header), [
-      ...each('header.partition', [1024, 2 ** 32 - 1]), { 'header.partition': 65_535, 'header.slice': undefined }, ...each('header.slice.sealed', [0]),
+      ...each('header.partition', [1024, 2 ** 32 - 1]),
+      { 'header.partition': 65_535, 'header.slice': undefined },
+      ...each('header.slice.sealed', [0]),
       { 'header.slice.first': 0, 'header.slice.last': 1023 }
     ])
     refused(snapshotPlain(header), [
-      ...each('header.clusterId', ['', 'ABCDEF112233445566778899aabbccdd', '0'.repeat(31), '0'.repeat(33), 'g'.repeat(32)]),
-      ...each('header.partition', [65_535]), ...each('header.slice', [undefined]), ...each('header.slice.first', [768]), ...each('header.slice.last', [511, 1024]),
-      ...each('header.revision', [TOO_LARGE]), ...each('header.keyCount', [TOO_LARGE])
+      ...each('header.clusterId', [
+        '',
+        'ABCDEF112233445566778899aabbccdd',
+        '0'.repeat(31),
+        '0'.repeat(33),
+        'g'.repeat(32)
+      ]),
+      ...each('header.partition', [65_535]),
+      ...each('header.slice', [undefined]),
+      ...each('header.slice.first', [768]),
+      ...each('header.slice.last', [511, 1024]),
+      ...each('header.revision', [TOO_LARGE]),
+      ...each('header.keyCount', [TOO_LARGE])
     ])
     const chunk = snapshotPlain(records)
-    refused(chunk, [...each('records.records.0.key', [bytes(0), bytes(2049)]), ...each('records.records.1.value', [bytes(1_114_113)])])
-    legal(chunk, [...each('records.records.0.key', [bytes(1), bytes(2048)]), ...each('records.records.1.value', [bytes(0), bytes(1_114_112)])])
-    expect.throws(() => decodeSnapshotFrame(Buffer.alloc(0)), (error: unknown) => error instanceof DecodeError)
+    refused(chunk, [
+      ...each('records.records.0.key', [bytes(0), bytes(2049)]),
+      ...each('records.records.1.value', [bytes(1_114_113)])
+    ])
+    legal(chunk, [
+      ...each('records.records.0.key', [bytes(1), bytes(2048)]),
+      ...each('records.records.1.value', [bytes(0), bytes(1_114_112)])
+    ])
+    expect.throws(
+      () => decodeSnapshotFrame(Buffer.alloc(0)),
+      (error: unknown) => error instanceof DecodeError
+    )
     expect.throws(() => decodeSnapshotFrame(Buffer.from('2200', 'hex')), /unknown kind/)
   })
 
@@ -201,11 +320,17 @@ suite('numbers and texts out of range', ({ test }) => {
     const { refused, legal, partition } = table('cluster', 'ClusterFrame', decodeClusterFrame)
     const plain = (place: number): Plain => clusterPlain(clusterSamples.slice(place, place + 1))
     refused(plain(0), [
-      ...each('messages.0.hello.clusterName', ['x'.repeat(257), 'ä'.repeat(129)]), ...each('messages.0.hello.clusterId', ['', 'nonsense']),
-      ...each('messages.0.hello.name', ['', '-a']), ...each('messages.0.hello.multiaddrs', [['x'], Array(17).fill('/a')]),
-      ...each('messages.0.hello.http', ['\u007f']), ...each('messages.0.hello.version', [TOO_LARGE])
+      ...each('messages.0.hello.clusterName', ['x'.repeat(257), 'ä'.repeat(129)]),
+      ...each('messages.0.hello.clusterId', ['', 'nonsense']),
+      ...each('messages.0.hello.name', ['', '-a']),
+      ...each('messages.0.hello.multiaddrs', [['x'], Array(17).fill('/a')]),
+      ...each('messages.0.hello.http', ['\u007f']),
+      ...each('messages.0.hello.version', [TOO_LARGE])
     ])
-    legal(plain(0), [...each('messages.0.hello.clusterName', ['', 'ä'.repeat(128)]), ...each('messages.0.hello.version', [2, Number.MAX_SAFE_INTEGER])])
+    legal(plain(0), [
+      ...each('messages.0.hello.clusterName', ['', 'ä'.repeat(128)]),
+      ...each('messages.0.hello.version', [2, Number.MAX_SAFE_INTEGER])
+    ])
     refused(plain(1), [...each('messages.0.refuse.reason', ['x'.repeat(1025)])])
     refused(plain(2), [...each('messages.0.foundPropose.configuration', ['x'.repeat(65_537), undefined])])
     legal(plain(2), [...each('messages.0.foundPropose.configuration', ['', 'x'.repeat(65_536)])])
@@ -213,47 +338,87 @@ suite('numbers and texts out of range', ({ test }) => {
     const report = 'messages.0.placementReport.placements.0'
     refused(plain(7), [
       ...each(`${report}.voters`, [[], [1, 1], [0], Array.from({ length: 15 }, (_, id) => id + 10)]),
-      ...each(`${report}.learners`, [[1], [2, 2], Array.from({ length: 8 }, (_, id) => id + 10)]), ...each(`${report}.term`, [TOO_LARGE]),
-      ...each(`${report}.slice.first`, [1024]), ...each(`${report}.slice.last`, [511, 1024]), ...each(`${report}.slice.sealEpoch`, [undefined, 0]),
+      ...each(`${report}.learners`, [[1], [2, 2], Array.from({ length: 8 }, (_, id) => id + 10)]),
+      ...each(`${report}.term`, [TOO_LARGE]),
+      ...each(`${report}.slice.first`, [1024]),
+      ...each(`${report}.slice.last`, [511, 1024]),
+      ...each(`${report}.slice.sealEpoch`, [undefined, 0]),
       ...each(`${report}.slice.sealedAt`, [undefined, { index: 0, term: 1 }, { index: 1, term: 0 }])
     ])
-    legal(plain(7), [{ [`${report}.slice.sealEpoch`]: undefined, [`${report}.slice.sealedAt`]: undefined }, { [`${report}.slice.first`]: 1023 }])
+    legal(plain(7), [
+      { [`${report}.slice.sealEpoch`]: undefined, [`${report}.slice.sealedAt`]: undefined },
+      { [`${report}.slice.first`]: 1023 }
+    ])
     partition(plain(7), `${report}.partition`)
-    refused(plain(8), [...each('messages.0.changeRequest.command', [undefined, {}]), ...each('messages.0.changeRequest.command.leave.member', [0, 2 ** 32])])
+    refused(plain(8), [
+      ...each('messages.0.changeRequest.command', [undefined, {}]),
+      ...each('messages.0.changeRequest.command.leave.member', [0, 2 ** 32])
+    ])
     refused(plain(9), [...each('messages.0.changeReply.refusal.reason', ['x'.repeat(1025)])])
     refused(plain(10), each('messages.0.planRequest.partitionCount', [3, 2048, 2 ** 31]))
     legal(plain(10), each('messages.0.planRequest.partitionCount', [0, 1, 1024]))
     const plan = 'messages.0.planReply.plan'
     refused(plain(11), [
-      ...each(`${plan}.waitingFor`, ['x'.repeat(1025)]), ...each(`${plan}.reason`, ['x'.repeat(1025)]), ...each(`${plan}.now`, [TOO_LARGE]),
-      ...each(`${plan}.left.0.from`, [[], [0], [1, 2, 3, 4, 5, 6, 7, 8]]), ...each(`${plan}.left.0.to`, [[], [0]])
+      ...each(`${plan}.waitingFor`, ['x'.repeat(1025)]),
+      ...each(`${plan}.reason`, ['x'.repeat(1025)]),
+      ...each(`${plan}.now`, [TOO_LARGE]),
+      ...each(`${plan}.left.0.from`, [[], [0], [1, 2, 3, 4, 5, 6, 7, 8]]),
+      ...each(`${plan}.left.0.to`, [[], [0]])
     ])
     const command = table('cluster', 'MapCommand', decodeMapCommand)
     command.refused({ place: { partition: 1, from: [1], to: [2] } }, [{ 'place.from': [] }, { 'place.to': [0] }])
     command.partition({ place: { partition: 1, from: [1], to: [2] } }, 'place.partition')
-    command.refused({ bind: { name: 'a', peer: peerA } }, [{ 'bind.name': '' }, { 'bind.peer': 'x' }, { bind: undefined }])
+    command.refused({ bind: { name: 'a', peer: peerA } }, [
+      { 'bind.name': '' },
+      { 'bind.peer': 'x' },
+      { bind: undefined }
+    ])
     expect.throws(() => decodeMapCommand(Buffer.from('ba0100', 'hex')), /unknown kind/)
   })
 
   test('cluster: the commands of a plan are valid', () => {
     const { refused, legal, partition } = table('cluster', 'MapCommand', decodeMapCommand)
-    const scale = { scale: { partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: { replicaCount: 0, names: ['a', 'b'], groups: [{ positions: [0, 1] }] } } }
+    const scale = {
+      scale: {
+        partitionCount: 8,
+        stepCount: 0,
+        sizeBytes: 0,
+        placement: { replicaCount: 0, names: ['a', 'b'], groups: [{ positions: [0, 1] }] }
+      }
+    }
     const at = 'scale.placement'
     refused(scale, [
-      ...each('scale.partitionCount', [0, 3, 2048, 2 ** 31]), ...each('scale.sizeBytes', [TOO_LARGE]), ...each(`${at}.replicaCount`, [3, 8]),
+      ...each('scale.partitionCount', [0, 3, 2048, 2 ** 31]),
+      ...each('scale.sizeBytes', [TOO_LARGE]),
+      ...each(`${at}.replicaCount`, [3, 8]),
       ...each(`${at}.names`, [['a'], ['a', 'a'], ['a', '/']]),
-      ...each(`${at}.groups`, [[], [{}], [{ positions: [] }], [{ positions: [2] }], [{ positions: [1, 1] }], [{ positions: [0] }, {}]]),
+      ...each(`${at}.groups`, [
+        [],
+        [{}],
+        [{ positions: [] }],
+        [{ positions: [2] }],
+        [{ positions: [1, 1] }],
+        [{ positions: [0] }, {}]
+      ]),
       { [`${at}.replicaCount`]: 8, [`${at}.groups`]: [] }
     ])
     legal(scale, [
-      ...each('scale.partitionCount', [1, 1024]), ...each(at, [undefined]), { [`${at}.replicaCount`]: 7, [`${at}.groups`]: [] },
+      ...each('scale.partitionCount', [1, 1024]),
+      ...each(at, [undefined]),
+      { [`${at}.replicaCount`]: 7, [`${at}.groups`]: [] },
       { [`${at}.replicaCount`]: 1, [`${at}.groups`]: [], [`${at}.names`]: [] }
     ])
     refused({ split: { partitionCount: 8 } }, each('split.partitionCount', [undefined, 0, 3, 2048]))
-    refused({ cancel: { epoch: 0, reason: '' } }, [...each('cancel.reason', [undefined, 'x'.repeat(1025)]), ...each('cancel.epoch', [undefined, TOO_LARGE])])
+    refused({ cancel: { epoch: 0, reason: '' } }, [
+      ...each('cancel.reason', [undefined, 'x'.repeat(1025)]),
+      ...each('cancel.epoch', [undefined, TOO_LARGE])
+    ])
     refused({ finish: { epoch: 1 } }, each('finish.epoch', [undefined, 0, TOO_LARGE]))
     const commitMerge = { commitMerge: { partition: 1, epoch: 1, sealedAt: { index: 1, term: 1 } } }
-    refused(commitMerge, [...each('commitMerge.epoch', [0]), ...each('commitMerge.sealedAt', [undefined, {}, { index: 0, term: 1 }, { index: 1, term: 0 }])])
+    refused(commitMerge, [
+      ...each('commitMerge.epoch', [0]),
+      ...each('commitMerge.sealedAt', [undefined, {}, { index: 0, term: 1 }, { index: 1, term: 0 }])
+    ])
     partition(commitMerge, 'commitMerge.partition')
     partition({ seal: { partition: 1 } }, 'seal.partition')
     for (const kind of ['unseal', 'merged']) {
@@ -268,28 +433,44 @@ suite('numbers and texts out of range', ({ test }) => {
     const at = 'messages.0.map'
     const partitionsOf = (count: number): Plain[] => Array.from({ length: count }, () => ({ replicas: [1] }))
     refused(plain, [
-      ...each(`${at}.epoch`, [0, TOO_LARGE]), ...each(`${at}.clusterName`, ['x'.repeat(257)]),
-      ...each(`${at}.members`, [[]]), ...each(`${at}.members.0.id`, [0, 2, 9]), ...each(`${at}.members.0.name`, ['node2', '']),
-      { [`${at}.members.1.id`]: 0, [`${at}.partitions`]: partitionsOf(1) }, { [`${at}.members.1.id`]: 2 ** 32, [`${at}.partitions`]: partitionsOf(1) },
+      ...each(`${at}.epoch`, [0, TOO_LARGE]),
+      ...each(`${at}.clusterName`, ['x'.repeat(257)]),
+      ...each(`${at}.members`, [[]]),
+      ...each(`${at}.members.0.id`, [0, 2, 9]),
+      ...each(`${at}.members.0.name`, ['node2', '']),
+      { [`${at}.members.1.id`]: 0, [`${at}.partitions`]: partitionsOf(1) },
+      { [`${at}.members.1.id`]: 2 ** 32, [`${at}.partitions`]: partitionsOf(1) },
       ...each(`${at}.members.0.peer`, [peerB, 'x']),
       ...each(`${at}.systemVoters`, [[], [9], [1, 1], [0], [1, 2, 300, 1, 2, 300]]),
       ...each(`${at}.partitions`, [[], partitionsOf(3), partitionsOf(1025), partitionsOf(2048)]),
       ...each(`${at}.partitions.0.replicas`, [[], [9], [1, 1], [0], [1, 2, 300, 1, 2, 300, 1, 2]])
     ])
     legal(plain, [
-      ...each(`${at}.partitions`, [[{ replicas: [300] }], partitionsOf(1024)]), { [`${at}.epoch`]: 1 },
+      ...each(`${at}.partitions`, [[{ replicas: [300] }], partitionsOf(1024)]),
+      { [`${at}.epoch`]: 1 },
       ...each(`${at}.members.1.peer`, [record.peer.replace('G', 'H')])
     ])
     const members = Array.from({ length: 513 }, (_, place) => ({ id: place + 1, name: `n${place}` }))
     refused(plain, [
-      ...each(`${at}.memberIdMax`, [300, 2 ** 32]), ...each(`${at}.systemInitialVoters`, [[302], [1, 1], [0]]), ...each(`${at}.replicaCount`, [8]),
+      ...each(`${at}.memberIdMax`, [300, 2 ** 32]),
+      ...each(`${at}.systemInitialVoters`, [[302], [1, 1], [0]]),
+      ...each(`${at}.replicaCount`, [8]),
       ...each(`${at}.partitions.0.initialVoters`, [[302], [1, 1], [0], [1, 2, 3, 4, 5, 6, 7, 8]])
     ])
-    legal(plain, [{ [`${at}.memberIdMax`]: 2 ** 32 - 1 }, ...each(`${at}.replicaCount`, [0, 7]), { [`${at}.partitions.0.initialVoters`]: [299] }])
-    const wide = changed(plain, { [`${at}.memberIdMax`]: 600, [`${at}.systemVoters`]: [1], [`${at}.partitions`]: [{ replicas: [1, 2, 3, 4, 5, 6, 7] }] })
+    legal(plain, [
+      { [`${at}.memberIdMax`]: 2 ** 32 - 1 },
+      ...each(`${at}.replicaCount`, [0, 7]),
+      { [`${at}.partitions.0.initialVoters`]: [299] }
+    ])
+    const wide = changed(plain, {
+      [`${at}.memberIdMax`]: 600,
+      [`${at}.systemVoters`]: [1],
+      [`${at}.partitions`]: [{ replicas: [1, 2, 3, 4, 5, 6, 7] }]
+    })
     legal(wide, [{ [`${at}.members`]: members.slice(0, 512) }])
     refused(changed(wide, { [`${at}.members`]: members.slice(0, 512) }), [
-      { [`${at}.members`]: members }, { [`${at}.partitions.0.replicas`]: [1, 2, 3, 4, 5, 6, 7, 8] },
+      { [`${at}.members`]: members },
+      { [`${at}.partitions.0.replicas`]: [1, 2, 3, 4, 5, 6, 7, 8] },
       { [`${at}.systemVoters`]: [1, 2, 3, 4, 5, 6] }
     ])
   })
@@ -299,27 +480,50 @@ suite('numbers and texts out of range', ({ test }) => {
     const plain = clusterMapPlain(scalingMap)
     refused(plain, [
       // Hash buckets that belong to no partition or to two, and bucket ranges that cannot result from splitting partitions in half.
-      ...each('partitions.4.bucketCount', [undefined, 0, 64, 256, 2 ** 31]), { 'partitions.0.bucketCount': 512 },
-      { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 }, { 'partitions.3.bucketCount': 64, 'partitions.4.bucketCount': 192 },
+      ...each('partitions.4.bucketCount', [undefined, 0, 64, 256, 2 ** 31]),
+      { 'partitions.0.bucketCount': 512 },
+      { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 },
+      { 'partitions.3.bucketCount': 64, 'partitions.4.bucketCount': 192 },
       { 'partitions.2.bucketCount': 128, 'partitions.3.bucketCount': 256 },
       // Ids.
-      ...each('partitions.3.id', [0, 5, 65_535, 70_002]), { partitionIdMax: 69_999 }, { partitionIdMax: 2, foundingPartitionCount: 4 },
+      ...each('partitions.3.id', [0, 5, 65_535, 70_002]),
+      { partitionIdMax: 69_999 },
+      { partitionIdMax: 2, foundingPartitionCount: 4 },
       ...each('foundingPartitionCount', [0, 3, 2048]),
       // Merges.
-      ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })), ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
-      ...each('partitions.1.merge.sealedAt', [{}, { index: 0, term: 1 }, { index: 1, term: 0 }]), ...each('partitions.1.replicas', [[1], [1, 300], [1, 2, 300]]),
+      ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })),
+      ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
+      ...each('partitions.1.merge.sealedAt', [{}, { index: 0, term: 1 }, { index: 1, term: 0 }]),
+      ...each('partitions.1.replicas', [[1], [1, 300], [1, 2, 300]]),
       // Plans (changes to the number of partitions).
-      ...each('plan', [undefined]), ...each('plan.state', [0, 1, 2, 5, 6, 7]), ...each('plan.epoch', [0, 6]), ...each('plan.reason', ['x'.repeat(1025)]),
-      ...each('plan.to.partitionCount', [0, 3, 2048, 2 ** 31]), ...each('plan.to.replicaCount', [0, 8]), ...each('plan.from.replicaCount', [3]),
-      ...each('plan.from.groups', [[], [{}], [{ members: [0] }], [{ members: [302] }], [{ members: [1, 1] }], [{ members: [1, 2, 3, 4, 5, 6, 7, 8] }]])
+      ...each('plan', [undefined]),
+      ...each('plan.state', [0, 1, 2, 5, 6, 7]),
+      ...each('plan.epoch', [0, 6]),
+      ...each('plan.reason', ['x'.repeat(1025)]),
+      ...each('plan.to.partitionCount', [0, 3, 2048, 2 ** 31]),
+      ...each('plan.to.replicaCount', [0, 8]),
+      ...each('plan.from.replicaCount', [3]),
+      ...each('plan.from.groups', [
+        [],
+        [{}],
+        [{ members: [0] }],
+        [{ members: [302] }],
+        [{ members: [1, 1] }],
+        [{ members: [1, 2, 3, 4, 5, 6, 7, 8] }]
+      ])
     ])
     legal(plain, [
-      ...each('plan.state', [3, 4]), ...each('partitions.1.merge', [undefined]), ...each('partitions.1.replicas', [[2, 1]]), ...each('partitions.3.id', [65_536])
+      ...each('plan.state', [3, 4]),
+      ...each('partitions.1.merge', [undefined]),
+      ...each('partitions.1.replicas', [[2, 1]]),
+      ...each('partitions.3.id', [65_536])
     ])
     const equal = { ...clusterMapPlain(map), plan: plain['plan'] }
     legal(equal, [...each('plan.state', [3, 4, 5, 6]), { foundingPartitionCount: 1 }, { partitionIdMax: 2 ** 32 - 1 }])
     refused(equal, [{ foundingPartitionCount: 4 }, { partitionIdMax: 65_535 }, { partitionIdMax: 0 }])
     legal(changed(equal, { 'partitions.1.replicas': [1, 300, 2] }), [{ 'partitions.1.merge': { epoch: 5 } }])
-    refused(changed(equal, { 'partitions.1.replicas': [1, 300, 2], 'plan.state': 5 }), [{ 'partitions.1.merge': { epoch: 5 } }])
+    refused(changed(equal, { 'partitions.1.replicas': [1, 300, 2], 'plan.state': 5 }), [
+      { 'partitions.1.merge': { epoch: 5 } }
+    ])
   })
 })

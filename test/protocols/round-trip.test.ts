@@ -12,11 +12,15 @@ const RUNS = 80
 suite('every codec', ({ test }) => {
   for (const codec of codecCases) {
     test(`${codec.name}: encoded values are decoded again`, () => {
-      codec.each(SEED, RUNS, ({ value, bytes }) => { expectSame(codec.decode(bytes), value) })
+      codec.each(SEED, RUNS, ({ value, bytes }) => {
+        expectSame(codec.decode(bytes), value)
+      })
     })
 
     test(`${codec.name}: protobufjs can read the bytes with the schema`, () => {
-      codec.each(SEED + 1, RUNS, ({ bytes, plain }) => { expectSame(schemaDecode(codec.type, bytes), plain) })
+      codec.each(SEED + 1, RUNS, ({ bytes, plain }) => {
+        expectSame(schemaDecode(codec.type, bytes), plain)
+      })
     })
 
     test(`${codec.name}: protobufjs writes the same bytes with the schema`, () => {
@@ -46,8 +50,11 @@ suite('every codec', ({ test }) => {
 
   test('an append has the same meaning if every entry contains its term', () => {
     const type = schemaType('replication', 'ReplicationFrame')
-    fc.assert(fc.property(fc.array(replicationMessage, { maxLength: 5 }), (messages) => {
-      expectSame(decodeReplicationFrame(schemaEncode(type, replicationPlain(messages, false))), messages)
-    }), { seed: SEED, numRuns: RUNS })
+    fc.assert(
+      fc.property(fc.array(replicationMessage, { maxLength: 5 }), (messages) => {
+        expectSame(decodeReplicationFrame(schemaEncode(type, replicationPlain(messages, false))), messages)
+      }),
+      { seed: SEED, numRuns: RUNS }
+    )
   })
 })

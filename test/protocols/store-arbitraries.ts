@@ -2,13 +2,31 @@
 import fc from 'fast-check'
 import { toBucket, toRevision } from '../../protocols/types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, SCAN_BYTES_MAX, SCAN_COUNT_MAX, TIME_MS_MAX } from '../../protocols/index.js'
-import type { Check, Expiry, InvalidReason, LoggedWrite, Operation, OperationResult, Query, QueryResult, StoreResult, Transaction } from '../../protocols/index.js'
+import type {
+  Check,
+  Expiry,
+  InvalidReason,
+  LoggedWrite,
+  Operation,
+  OperationResult,
+  Query,
+  QueryResult,
+  StoreResult,
+  Transaction
+} from '../../protocols/index.js'
 
 const { constant, constantFrom, oneof } = fc
 /** Like `fc.record`. The fields named in `optional` may be absent. */
-const record = <Model>(model: { [Name in keyof Model]: fc.Arbitrary<Model[Name]> }, ...optional: Array<keyof Model>): fc.Arbitrary<Model> =>
-  fc.record(model, { requiredKeys: (Object.keys(model) as Array<keyof Model>).filter((name) => !optional.includes(name)), noNullPrototype: true })
-const bytes = (minLength: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength, maxLength: 12 }).map((array) => Buffer.from(array))
+const record = <Model>(
+  model: { [Name in keyof Model]: fc.Arbitrary<Model[Name]> },
+  ...optional: Array<keyof Model>
+): fc.Arbitrary<Model> =>
+  fc.record(model, {
+    requiredKeys: (Object.keys(model) as Array<keyof Model>).filter((name) => !optional.includes(name)),
+    noNullPrototype: true
+  })
+const bytes = (minLength: number): fc.Arbitrary<Uint8Array> =>
+  fc.uint8Array({ minLength, maxLength: 12 }).map((array) => Buffer.from(array))
 
 export const anyKey = bytes(1)
 export const anyBucket = fc.integer({ min: 0, max: 1023 }).map(toBucket)
@@ -16,7 +34,9 @@ export const timeMs = fc.integer({ min: 0, max: TIME_MS_MAX })
 const value = bytes(0)
 /** Often 0, which a codec could take for an absent field. */
 const database = oneof(constant(0), fc.integer({ min: 0, max: 0xffff }))
-export const buckets = fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a })
+export const buckets = fc
+  .tuple(anyBucket, anyBucket)
+  .map(([a, b]) => (a < b ? { first: a, last: b } : { first: b, last: a }))
 const keyOrNone = fc.option(anyKey, { nil: undefined })
 const revision = fc.maxSafeNat().map(toRevision)
 const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
@@ -25,7 +45,10 @@ const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'answer
 
 const check: fc.Arbitrary<Check> = oneof(
   record({ kind: constantFrom('absent', 'present'), key: anyKey }),
-  record({ kind: constant('revision'), key: anyKey, revision, expiresAtMs: oneof(timeMs, constant('never')) }, 'expiresAtMs'),
+  record(
+    { kind: constant('revision'), key: anyKey, revision, expiresAtMs: oneof(timeMs, constant('never')) },
+    'expiresAtMs'
+  ),
   record({ kind: constant('value'), key: anyKey, value })
 )
 
@@ -36,9 +59,16 @@ const operation: fc.Arbitrary<Operation> = oneof(
   record({ op: constant('expire'), key: anyKey, expiry })
 )
 
-const transaction: fc.Arbitrary<Transaction> = record({
-  database, checks: fc.array(check, { maxLength: 2 }), operations: fc.array(operation, { minLength: 1, maxLength: 3 }), onFailure: constantFrom('abort', 'continue'), idempotencyKey: anyKey
-}, 'idempotencyKey')
+const transaction: fc.Arbitrary<Transaction> = record(
+  {
+    database,
+    checks: fc.array(check, { maxLength: 2 }),
+    operations: fc.array(operation, { minLength: 1, maxLength: 3 }),
+    onFailure: constantFrom('abort', 'continue'),
+    idempotencyKey: anyKey
+  },
+  'idempotencyKey'
+)
 
 /** The writes of level 2. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
@@ -58,7 +88,11 @@ const operationResult: fc.Arbitrary<OperationResult> = oneof(
 )
 
 export const storeResult: fc.Arbitrary<StoreResult> = oneof(
-  record({ kind: constant('committed'), revision, results: fc.option(fc.array(operationResult, { maxLength: 3 }), { nil: undefined }) }),
+  record({
+    kind: constant('committed'),
+    revision,
+    results: fc.option(fc.array(operationResult, { maxLength: 3 }), { nil: undefined })
+  }),
   record({ kind: constant('conflict'), check: fc.nat(127), revision }),
   record({ kind: constant('invalid'), operation: fc.nat(127), reason }),
   record({ kind: constant('refused'), reason: constantFrom('idempotency_key_reused', 'idempotency_full') }),
@@ -72,8 +106,16 @@ export const query: fc.Arbitrary<Query> = oneof(
   record({ kind: constant('held'), snapshot: revision, cursor: fc.uint8Array(), isRelease: fc.boolean() }),
   record({ kind: constant('transaction'), transaction }),
   record({
-    kind: constant('scan'), database, buckets, span: record({ from: bytes(0), to: fc.option(bytes(0), { nil: undefined }) }), reverse: fc.boolean(), order: constantFrom('bytes', 'any'),
-    after: keyOrNone, withValues: fc.boolean(), countMax: fc.integer({ min: 1, max: SCAN_COUNT_MAX }), bytesMax: fc.nat(SCAN_BYTES_MAX)
+    kind: constant('scan'),
+    database,
+    buckets,
+    span: record({ from: bytes(0), to: fc.option(bytes(0), { nil: undefined }) }),
+    reverse: fc.boolean(),
+    order: constantFrom('bytes', 'any'),
+    after: keyOrNone,
+    withValues: fc.boolean(),
+    countMax: fc.integer({ min: 1, max: SCAN_COUNT_MAX }),
+    bytesMax: fc.nat(SCAN_BYTES_MAX)
   }),
   record({ kind: constant('count'), database, buckets }),
   record({ kind: constant('place'), bucket: anyBucket, subject: fc.nat(2 ** 32 - 1), place: fc.nat(2 ** 30 - 1) })
@@ -82,11 +124,27 @@ export const query: fc.Arbitrary<Query> = oneof(
 export const queryResult: fc.Arbitrary<QueryResult> = oneof(
   record({ kind: constant('head'), range: buckets, revision }),
   record({
-    kind: constant('hold'), member: fc.nat(), snapshot: revision, buckets, partition: fc.nat(), index: revision, revision, timeMs: revision, keyCount: revision, databases: fc.array(fc.nat(0xffff))
+    kind: constant('hold'),
+    member: fc.nat(),
+    snapshot: revision,
+    buckets,
+    partition: fc.nat(),
+    index: revision,
+    revision,
+    timeMs: revision,
+    keyCount: revision,
+    databases: fc.array(fc.nat(0xffff))
   }),
   record({ kind: constant('held'), keys: fc.uint8Array(), checksum: fc.nat(2 ** 32 - 1), cursor: keyOrNone }),
   record({ kind: constant('transaction'), result: storeResult }),
-  record({ kind: constant('scan'), keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), { maxLength: 3 }), last: anyBucket, after: keyOrNone }),
+  record({
+    kind: constant('scan'),
+    keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), {
+      maxLength: 3
+    }),
+    last: anyBucket,
+    after: keyOrNone
+  }),
   record({ kind: constant('count'), last: anyBucket, keyCount: fc.maxSafeNat(), sizeBytes: fc.maxSafeNat() }),
   record({ kind: constant('place'), after: keyOrNone })
 )

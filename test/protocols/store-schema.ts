@@ -1,82 +1,164 @@
 /** Transactions, queries and their results as plain objects for protobufjs (`schema.ts`). */
-import type { Check, Operation, OperationResult, Query, QueryResult, StoreResult, Transaction } from '../../protocols/index.js'
+import type {
+  Check,
+  Operation,
+  OperationResult,
+  Query,
+  QueryResult,
+  StoreResult,
+  Transaction
+} from '../../protocols/index.js'
 
 type Plain = Readonly<Record<string, unknown>>
 
-const repeated = (name: string, values: readonly unknown[]): Plain => values.length === 0 ? {} : { [name]: values }
+const repeated = (name: string, values: readonly unknown[]): Plain => (values.length === 0 ? {} : { [name]: values })
 const numberIn = <Name>(names: readonly Name[], name: Name): number => names.indexOf(name) + 1
-const integerBytes = (integer: bigint): Buffer => Buffer.from(BigInt.asUintN(64, integer).toString(16).padStart(16, '0'), 'hex')
+const integerBytes = (integer: bigint): Buffer =>
+  Buffer.from(BigInt.asUintN(64, integer).toString(16).padStart(16, '0'), 'hex')
 const REASONS = ['not_an_integer', 'overflow', 'answer_too_large']
 
-function checkPlain (check: Check): Plain {
+function checkPlain(check: Check): Plain {
   const kind = numberIn(['absent', 'present', 'revision', 'value'], check.kind)
   if (check.kind !== 'revision' || check.expiresAtMs !== 'never') return { ...check, kind }
   return { kind, key: check.key, revision: check.revision, neverExpires: true }
 }
 
-function operationPlain (operation: Operation): Plain {
+function operationPlain(operation: Operation): Plain {
   const expiry = 'expiry' in operation ? operation.expiry : undefined
   return {
-    op: numberIn(['get', 'set', 'delete', 'add', 'expire', 'persist'], operation.op), key: operation.key,
-    ...operation.op === 'set' && { value: operation.value }, ...operation.op === 'add' && { by: integerBytes(operation.by) },
-    ...expiry === 'keep' ? { keepsExpiry: true } : expiry && { [`${expiry.kind}Ms`]: expiry.ms }
+    op: numberIn(['get', 'set', 'delete', 'add', 'expire', 'persist'], operation.op),
+    key: operation.key,
+    ...(operation.op === 'set' && { value: operation.value }),
+    ...(operation.op === 'add' && { by: integerBytes(operation.by) }),
+    ...(expiry === 'keep' ? { keepsExpiry: true } : expiry && { [`${expiry.kind}Ms`]: expiry.ms })
   }
 }
 
-export const transactionPlain = ({ checks, operations, onFailure, ...rest }: Transaction): Plain =>
-  ({ ...rest, ...repeated('checks', checks.map(checkPlain)), ...repeated('operations', operations.map(operationPlain)), ...onFailure === 'continue' && { continues: true } })
+export const transactionPlain = ({ checks, operations, onFailure, ...rest }: Transaction): Plain => ({
+  ...rest,
+  ...repeated('checks', checks.map(checkPlain)),
+  ...repeated('operations', operations.map(operationPlain)),
+  ...(onFailure === 'continue' && { continues: true })
+})
 
-function operationResultPlain (result: OperationResult): Plain {
-  const common = { kind: numberIn(['value', 'missing', 'set', 'delete', 'add', 'expiry', 'invalid'], result.kind), ...'expiresAtMs' in result && { expiresAtMs: result.expiresAtMs } }
+function operationResultPlain(result: OperationResult): Plain {
+  const common = {
+    kind: numberIn(['value', 'missing', 'set', 'delete', 'add', 'expiry', 'invalid'], result.kind),
+    ...('expiresAtMs' in result && { expiresAtMs: result.expiresAtMs })
+  }
   switch (result.kind) {
-    case 'value': return { ...common, revision: result.revision, value: result.value }
-    case 'missing': return common
-    case 'set': return { ...common, detail: Number(result.created) }
-    case 'delete': return { ...common, detail: Number(result.deleted) }
-    case 'add': return { ...common, sum: integerBytes(result.sum) }
-    case 'expiry': return { ...common, revision: result.revision, detail: Number(result.hadExpiry) }
-    case 'invalid': return { ...common, detail: numberIn(REASONS, result.reason) }
+    case 'value':
+      return { ...common, revision: result.revision, value: result.value }
+    case 'missing':
+      return common
+    case 'set':
+      return { ...common, detail: Number(result.created) }
+    case 'delete':
+      return { ...common, detail: Number(result.deleted) }
+    case 'add':
+      return { ...common, sum: integerBytes(result.sum) }
+    case 'expiry':
+      return { ...common, revision: result.revision, detail: Number(result.hadExpiry) }
+    case 'invalid':
+      return { ...common, detail: numberIn(REASONS, result.reason) }
   }
 }
 
-export function storeResultPlain (result: StoreResult): Plain {
+export function storeResultPlain(result: StoreResult): Plain {
   switch (result.kind) {
-    case 'committed': return { kind: 1, revision: result.revision, ...result.results === undefined ? { number: 1 } : repeated('results', result.results.map(operationResultPlain)) }
-    case 'conflict': return { kind: 2, revision: result.revision, number: result.check }
-    case 'invalid': return { kind: 3, number: result.operation, detail: numberIn(REASONS, result.reason) }
-    case 'refused': return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full'], result.reason) }
-    case 'cleared': return { kind: 5, revision: result.revision, number: result.keyCount, detail: result.last }
-    case 'time-logged': return { kind: 6 }
+    case 'committed':
+      return {
+        kind: 1,
+        revision: result.revision,
+        ...(result.results === undefined
+          ? { number: 1 }
+          : repeated('results', result.results.map(operationResultPlain)))
+      }
+    case 'conflict':
+      return { kind: 2, revision: result.revision, number: result.check }
+    case 'invalid':
+      return { kind: 3, number: result.operation, detail: numberIn(REASONS, result.reason) }
+    case 'refused':
+      return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full'], result.reason) }
+    case 'cleared':
+      return { kind: 5, revision: result.revision, number: result.keyCount, detail: result.last }
+    case 'time-logged':
+      return { kind: 6 }
   }
 }
 
-export function queryPlain (query: Query): Plain {
+export function queryPlain(query: Query): Plain {
   switch (query.kind) {
-    case 'head': return { head: {} }
-    case 'hold': return { hold: {} }
-    case 'held': return { held: { snapshot: query.snapshot, isRelease: query.isRelease, cursor: query.cursor } }
-    case 'transaction': return { transaction: transactionPlain(query.transaction) }
+    case 'head':
+      return { head: {} }
+    case 'hold':
+      return { hold: {} }
+    case 'held':
+      return { held: { snapshot: query.snapshot, isRelease: query.isRelease, cursor: query.cursor } }
+    case 'transaction':
+      return { transaction: transactionPlain(query.transaction) }
     case 'scan': {
-      const { database, buckets, span: { from, to }, order, after, reverse, withValues, countMax, bytesMax } = query
-      const fields = { database, firstBucket: buckets.first, lastBucket: buckets.last, countMax, bytesMax, reverse, anyOrder: order === 'any', withValues, from }
-      return { scan: { ...fields, ...to && { to }, ...after && { after } } }
+      const {
+        database,
+        buckets,
+        span: { from, to },
+        order,
+        after,
+        reverse,
+        withValues,
+        countMax,
+        bytesMax
+      } = query
+      const fields = {
+        database,
+        firstBucket: buckets.first,
+        lastBucket: buckets.last,
+        countMax,
+        bytesMax,
+        reverse,
+        anyOrder: order === 'any',
+        withValues,
+        from
+      }
+      return { scan: { ...fields, ...(to && { to }), ...(after && { after }) } }
     }
-    case 'count': return { count: { database: query.database, firstBucket: query.buckets.first, lastBucket: query.buckets.last } }
-    case 'place': return { place: { bucket: query.bucket, subject: query.subject, place: query.place } }
+    case 'count':
+      return { count: { database: query.database, firstBucket: query.buckets.first, lastBucket: query.buckets.last } }
+    case 'place':
+      return { place: { bucket: query.bucket, subject: query.subject, place: query.place } }
   }
 }
 
-export function queryResultPlain (result: QueryResult): Plain {
+export function queryResultPlain(result: QueryResult): Plain {
   switch (result.kind) {
     case 'hold': {
       const { kind: _, buckets, databases, ...numbers } = result
-      return { hold: { ...numbers, firstBucket: buckets.first, lastBucket: buckets.last, databases: Uint8Array.from(databases.flatMap((database) => [database >> 8, database & 0xff])) } }
+      return {
+        hold: {
+          ...numbers,
+          firstBucket: buckets.first,
+          lastBucket: buckets.last,
+          databases: Uint8Array.from(databases.flatMap((database) => [database >> 8, database & 0xff]))
+        }
+      }
     }
-    case 'held': return { held: { checksum: result.checksum, keys: result.keys, ...result.cursor && { cursor: result.cursor } } }
-    case 'head': return { head: { ...result.range, revision: result.revision } }
-    case 'transaction': return { transaction: storeResultPlain(result.result) }
-    case 'scan': return { scan: { lastBucket: result.last, ...result.after && { after: result.after }, ...repeated('keys', result.keys) } }
-    case 'count': return { count: { lastBucket: result.last, keyCount: result.keyCount, sizeBytes: result.sizeBytes } }
-    case 'place': return { place: { ...result.after && { after: result.after } } }
+    case 'held':
+      return { held: { checksum: result.checksum, keys: result.keys, ...(result.cursor && { cursor: result.cursor }) } }
+    case 'head':
+      return { head: { ...result.range, revision: result.revision } }
+    case 'transaction':
+      return { transaction: storeResultPlain(result.result) }
+    case 'scan':
+      return {
+        scan: {
+          lastBucket: result.last,
+          ...(result.after && { after: result.after }),
+          ...repeated('keys', result.keys)
+        }
+      }
+    case 'count':
+      return { count: { lastBucket: result.last, keyCount: result.keyCount, sizeBytes: result.sizeBytes } }
+    case 'place':
+      return { place: { ...(result.after && { after: result.after }) } }
   }
 }

@@ -6,14 +6,59 @@ import { goldenBytes } from './golden.js'
 
 /** Fields that the schema's comments allow to be absent, as `Message.field`. Field names are in camel case, as in protobufjs. */
 const MAY_BE_ABSENT = new Set([
-  'Entry.term', 'Entry.payload', 'Command.value', 'Hello.clusterId', 'Refuse.clusterId', 'MapMember.peer', 'MemberRecord.accuser',
-  'MapMember.leaving', 'MapMember.leavingProcess', 'MapLeaving.generation', 'MapPartition.initialVoters', 'ClusterMap.replicaCount', 'ClusterMap.systemInitialVoters', 'ClusterMap.memberIdMax',
+  'Entry.term',
+  'Entry.payload',
+  'Command.value',
+  'Hello.clusterId',
+  'Refuse.clusterId',
+  'MapMember.peer',
+  'MemberRecord.accuser',
+  'MapMember.leaving',
+  'MapMember.leavingProcess',
+  'MapLeaving.generation',
+  'MapPartition.initialVoters',
+  'ClusterMap.replicaCount',
+  'ClusterMap.systemInitialVoters',
+  'ClusterMap.memberIdMax',
   'ActivityReply.reads',
-  'GroupPlacement.learners', 'SliceReport.unconfirmed', 'GroupPlacement.slice', 'GroupPlacement.mapEpoch', 'SnapshotHeader.learners', 'ChangeReply.refusal', 'MapPartition.id', 'MapPartition.bucketCount',
-  'MapPartition.merge', 'PartitionMerge.sealedAt', 'ClusterMap.partitionIdMax', 'ClusterMap.foundingPartitionCount', 'ClusterMap.plan',
-  'ScalePlan.cancelledByOperator', 'MapCancelling.byOperator', 'SettingsRequest.file', 'SettingRequest.node',
-  'MapPartition.recovery', 'GroupRecovery.isEmpty', 'GroupRecovery.lastBucket', 'GroupCopy.hasState', 'GroupCopy.isMaster', 'GroupCopy.isBarred', 'GroupCopy.voters', 'GroupCopy.first', 'GroupCopy.last', 'GroupCopy.mapEpoch', 'MapScaling.placement', 'PlanStage.deadlineMs', 'MapRequest.changesOnly',
-  'Append.quiesceSession', 'Append.heardRound', 'Append.quorumAgeMs', 'AppendReply.quiesceSession', 'AppendReply.promiseMs', 'AppendReply.unfit', 'AppendReply.room', 'AppendReply.logFull'
+  'GroupPlacement.learners',
+  'SliceReport.unconfirmed',
+  'GroupPlacement.slice',
+  'GroupPlacement.mapEpoch',
+  'SnapshotHeader.learners',
+  'ChangeReply.refusal',
+  'MapPartition.id',
+  'MapPartition.bucketCount',
+  'MapPartition.merge',
+  'PartitionMerge.sealedAt',
+  'ClusterMap.partitionIdMax',
+  'ClusterMap.foundingPartitionCount',
+  'ClusterMap.plan',
+  'ScalePlan.cancelledByOperator',
+  'MapCancelling.byOperator',
+  'SettingsRequest.file',
+  'SettingRequest.node',
+  'MapPartition.recovery',
+  'GroupRecovery.isEmpty',
+  'GroupRecovery.lastBucket',
+  'GroupCopy.hasState',
+  'GroupCopy.isMaster',
+  'GroupCopy.isBarred',
+  'GroupCopy.voters',
+  'GroupCopy.first',
+  'GroupCopy.last',
+  'GroupCopy.mapEpoch',
+  'MapScaling.placement',
+  'PlanStage.deadlineMs',
+  'MapRequest.changesOnly',
+  'Append.quiesceSession',
+  'Append.heardRound',
+  'Append.quorumAgeMs',
+  'AppendReply.quiesceSession',
+  'AppendReply.promiseMs',
+  'AppendReply.unfit',
+  'AppendReply.room',
+  'AppendReply.logFull'
 ])
 
 /** One encoded field. The value of a sub-message is the list of its fields. */
@@ -25,7 +70,7 @@ interface Part {
 /** Repeated numbers use protobuf's packed encoding: one field holds them all. */
 const isPacked = (schema: protobuf.Field): boolean => schema.repeated && schema.type.startsWith('uint')
 
-function parse (type: protobuf.Type, reader: Reader): Part[] {
+function parse(type: protobuf.Type, reader: Reader): Part[] {
   const parts: Part[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     const schema = type.fieldsById[field]
@@ -33,7 +78,8 @@ function parse (type: protobuf.Type, reader: Reader): Part[] {
     schema.resolve()
     const inner = schema.resolvedType
     if (inner !== null && 'fields' in inner) parts.push({ schema, value: parse(inner, reader.message()) })
-    else if (schema.type === 'string' || schema.type === 'bytes' || isPacked(schema)) parts.push({ schema, value: reader.bytes() })
+    else if (schema.type === 'string' || schema.type === 'bytes' || isPacked(schema))
+      parts.push({ schema, value: reader.bytes() })
     else parts.push({ schema, value: reader.uint() })
   }
   return parts
@@ -42,7 +88,7 @@ function parse (type: protobuf.Type, reader: Reader): Part[] {
 type WritePart = (writer: Writer, part: Part) => void
 
 /** Encodes `parts` recursively, but calls `change` to write the part `target`. */
-function writeParts (writer: Writer, parts: readonly Part[], target: Part | undefined, change: WritePart): void {
+function writeParts(writer: Writer, parts: readonly Part[], target: Part | undefined, change: WritePart): void {
   for (const part of parts) {
     if (part === target) change(writer, part)
     else writePart(writer, part, target, change)
@@ -51,11 +97,17 @@ function writeParts (writer: Writer, parts: readonly Part[], target: Part | unde
 
 const nothing: WritePart = () => {}
 
-function writePart (writer: Writer, part: Part, target?: Part, change: WritePart = nothing): void {
-  const { schema: { id }, value } = part
+function writePart(writer: Writer, part: Part, target?: Part, change: WritePart = nothing): void {
+  const {
+    schema: { id },
+    value
+  } = part
   if (typeof value === 'number') writer.uint(id, value)
   else if (value instanceof Uint8Array) writer.bytes(id, value)
-  else writer.message(id, (inner) => { writeParts(inner, value, target, change) })
+  else
+    writer.message(id, (inner) => {
+      writeParts(inner, value, target, change)
+    })
 }
 
 const wrongWireType: WritePart = (writer, { schema: { id }, value }) => {
@@ -67,15 +119,17 @@ const twice: WritePart = (writer, part) => {
   writePart(writer, part)
 }
 /** A length beyond the end of the frame. */
-const tooLong: WritePart = (writer, { schema: { id } }) => { writer.varint(id * 8 + 2).varint(2 ** 30) }
+const tooLong: WritePart = (writer, { schema: { id } }) => {
+  writer.varint(id * 8 + 2).varint(2 ** 30)
+}
 
 const innerParts = ({ value }: Part): readonly Part[] | undefined =>
   typeof value === 'number' || value instanceof Uint8Array ? undefined : value
 
-function * allParts (parts: readonly Part[]): Generator<Part> {
+function* allParts(parts: readonly Part[]): Generator<Part> {
   for (const part of parts) {
     yield part
-    yield * allParts(innerParts(part) ?? [])
+    yield* allParts(innerParts(part) ?? [])
   }
 }
 
@@ -88,7 +142,7 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     return { name, codec, tree: parse(codec.type, new Reader(Buffer.from(golden, 'hex'))) }
   })
 
-  function refusedWhere (change: WritePart, applies: (part: Part) => boolean): number {
+  function refusedWhere(change: WritePart, applies: (part: Part) => boolean): number {
     let count = 0
     for (const { name, codec, tree } of samples) {
       for (const part of allParts(tree)) {
@@ -97,7 +151,11 @@ suite('strictness, at every field of every golden message', ({ test }) => {
         const writer = new Writer()
         writeParts(writer, tree, part, change)
         const bytes = writer.finish()
-        expect.throws(() => codec.decode(bytes), (error: unknown) => error instanceof DecodeError, `${name}: ${nameOf(part)} in ${bytes.toString('hex')}`)
+        expect.throws(
+          () => codec.decode(bytes),
+          (error: unknown) => error instanceof DecodeError,
+          `${name}: ${nameOf(part)} in ${bytes.toString('hex')}`
+        )
       }
     }
     return count
@@ -125,7 +183,9 @@ suite('strictness, at every field of every golden message', ({ test }) => {
 
   test('a missing field is refused unless the schema allows its absence', () => {
     const applies = (part: Part): boolean =>
-      (!part.schema.repeated || isPacked(part.schema)) && !(part.schema.partOf?.name === 'kind') && !MAY_BE_ABSENT.has(nameOf(part))
+      (!part.schema.repeated || isPacked(part.schema)) &&
+      !(part.schema.partOf?.name === 'kind') &&
+      !MAY_BE_ABSENT.has(nameOf(part))
     expect.ok(refusedWhere(nothing, applies) > 150)
   })
 
@@ -141,22 +201,32 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     for (const { codec, tree } of samples) lookInto(codec.type.name, tree)
     for (const name of MAY_BE_ABSENT) {
       expect.ok(present.has(name) || name === 'Refuse.clusterId', `${name} is always absent`)
-      expect.ok(partial.has(name) || name === 'Hello.clusterId' || name === 'ChangeReply.refusal' || name === 'SnapshotHeader.learners', `${name} is always present`)
+      expect.ok(
+        partial.has(name) ||
+          name === 'Hello.clusterId' ||
+          name === 'ChangeReply.refusal' ||
+          name === 'SnapshotHeader.learners',
+        `${name} is always present`
+      )
     }
   })
 })
 
-function codecName (golden: string): string {
+function codecName(golden: string): string {
   switch (golden) {
-    case 'log run': return 'replication LogRun'
-    case 'hard state': return 'replication HardState'
-    case 'origin commands': return 'kv CommandBatch'
+    case 'log run':
+      return 'replication LogRun'
+    case 'hard state':
+      return 'replication HardState'
+    case 'origin commands':
+      return 'kv CommandBatch'
     case 'cluster map record':
     case 'cluster map record with a plan':
     case 'cluster map record with a plan that an operator cancelled':
     case 'cluster map record with a process that leaves':
     case 'cluster map record of a recovered partition':
-    case 'cluster map record before placement': return 'cluster ClusterMap'
+    case 'cluster map record before placement':
+      return 'cluster ClusterMap'
     default: {
       const [protocol = ''] = golden.split(' ')
       if (protocol === 'map') return 'cluster MapCommand'

@@ -8,21 +8,50 @@ const bytes = fc.uint8Array({ maxLength: 20 })
 const previous = fc.oneof(bytes, fc.constantFrom('omitted' as const, undefined))
 
 const content = fc.oneof(
-  fc.record({ kind: fc.constant('set' as const), key: anyKey, previous, value: bytes, expiresAtMs: timeMs }, { requiredKeys: ['kind', 'key', 'previous', 'value'] }),
+  fc.record(
+    { kind: fc.constant('set' as const), key: anyKey, previous, value: bytes, expiresAtMs: timeMs },
+    { requiredKeys: ['kind', 'key', 'previous', 'value'] }
+  ),
   fc.record({ kind: fc.constantFrom('delete', 'expired'), key: anyKey, previous }),
   fc.constant({ kind: 'cleared' as const, key: new Uint8Array(0), previous: undefined })
 )
 
-const span: fc.Arbitrary<ChangeSpan> = fc.tuple(anyRange, count, fc.nat(0xffff), fc.array(content, { maxLength: 4 })).map(([range, after, database, contents]) => ({
-  range, after: toRevision(after), upTo: toRevision(after + contents.length),
-  changes: contents.map((each, at): Change =>
-    ({ value: undefined, expiresAtMs: undefined, ...each, database, bucket: range.first, lastBucket: each.kind === 'cleared' ? range.last : range.first, revision: toRevision(after + 1 + (at >> 1)) }))
-}))
+const span: fc.Arbitrary<ChangeSpan> = fc
+  .tuple(anyRange, count, fc.nat(0xffff), fc.array(content, { maxLength: 4 }))
+  .map(([range, after, database, contents]) => ({
+    range,
+    after: toRevision(after),
+    upTo: toRevision(after + contents.length),
+    changes: contents.map((each, at): Change => ({
+      value: undefined,
+      expiresAtMs: undefined,
+      ...each,
+      database,
+      bucket: range.first,
+      lastBucket: each.kind === 'cleared' ? range.last : range.first,
+      revision: toRevision(after + 1 + (at >> 1))
+    }))
+  }))
 
 export const watchMessage: fc.Arbitrary<WatchMessage> = fc.oneof(
-  fc.record({ kind: fc.constant('pull' as const), id: count, recoveryCount: count, after: count.map(toRevision), mayWait: fc.boolean(), range: anyRange })
+  fc
+    .record({
+      kind: fc.constant('pull' as const),
+      id: count,
+      recoveryCount: count,
+      after: count.map(toRevision),
+      mayWait: fc.boolean(),
+      range: anyRange
+    })
     .map((pull) => ({ ...pull, bucket: pull.range.last })),
   fc.record({ kind: fc.constant('pulled' as const), id: count, span }),
-  fc.record({ kind: fc.constant('pull-refused' as const), id: count, reason: fc.constantFrom('forgotten', 'masterless', 'elsewhere') }),
-  fc.record({ kind: fc.constant('keep-history' as const), watched: fc.array(fc.record({ range: anyRange, forMs: count }), { maxLength: 3 }) })
+  fc.record({
+    kind: fc.constant('pull-refused' as const),
+    id: count,
+    reason: fc.constantFrom('forgotten', 'masterless', 'elsewhere')
+  }),
+  fc.record({
+    kind: fc.constant('keep-history' as const),
+    watched: fc.array(fc.record({ range: anyRange, forMs: count }), { maxLength: 3 })
+  })
 )

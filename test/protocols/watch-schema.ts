@@ -3,15 +3,17 @@ import type { Change, WatchMessage } from '../../protocols/index.js'
 const kindNumber = { set: 1, delete: 2, expired: 3, cleared: 4 }
 const reasonNumber = { forgotten: 1, masterless: 2, elsewhere: 3 }
 
-function changePlain ({ kind, previous, lastBucket, ...rest }: Change): Record<string, unknown> {
+function changePlain({ kind, previous, lastBucket, ...rest }: Change): Record<string, unknown> {
   return {
-    ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)), kind: kindNumber[kind], ...lastBucket === rest.bucket ? {} : { lastBucket },
-    ...previous === 'omitted' ? { previousOmitted: true } : previous === undefined ? {} : { previous }
+    ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)),
+    kind: kindNumber[kind],
+    ...(lastBucket === rest.bucket ? {} : { lastBucket }),
+    ...(previous === 'omitted' ? { previousOmitted: true } : previous === undefined ? {} : { previous })
   }
 }
 
 /** A message for watches as protobufjs shows it. */
-export function watchPlain (message: WatchMessage): Record<string, unknown> {
+export function watchPlain(message: WatchMessage): Record<string, unknown> {
   switch (message.kind) {
     case 'pull': {
       const { kind, range, ...rest } = message
@@ -19,9 +21,21 @@ export function watchPlain (message: WatchMessage): Record<string, unknown> {
     }
     case 'pulled': {
       const { range, after, upTo, changes } = message.span
-      return { pulled: { id: message.id, span: { ...range, after, upTo, ...changes.length === 0 ? {} : { changes: changes.map(changePlain) } } } }
+      return {
+        pulled: {
+          id: message.id,
+          span: { ...range, after, upTo, ...(changes.length === 0 ? {} : { changes: changes.map(changePlain) }) }
+        }
+      }
     }
-    case 'pull-refused': return { pullRefused: { id: message.id, reason: reasonNumber[message.reason] } }
-    case 'keep-history': return { keepHistory: message.watched.length === 0 ? {} : { watched: message.watched.map(({ range, forMs }) => ({ ...range, forMs })) } }
+    case 'pull-refused':
+      return { pullRefused: { id: message.id, reason: reasonNumber[message.reason] } }
+    case 'keep-history':
+      return {
+        keepHistory:
+          message.watched.length === 0
+            ? {}
+            : { watched: message.watched.map(({ range, forMs }) => ({ ...range, forMs })) }
+      }
   }
 }

@@ -36,17 +36,19 @@ export interface RedisFixture {
 }
 
 /** A node with four partitions whose disk takes almost no time. */
-export async function startGatedNode (): Promise<GatedNode> {
+export async function startGatedNode(): Promise<GatedNode> {
   const node = new GatedNode(await grown('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 }))
   node.advance(2000) // until it takes every kind of request
   return node
 }
 
 /** @param given a node that exists already, to share it between servers */
-export async function startRedis (options: Partial<RedisOptions> = {}, given?: GatedNode): Promise<RedisFixture> {
-  const node = given ?? await startGatedNode()
+export async function startRedis(options: Partial<RedisOptions> = {}, given?: GatedNode): Promise<RedisFixture> {
+  const node = given ?? (await startGatedNode())
   const log: string[] = []
-  const note = (message: string): void => { log.push(message) }
+  const note = (message: string): void => {
+    log.push(message)
+  }
   const logger = { ...silentLogger, warn: note, error: note }
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options }, logger)
   const http = createHttpServer(node.api, httpOptionsDefault, logger, undefined, redis)
@@ -58,13 +60,20 @@ export async function startRedis (options: Partial<RedisOptions> = {}, given?: G
     node.release()
     for (const client of clients) client.socket.destroy()
     await Promise.all([redis.stop(1000), http.stop(0)])
-    await until(() => `the Redis port holds nothing, but has ${JSON.stringify(redis.held)}`, () => Object.values(redis.held).every((count) => count === 0), 10_000)
+    await until(
+      () => `the Redis port holds nothing, but has ${JSON.stringify(redis.held)}`,
+      () => Object.values(redis.held).every((count) => count === 0),
+      10_000
+    )
   }
   return { node, redis, port, ownPort, log, connect, stop }
 }
 
 /** Runs `body` with a new node and new servers, and stops them even if `body` fails. */
-export async function withRedis (options: Partial<RedisOptions>, body: (fixture: RedisFixture) => Promise<void>): Promise<void> {
+export async function withRedis(
+  options: Partial<RedisOptions>,
+  body: (fixture: RedisFixture) => Promise<void>
+): Promise<void> {
   const fixture = await startRedis(options)
   try {
     await body(fixture)
@@ -79,10 +88,13 @@ export async function withRedis (options: Partial<RedisOptions>, body: (fixture:
 export type Dialogue = ReadonlyArray<readonly [command: Words, reply: string | RegExp]>
 
 /** Sends the commands one by one, and compares the replies. */
-export async function converse (client: RespClient, dialogue: Dialogue): Promise<void> {
+export async function converse(client: RespClient, dialogue: Dialogue): Promise<void> {
   for (const [at, [command, expected]] of dialogue.entries()) {
     const reply = await client.ask(command)
     const isRight = typeof expected === 'string' ? reply === expected : expected.test(reply)
-    if (!isRight) expect.unreachable(`command ${at}, ${String(command).slice(0, 200)}: expected ${String(expected).slice(0, 300)}, but got ${reply.slice(0, 300)}`)
+    if (!isRight)
+      expect.unreachable(
+        `command ${at}, ${String(command).slice(0, 200)}: expected ${String(expected).slice(0, 300)}, but got ${reply.slice(0, 300)}`
+      )
   }
 }

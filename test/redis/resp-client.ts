@@ -7,15 +7,20 @@ export type Word = string | number | bigint | Uint8Array
 export type Words = string | readonly Word[]
 
 /** Commands as arrays of bulk strings. */
-export function encoded (...commands: readonly Words[]): Buffer {
+export function encoded(...commands: readonly Words[]): Buffer {
   const bulk = (word: Word): string => {
     const text = word instanceof Uint8Array ? Buffer.from(word).toString('latin1') : String(word)
     return `$${text.length}\r\n${text}\r\n`
   }
-  return Buffer.from(commands.map((command) => {
-    const words = typeof command === 'string' ? command.split(' ') : command
-    return `*${words.length}\r\n${words.map(bulk).join('')}`
-  }).join(''), 'latin1')
+  return Buffer.from(
+    commands
+      .map((command) => {
+        const words = typeof command === 'string' ? command.split(' ') : command
+        return `*${words.length}\r\n${words.map(bulk).join('')}`
+      })
+      .join(''),
+    'latin1'
+  )
 }
 
 /** `shown` is one of `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's null array), `[1, "a"]`, `{"key", 1}` (a map), `="txt:text"`. */
@@ -25,7 +30,7 @@ interface Parsed {
 }
 
 /** @returns how long the input has to be at least, if the reply is not complete */
-function parse (text: string, at: number): Parsed | number {
+function parse(text: string, at: number): Parsed | number {
   const lineEnd = text.indexOf('\r\n', at)
   if (lineEnd < 0) return text.length + 1
   const [type = '', line] = [text[at], text.slice(at + 1, lineEnd)]
@@ -34,7 +39,8 @@ function parse (text: string, at: number): Parsed | number {
   if (type === ':') return { shown: line, end }
   if (type === '_' || (type === '$' && line === '-1')) return { shown: 'nil', end }
   if (type === '*' && line === '-1') return { shown: 'nil[]', end }
-  if (!'$=*%~'.includes(type) || !/^\d+$/.test(line)) throw new Error(`this is no reply: ${JSON.stringify(text.slice(at, at + 100))}`)
+  if (!'$=*%~'.includes(type) || !/^\d+$/.test(line))
+    throw new Error(`this is no reply: ${JSON.stringify(text.slice(at, at + 100))}`)
   if (type === '$' || type === '=') {
     const last = end + Number(line)
     if (last + 2 > text.length) return last + 2
@@ -64,8 +70,11 @@ export class RespClient {
   #wake: () => void = () => {}
 
   /** @param to a port of the loopback address, or a connection */
-  constructor (to: number | Socket) {
-    this.socket = (typeof to === 'number' ? connect({ port: to, host: '127.0.0.1', noDelay: true }) : to).on('error', () => {})
+  constructor(to: number | Socket) {
+    this.socket = (typeof to === 'number' ? connect({ port: to, host: '127.0.0.1', noDelay: true }) : to).on(
+      'error',
+      () => {}
+    )
     this.socket.on('data', (chunk) => {
       this.#received += chunk.toString('latin1')
       this.#wake()
@@ -80,42 +89,42 @@ export class RespClient {
   }
 
   /** The bytes that have come, but were not returned yet. */
-  get rest (): string {
+  get rest(): string {
     return this.#received
   }
 
   /** Sends bytes as they are. */
-  write (bytes: string | Uint8Array): this {
+  write(bytes: string | Uint8Array): this {
     this.socket.write(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes)
     return this
   }
 
   /** Sends commands in one piece. */
-  send (...commands: readonly Words[]): this {
+  send(...commands: readonly Words[]): this {
     return this.write(encoded(...commands))
   }
 
-  async ask (command: Words): Promise<string> {
+  async ask(command: Words): Promise<string> {
     return await this.send(command).reply()
   }
 
   /** Sends all commands in one piece, and returns their replies. */
-  async pipeline (commands: readonly Words[]): Promise<string[]> {
+  async pipeline(commands: readonly Words[]): Promise<string[]> {
     return await this.write(Buffer.concat(commands.map((command) => encoded(command)))).replies(commands.length)
   }
 
-  async replies (count: number): Promise<string[]> {
+  async replies(count: number): Promise<string[]> {
     const replies: string[] = []
     while (replies.length < count) replies.push(await this.reply())
     return replies
   }
 
-  async reply (): Promise<string> {
+  async reply(): Promise<string> {
     return (await this.next()).shown
   }
 
   /** The next reply in both forms. */
-  async next (): Promise<{ readonly shown: string, readonly raw: string }> {
+  async next(): Promise<{ readonly shown: string; readonly raw: string }> {
     for (let needed = 1; ;) {
       const found = this.#received.length < needed ? needed : parse(this.#received, 0)
       if (typeof found !== 'number') {
@@ -125,7 +134,9 @@ export class RespClient {
       }
       if (this.#isClosed) return { shown: CLOSED, raw: '' }
       needed = found
-      await new Promise<void>((resolve) => { this.#wake = resolve })
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
     }
   }
 }

@@ -5,7 +5,11 @@ import type { LinkBehaviour } from './message-links.js'
 
 /** Short timeouts, so that there are many elections in a second. */
 const chaosTuning: Partial<GroupTuning> = {
-  heartbeatMs: 10, electionTimeoutMsMin: 60, electionTimeoutMsMax: 120, leaderLostDelayMsMax: 10, transferBackAfterMs: 100,
+  heartbeatMs: 10,
+  electionTimeoutMsMin: 60,
+  electionTimeoutMsMax: 120,
+  leaderLostDelayMsMax: 10,
+  transferBackAfterMs: 100,
   snapshotTimeoutMs: 200
 }
 
@@ -26,7 +30,7 @@ export interface Nemesis {
   readonly faultEveryMs: number
 }
 
-export function drawLinks (random: Prng): LinkBehaviour {
+export function drawLinks(random: Prng): LinkBehaviour {
   const isRough = random.chance(2, 3)
   return {
     delayMsMin: 0.2,
@@ -39,7 +43,7 @@ export function drawLinks (random: Prng): LinkBehaviour {
   }
 }
 
-function drawTuning (random: Prng): Partial<GroupTuning> {
+function drawTuning(random: Prng): Partial<GroupTuning> {
   const small = random.chance(1, 3)
   return {
     ...chaosTuning,
@@ -51,7 +55,7 @@ function drawTuning (random: Prng): Partial<GroupTuning> {
   }
 }
 
-export function drawOptions (seed: string, random: Prng, fault: PlantedFault): ClusterOptions {
+export function drawOptions(seed: string, random: Prng, fault: PlantedFault): ClusterOptions {
   const voters = [3, 5, 3, 5, 3, 4, 2, 1][random.below(8)] as number
   return {
     voters,
@@ -74,12 +78,17 @@ export function drawOptions (seed: string, random: Prng, fault: PlantedFault): C
   }
 }
 
-export function drawNemesis (random: Prng): Nemesis {
+export function drawNemesis(random: Prng): Nemesis {
   const events = random.chance(3, 4)
-  const some = (most: number): number => events && random.chance(1, 2) ? random.between(1, most) : 0
+  const some = (most: number): number => (events && random.chance(1, 2) ? random.between(1, most) : 0)
   return {
-    crashAfterVote: some(200), crashAfterAppend: some(20), crashAfterLeading: some(300), isolateAfterLeading: some(300),
-    crashInstalling: some(300), keepsFlight: random.between(0, 1000), fastRestart: random.between(0, 900),
+    crashAfterVote: some(200),
+    crashAfterAppend: some(20),
+    crashAfterLeading: some(300),
+    isolateAfterLeading: some(300),
+    crashInstalling: some(300),
+    keepsFlight: random.between(0, 1000),
+    fastRestart: random.between(0, 900),
     pause: random.chance(1, 2) ? random.between(5, 100) : 0,
     changeEveryMs: random.chance(2, 3) ? random.between(10, 200) : 0,
     faultEveryMs: random.between(20, 300)

@@ -21,6 +21,9 @@ suite('replication under chaos', ({ test }) => {
       if (result.isStranded) stranded++
     }
     expect.ok(stranded <= SEEDS / 50, `${stranded} groups wait for members without a state`)
-    expect.ok(committed > SEEDS * 20 && reads > SEEDS * 20 && snapshots > SEEDS / 10 && changes > SEEDS, `too little happened: ${committed} entries, ${reads} reads, ${snapshots} snapshots, ${changes} changes`)
+    expect.ok(
+      committed > SEEDS * 20 && reads > SEEDS * 20 && snapshots > SEEDS / 10 && changes > SEEDS,
+      `too little happened: ${committed} entries, ${reads} reads, ${snapshots} snapshots, ${changes} changes`
+    )
   })
 })

@@ -3,7 +3,7 @@ import { runChaos } from './chaos.js'
 import type { PlantedFault } from './virtual-node.js'
 
 /** The error message of the first seed whose run fails because of the fault. */
-function find (fault: PlantedFault, seedsMax: number): string {
+function find(fault: PlantedFault, seedsMax: number): string {
   for (let seed = 1; seed <= seedsMax; seed++) {
     try {
       runChaos(seed, { fault })

@@ -14,7 +14,7 @@ suite('durability', ({ test }) => {
     expect.is(bench.group.commitIndex, 2)
   })
 
-  test('three followers of five commit an entry that is not on the leader\'s own disk yet', () => {
+  test("three followers of five commit an entry that is not on the leader's own disk yet", () => {
     const bench = new Bench({ voters: 5 }).lead()
     bench.step(2, accepted(1, 1)).step(3, accepted(1, 1))
     bench.propose()
@@ -34,7 +34,13 @@ suite('durability', ({ test }) => {
     const acknowledged = (round: number): number => {
       bench.sent = []
       bench.step(2, append({ term: 3, prev: [2, 1], round }))
-      return Math.max(0, ...bench.takeSent('append-reply').filter(({ term }) => term === 3).map(({ index }) => index))
+      return Math.max(
+        0,
+        ...bench
+          .takeSent('append-reply')
+          .filter(({ term }) => term === 3)
+          .map(({ index }) => index)
+      )
     }
     // The first flush stores entries 1 and 2 of term 1, and the second one overwrites them with entries of term 2. The current log has the entries of
     // term 1 again, but they are on the disk only after the fourth flush. The third flush stores term 3 and a vote.
@@ -72,7 +78,10 @@ suite('durability', ({ test }) => {
     bench.step(2, append({ term: 1, prev: [1, 1] }))
     expect.is(bench.persists.length, 0)
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1 }))
-    expect.equal(bench.persists.map(({ hardState }) => hardState), [{ term: 1, vote: undefined, commitIndex: 1 }])
+    expect.equal(
+      bench.persists.map(({ hardState }) => hardState),
+      [{ term: 1, vote: undefined, commitIndex: 1 }]
+    )
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
     expect.is(bench.persists[1]?.hardState, undefined)
   })
@@ -82,7 +91,10 @@ suite('durability', ({ test }) => {
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1, 1] }))
     bench.sent = []
     bench.step(2, append({ term: 1, prev: [3, 1], round: 7 }))
-    expect.equal(bench.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]), [[true, 1, 7]])
+    expect.equal(
+      bench.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]),
+      [[true, 1, 7]]
+    )
   })
 
   test('compaction stores the new start, keeps the rest, and goes no further than the applied entries', () => {
@@ -90,14 +102,20 @@ suite('durability', ({ test }) => {
     const bytes = bench.group.logBytes
     bench.group.compact(toLogIndex(2))
     bench.take()
-    expect.equal(bench.persists[0]?.logStart, { index: 2, term: 1, configuration: { index: 0, voters: [1, 2, 3], learners: [] } })
+    expect.equal(bench.persists[0]?.logStart, {
+      index: 2,
+      term: 1,
+      configuration: { index: 0, voters: [1, 2, 3], learners: [] }
+    })
     expect.is(bench.group.firstIndex, 3)
     expect.is(bench.group.termAt(toLogIndex(1)), undefined)
     expect.is(bench.group.termAt(toLogIndex(2)), 1)
     expect.is(bench.group.logBytes, bytes / 2)
     bench.group.compact(toLogIndex(1))
     expect.is(bench.take().persist, undefined)
-    expect.throws(() => { bench.group.compact(toLogIndex(4)) }, /only applied entries/)
+    expect.throws(() => {
+      bench.group.compact(toLogIndex(4))
+    }, /only applied entries/)
   })
 
   test('an idle group has no effects, and reports that it is idle', () => {
@@ -128,6 +146,9 @@ suite('durability', ({ test }) => {
       else expect.match(found ?? 'nothing was found', problem)
     }
     const gap = bootOf({ log: [1, 1, 1] })
-    expect.match(findBootProblem({ ...gap, entries: gap.entries.filter(({ index }) => index !== 2) }) ?? '', /entry 3 where 2 belongs/)
+    expect.match(
+      findBootProblem({ ...gap, entries: gap.entries.filter(({ index }) => index !== 2) }) ?? '',
+      /entry 3 where 2 belongs/
+    )
   })
 })

@@ -13,14 +13,25 @@ suite('elections', ({ test }) => {
       bench.pass(waitMs)
       expect.is(bench.group.role, 'pre-candidate')
       expect.is(bench.group.term, 4)
-      expect.equal(bench.takeSent('vote-request').map(({ term, preVote, lastIndex, lastTerm }) => [term, preVote, lastIndex, lastTerm]), [[5, true, 2, 1], [5, true, 2, 1]])
+      expect.equal(
+        bench
+          .takeSent('vote-request')
+          .map(({ term, preVote, lastIndex, lastTerm }) => [term, preVote, lastIndex, lastTerm]),
+        [
+          [5, true, 2, 1],
+          [5, true, 2, 1]
+        ]
+      )
       expect.is(bench.persists.length, 0)
     }
     expect.ok(waits.size > 40, 'the timeouts are random')
   })
 
   test('a learner forgets a leader that has become silent, and refuses reads instead of sending them to it', () => {
-    const bench = new Bench({ self: 4, boot: { configuration: { index: toLogIndex(0), voters: [1, 2, 3].map(member), learners: [member(4)] } } })
+    const bench = new Bench({
+      self: 4,
+      boot: { configuration: { index: toLogIndex(0), voters: [1, 2, 3].map(member), learners: [member(4)] } }
+    })
     bench.step(1, append({ term: 1, log: [1], commit: 1 }))
     expect.is(bench.group.leader, 1)
     bench.read(7)
@@ -43,13 +54,22 @@ suite('elections', ({ test }) => {
     expect.is(bench.sent.length, 0)
     expect.is(bench.held.length, 2)
     bench.flush()
-    expect.equal(bench.takeSent('vote-request').map(({ preVote, term }) => [preVote, term]), [[false, 1], [false, 1]])
+    expect.equal(
+      bench.takeSent('vote-request').map(({ preVote, term }) => [preVote, term]),
+      [
+        [false, 1],
+        [false, 1]
+      ]
+    )
   })
 
   test('a vote counts once, however often it arrives', () => {
     const bench = new Bench({ voters: 5 })
     bench.pass(2000)
-    bench.step(2, voteReply(1, true, true)).step(2, voteReply(1, true, true)).step(2, voteReply(1, true, true))
+    bench
+      .step(2, voteReply(1, true, true))
+      .step(2, voteReply(1, true, true))
+      .step(2, voteReply(1, true, true))
     expect.is(bench.group.role, 'pre-candidate')
     bench.step(3, voteReply(1, true, true)).flush()
     expect.is(bench.group.role, 'candidate')
@@ -60,7 +80,7 @@ suite('elections', ({ test }) => {
     expect.is(bench.becameLeader, 1)
   })
 
-  test('a candidate\'s own vote counts only once it is durable', () => {
+  test("a candidate's own vote counts only once it is durable", () => {
     const bench = new Bench()
     bench.pass(2000)
     bench.step(2, voteReply(1, true, true))
@@ -96,7 +116,11 @@ suite('elections', ({ test }) => {
     bench.pass(2000)
     bench.step(2, voteReply(6, true, true)).flush()
     expect.is(bench.group.term, 6)
-    bench.step(2, voteReply(5, true)).step(3, voteReply(5, true)).step(3, voteReply(6, true, true)).step(2, voteReply(7, true, true))
+    bench
+      .step(2, voteReply(5, true))
+      .step(3, voteReply(5, true))
+      .step(3, voteReply(6, true, true))
+      .step(2, voteReply(7, true, true))
     expect.is(bench.group.role, 'candidate')
     expect.is(bench.group.term, 6)
   })
@@ -107,50 +131,81 @@ suite('elections', ({ test }) => {
     expect.is(bench.sent.length, 0)
     expect.equal(bench.persists[0]?.hardState, { term: 2, vote: 2, commitIndex: 0 })
     bench.flush()
-    expect.equal(bench.takeSent('vote-reply', 2).map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply', 2).map(({ granted }) => granted),
+      [true]
+    )
     bench.step(3, voteRequest(2, [9, 1]))
-    expect.equal(bench.takeSent('vote-reply', 3).map(({ granted, term }) => [granted, term]), [[false, 2]])
+    expect.equal(
+      bench.takeSent('vote-reply', 3).map(({ granted, term }) => [granted, term]),
+      [[false, 2]]
+    )
     bench.step(2, voteRequest(2, [1, 1]))
-    expect.equal(bench.takeSent('vote-reply', 2).map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply', 2).map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('a vote survives a restart: the replica does not vote twice in a term', () => {
     const bench = new Bench({ boot: { log: [1], term: 2, vote: 2 } })
     bench.step(3, voteRequest(2, [9, 1])).flush()
-    expect.equal(bench.takeSent('vote-reply', 3).map(({ granted }) => granted), [false])
+    expect.equal(
+      bench.takeSent('vote-reply', 3).map(({ granted }) => granted),
+      [false]
+    )
   })
 
   test('only a candidate whose log is at least as new gets a vote or a pre-vote', () => {
     const table: Array<[last: readonly [number, number], granted: boolean]> = [
-      [[3, 2], true], [[4, 2], true], [[1, 3], true], [[2, 2], false], [[9, 1], false], [[0, 0], false]
+      [[3, 2], true],
+      [[4, 2], true],
+      [[1, 3], true],
+      [[2, 2], false],
+      [[9, 1], false],
+      [[0, 0], false]
     ]
     for (const [last, granted] of table) {
       for (const preVote of [true, false]) {
         const bench = new Bench({ boot: { log: [1, 2, 2] } })
         bench.step(2, voteRequest(5, last, { preVote })).flush()
-        expect.equal(bench.takeSent('vote-reply').map((reply) => reply.granted), [granted], `last ${last.join(':')}, pre-vote ${preVote}`)
+        expect.equal(
+          bench.takeSent('vote-reply').map((reply) => reply.granted),
+          [granted],
+          `last ${last.join(':')}, pre-vote ${preVote}`
+        )
       }
     }
   })
 
-  test('a voter compares a candidate\'s log with its own including entries that are not flushed yet, which may be acknowledged before its vote arrives', () => {
+  test("a voter compares a candidate's log with its own including entries that are not flushed yet, which may be acknowledged before its vote arrives", () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
     bench.nowMs = 5000
     bench.step(3, voteRequest(2, [1, 1])).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [false])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [false]
+    )
   })
 
-  test('a granted pre-vote names the requested term and changes nothing; a refused one names the voter\'s own term', () => {
+  test("a granted pre-vote names the requested term and changes nothing; a refused one names the voter's own term", () => {
     const bench = new Bench({ boot: { log: [2], term: 4 } })
     bench.step(2, voteRequest(5, [1, 2], { preVote: true }))
     expect.is(bench.group.term, 4)
     expect.is(bench.persists.length, 0)
     bench.step(3, voteRequest(4, [9, 2], { preVote: true })).step(3, voteRequest(3, [9, 2], { preVote: true }))
-    expect.equal(bench.takeSent('vote-reply').map(({ term, granted }) => [term, granted]), [[5, true], [4, false], [4, false]])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ term, granted }) => [term, granted]),
+      [
+        [5, true],
+        [4, false],
+        [4, false]
+      ]
+    )
   })
 
-  test('granting a vote delays the voter\'s own campaign, refusing one does not', () => {
+  test("granting a vote delays the voter's own campaign, refusing one does not", () => {
     const bench = new Bench({ boot: { log: [2] } })
     const beforeMs = bench.group.nextDeadlineMs
     bench.nowMs = beforeMs - 1
@@ -160,7 +215,7 @@ suite('elections', ({ test }) => {
     expect.ok(bench.group.nextDeadlineMs >= beforeMs + 999)
   })
 
-  test('a follower ignores elections and their terms until the minimum timeout has passed since its leader\'s last message', () => {
+  test("a follower ignores elections and their terms until the minimum timeout has passed since its leader's last message", () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1] })).flush()
     bench.sent = []
@@ -170,7 +225,10 @@ suite('elections', ({ test }) => {
     expect.is(bench.group.term, 1)
     bench.nowMs = 1000
     bench.step(3, voteRequest(9, [9, 9])).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('a leader with answers from a quorum ignores elections', () => {
@@ -184,7 +242,10 @@ suite('elections', ({ test }) => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1] })).flush()
     bench.step(3, voteRequest(2, [1, 1], { transfer: true })).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('a hint that the leader is dead leads to an early campaign, and lets others win votes', () => {
@@ -196,7 +257,10 @@ suite('elections', ({ test }) => {
     bench.group.memberDisconnected(member(2), 300)
     expect.ok(bench.group.nextDeadlineMs <= 450)
     bench.step(3, voteRequest(2, [1, 1], { preVote: true }))
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('losing the connection to the candidate that got the vote is a hint too: it may already be the leader', () => {
@@ -214,7 +278,10 @@ suite('elections', ({ test }) => {
     bench.step(2, voteReply(1, true, true)).flush()
     bench.nowMs += 5
     bench.step(3, voteRequest(1, [0, 0])).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [false])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [false]
+    )
     bench.pass(400)
     expect.is(bench.group.role, 'pre-candidate')
     expect.is(bench.group.term, 1)
@@ -234,7 +301,10 @@ suite('elections', ({ test }) => {
   test('the leader of an older term is told about the newer one', () => {
     const bench = new Bench({ boot: { log: [1], term: 7 } })
     bench.step(2, append({ term: 1, prev: [1, 1] }))
-    expect.equal(bench.takeSent('append-reply', 2).map(({ term, accepted }) => [term, accepted]), [[7, false]])
+    expect.equal(
+      bench.takeSent('append-reply', 2).map(({ term, accepted }) => [term, accepted]),
+      [[7, false]]
+    )
     expect.is(bench.group.leader, undefined)
   })
 
@@ -271,7 +341,16 @@ suite('elections', ({ test }) => {
     bench.pass(bench.group.nextDeadlineMs)
     bench.step(2, voteReply(0, false, true))
     bench.sent = []
-    for (const [waitMs, count] of [[299, 0], [1, 1], [599, 0], [1, 1], [799, 0], [1, 1], [799, 0], [1, 1]] as const) {
+    for (const [waitMs, count] of [
+      [299, 0],
+      [1, 1],
+      [599, 0],
+      [1, 1],
+      [799, 0],
+      [1, 1],
+      [799, 0],
+      [1, 1]
+    ] as const) {
       bench.pass(waitMs)
       expect.is(bench.peekSent('vote-request', 2).length, 0)
       expect.is(bench.takeSent('vote-request', 3).length, count)
@@ -343,7 +422,10 @@ suite('elections', ({ test }) => {
     const index = bench.propose()
     expect.is(bench.committed.length, 0)
     bench.flush()
-    expect.equal(bench.committed.map((entry) => entry.index), [1, index])
+    expect.equal(
+      bench.committed.map((entry) => entry.index),
+      [1, index]
+    )
   })
 
   test('messages from itself and of other partitions are ignored', () => {
@@ -369,7 +451,13 @@ suite('elections', ({ test }) => {
     expect.is(bench.group.role, 'follower')
     bench.step(2, timeoutNow(1)).flush()
     expect.is(bench.group.role, 'candidate')
-    expect.equal(bench.takeSent('vote-request').map(({ transfer, preVote, term }) => [transfer, preVote, term]), [[true, false, 2], [true, false, 2]])
+    expect.equal(
+      bench.takeSent('vote-request').map(({ transfer, preVote, term }) => [transfer, preVote, term]),
+      [
+        [true, false, 2],
+        [true, false, 2]
+      ]
+    )
     bench.step(2, timeoutNow(1))
     expect.is(bench.group.term, 2)
   })

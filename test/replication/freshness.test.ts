@@ -2,7 +2,7 @@ import { expect, suite } from '../harness.js'
 import { accepted, append, Bench } from './bench.js'
 
 /** A follower whose log has one entry, and whose leader is member 2. At 100 ms, the follower answered the leader's append of round 1. */
-function follower (): Bench {
+function follower(): Bench {
   const bench = new Bench()
   bench.nowMs = 100
   return bench.step(2, append({ term: 1, log: [1], commit: 1 })).flush()

@@ -2,13 +2,14 @@ import { expect, suite } from '../harness.js'
 import { accepted, append, Bench, member, timeoutNow } from './bench.js'
 
 /** Lets the given followers answer every heartbeat for `durationMs`. */
-function keep (bench: Bench, durationMs: number, followers: readonly number[] = [2, 3], unfit = false): void {
+function keep(bench: Bench, durationMs: number, followers: readonly number[] = [2, 3], unfit = false): void {
   const untilMs = bench.nowMs + durationMs
   while (bench.nowMs < untilMs && bench.group.role === 'leader') {
     bench.pass(Math.min(50, untilMs - bench.nowMs))
     for (const follower of followers) {
       const rounds = bench.peekSent('append', follower).map(({ round }) => round)
-      if (rounds.length > 0) bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, Math.max(...rounds)), unfit })
+      if (rounds.length > 0)
+        bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, Math.max(...rounds)), unfit })
     }
     bench.sent = bench.sent.filter(({ message }) => message.kind !== 'append')
   }
@@ -95,7 +96,10 @@ suite('handing over leadership', ({ test }) => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.group.transferLeadership(undefined, 0)
     bench.step(2, append({ term: 1, prev: [1, 1] })).flush()
-    expect.equal(bench.takeSent('append-reply', 2).map(({ unfit }) => unfit), [true])
+    expect.equal(
+      bench.takeSent('append-reply', 2).map(({ unfit }) => unfit),
+      [true]
+    )
   })
 
   test('leadership returns to the preferred voter once that has been up to date for long enough', () => {

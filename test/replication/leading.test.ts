@@ -3,7 +3,8 @@ import { toLogIndex } from '../../src/base/index.js'
 import { accepted, append, Bench, member, refused, voteReply, voteRequest } from './bench.js'
 
 /** For each append that was sent to the follower `to`: the index before its entries, and the number of its entries. */
-const sentTo = (bench: Bench, to: number): Array<[prev: number, count: number]> => bench.takeSent('append', to).map(({ prevIndex, entries }) => [prevIndex, entries.length])
+const sentTo = (bench: Bench, to: number): Array<[prev: number, count: number]> =>
+  bench.takeSent('append', to).map(({ prevIndex, entries }) => [prevIndex, entries.length])
 
 suite('leading', ({ test }) => {
   test('a new leader begins its term with an entry and sends it at once, before its own flush', () => {
@@ -13,25 +14,41 @@ suite('leading', ({ test }) => {
     bench.sent = []
     bench.step(2, voteReply(4, true))
     expect.is(bench.group.role, 'leader')
-    expect.equal(bench.peekSent('append').map(({ prevIndex, prevTerm, entries }) => [prevIndex, prevTerm, entries.map(({ kind, term }) => [kind, term])]), [
-      [2, 1, [['noop', 4]]], [2, 1, [['noop', 4]]]
-    ])
+    expect.equal(
+      bench
+        .peekSent('append')
+        .map(({ prevIndex, prevTerm, entries }) => [
+          prevIndex,
+          prevTerm,
+          entries.map(({ kind, term }) => [kind, term])
+        ]),
+      [
+        [2, 1, [['noop', 4]]],
+        [2, 1, [['noop', 4]]]
+      ]
+    )
     expect.is(bench.unflushedCount, 1)
   })
 
-  test('an entry of an earlier term is not committed by counting copies, only together with one of the leader\'s own term (figure 8)', () => {
+  test("an entry of an earlier term is not committed by counting copies, only together with one of the leader's own term (figure 8)", () => {
     const bench = new Bench({ boot: { log: [1, 2], term: 3 } }).lead()
     bench.step(2, accepted(4, 2)).step(3, accepted(4, 2))
     expect.is(bench.group.commitIndex, 0)
     bench.step(2, accepted(4, 3))
     expect.is(bench.group.commitIndex, 3)
-    expect.equal(bench.committed.map(({ index }) => index), [1, 2, 3])
+    expect.equal(
+      bench.committed.map(({ index }) => index),
+      [1, 2, 3]
+    )
   })
 
   test('a follower that has not answered a new leader counts as silent', () => {
     const bench = new Bench({ voters: 5 }).lead()
     bench.step(2, accepted(1, 1))
-    expect.equal(bench.group.followers.map(({ answeredMs }) => answeredMs === -Infinity), [false, true, true, true])
+    expect.equal(
+      bench.group.followers.map(({ answeredMs }) => answeredMs === -Infinity),
+      [false, true, true, true]
+    )
   })
 
   test('a minority commits nothing', () => {
@@ -46,7 +63,10 @@ suite('leading', ({ test }) => {
 
   test('answers of an older term do not count', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1], term: 5 } }).lead()
-    bench.step(2, accepted(5, 4)).step(3, accepted(4, 4)).step(2, refused(5, 0, 0))
+    bench
+      .step(2, accepted(5, 4))
+      .step(3, accepted(4, 4))
+      .step(2, refused(5, 0, 0))
     expect.is(bench.group.commitIndex, 0)
     bench.step(2, accepted(6, 4))
     expect.is(bench.group.commitIndex, 4)
@@ -65,7 +85,10 @@ suite('leading', ({ test }) => {
     bench.flush()
     bench.step(2, accepted(1, 2)).step(2, accepted(1, 1)).step(2, accepted(1, 0))
     expect.is(bench.group.commitIndex, 2)
-    expect.equal(bench.group.followers.map(({ matchIndex }) => matchIndex), [2, 1])
+    expect.equal(
+      bench.group.followers.map(({ matchIndex }) => matchIndex),
+      [2, 1]
+    )
   })
 
   test('proposals of one turn are sent as one append', () => {
@@ -79,7 +102,10 @@ suite('leading', ({ test }) => {
     const bench = new Bench({ tuning: { inflightAppendsMax: 2, appendEntriesMax: 3 } }).leadReady()
     for (let count = 0; count < 10; count++) bench.group.propose('commands', new Uint8Array(8))
     bench.take()
-    expect.equal(sentTo(bench, 2), [[1, 3], [4, 3]])
+    expect.equal(sentTo(bench, 2), [
+      [1, 3],
+      [4, 3]
+    ])
     bench.step(2, accepted(1, 4))
     expect.equal(sentTo(bench, 2), [[7, 3]])
     bench.step(2, accepted(1, 10))
@@ -90,7 +116,10 @@ suite('leading', ({ test }) => {
     const bench = new Bench({ tuning: { inflightBytesMax: 5000, appendBytesMax: 1000 } }).leadReady()
     for (let count = 0; count < 3; count++) bench.group.propose('commands', new Uint8Array(4000))
     bench.take()
-    expect.equal(sentTo(bench, 2), [[1, 1], [2, 1]])
+    expect.equal(sentTo(bench, 2), [
+      [1, 1],
+      [2, 1]
+    ])
     bench.step(2, accepted(1, 2))
     expect.equal(sentTo(bench, 2), [[3, 1]])
   })
@@ -106,7 +135,7 @@ suite('leading', ({ test }) => {
     expect.equal(sentTo(bench, 2), [[11, 1]])
   })
 
-  test('repeated and late refusals do not lower a follower\'s position', () => {
+  test("repeated and late refusals do not lower a follower's position", () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 1], term: 2 } }).lead()
     bench.step(2, refused(3, 2, 1))
     bench.sent = []
@@ -144,7 +173,10 @@ suite('leading', ({ test }) => {
     const brought = bench.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ index }) => index))
     expect.equal(brought, [3])
     bench.step(2, accepted(1, 3, 20))
-    expect.is(sentTo(bench, 2).reduce((count, [, entries]) => count + (entries ?? 0), 0), 19)
+    expect.is(
+      sentTo(bench, 2).reduce((count, [, entries]) => count + (entries ?? 0), 0),
+      19
+    )
   })
 
   test('more appends are in flight if the following heartbeat is answered quickly, and fewer if it is delayed', () => {
@@ -160,7 +192,8 @@ suite('leading', ({ test }) => {
       bench.pass(101)
       const round = Math.max(...bench.peekSent('append', 2).map((message) => message.round))
       bench.pass(replyMs)
-      while (bench.group.commitIndex < bench.group.lastIndex) for (const follower of [2, 3]) bench.step(follower, accepted(1, bench.group.lastIndex, round))
+      while (bench.group.commitIndex < bench.group.lastIndex)
+        for (const follower of [2, 3]) bench.step(follower, accepted(1, bench.group.lastIndex, round))
       return underWay
     }
     const quick = Array.from({ length: 6 }, () => offer(5))
@@ -199,17 +232,26 @@ suite('leading', ({ test }) => {
     bench.step(2, accepted(1, 2))
     expect.equal(bench.peekSent('append'), [])
     bench.pass(50)
-    expect.equal(bench.peekSent('append', 2).map(({ commitIndex, entries }) => [commitIndex, entries.length]), [[2, 0]])
-    expect.equal(bench.takeSent('append', 3).map(({ commitIndex, entries }) => [commitIndex, entries.length]), [[2, 0]])
+    expect.equal(
+      bench.peekSent('append', 2).map(({ commitIndex, entries }) => [commitIndex, entries.length]),
+      [[2, 0]]
+    )
+    expect.equal(
+      bench.takeSent('append', 3).map(({ commitIndex, entries }) => [commitIndex, entries.length]),
+      [[2, 0]]
+    )
     bench.group.propose('commands', new Uint8Array(1))
     bench.group.step(member(3), accepted(1, 2), bench.nowMs)
     bench.take()
-    expect.equal(bench.takeSent('append', 3).map(({ commitIndex, entries }) => [commitIndex, entries.length]), [[2, 1]])
+    expect.equal(
+      bench.takeSent('append', 3).map(({ commitIndex, entries }) => [commitIndex, entries.length]),
+      [[2, 1]]
+    )
   })
 
   test('heartbeats are sent at multiples of the interval, one in each, with a new round', () => {
     const bench = new Bench().leadReady()
-    bench.pass(100 - bench.nowMs % 100 + 1)
+    bench.pass(100 - (bench.nowMs % 100) + 1)
     bench.sent = []
     bench.step(2, accepted(1, 1, 2)).pass(200)
     const beats = bench.takeSent('append', 2)
@@ -292,7 +334,10 @@ suite('leading', ({ test }) => {
     const bench = new Bench({ voters: 3 }).leadReady()
     bench.nowMs += 1000
     bench.step(3, voteRequest(2, [1, 1])).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('proposals are refused if too many bytes are uncommitted, or if the replica is not the leader', () => {
@@ -307,7 +352,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.propose('commands', new Uint8Array(1)).kind, 'accepted')
   })
 
-  test('an append of the leader\'s own term from another member is ignored', () => {
+  test("an append of the leader's own term from another member is ignored", () => {
     const bench = new Bench().leadReady()
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
     expect.is(bench.group.role, 'leader')
@@ -329,7 +374,10 @@ suite('leading', ({ test }) => {
       bench.step(3, accepted(2, 6, Math.max(...rounds)))
     }
     bench.pass(100)
-    expect.equal(bench.peekSent('append', 2).map(({ prevIndex, entries }) => [prevIndex, entries.length]), [[3, 0]])
+    expect.equal(
+      bench.peekSent('append', 2).map(({ prevIndex, entries }) => [prevIndex, entries.length]),
+      [[3, 0]]
+    )
     keepThird()
     for (let beat = 0; beat < 17; beat++) {
       bench.pass(100)

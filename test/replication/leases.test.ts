@@ -11,34 +11,38 @@ const PROMISE_MS = 300
 const LEASE_MS = 240
 
 /** The followers answer the leader's latest heartbeat round with a promise. */
-function promise (bench: Bench, followers: readonly number[], promiseMs = PROMISE_MS): void {
+function promise(bench: Bench, followers: readonly number[], promiseMs = PROMISE_MS): void {
   const round = Math.max(...bench.peekSent('append').map((message) => message.round))
-  for (const follower of followers) bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, round), promiseMs })
+  for (const follower of followers)
+    bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, round), promiseMs })
 }
 
 /** A leader that has committed an entry of its own term and has just begun a heartbeat round, which no follower has answered yet. */
-function beatingLeader (options: BenchOptions = {}): Bench {
+function beatingLeader(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, ...options }).leadReady()
-  bench.pass(100 - bench.nowMs % 100)
+  bench.pass(100 - (bench.nowMs % 100))
   return bench
 }
 
 /** A follower that has just heard from its leader, member 2. */
-function follower (options: BenchOptions = {}): Bench {
+function follower(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, boot: { log: [1] }, ...options })
   bench.nowMs = 5000
   bench.step(2, append({ term: 1, prev: [1, 1], round: 4 })).flush()
   return bench
 }
 
-suite('a leader\'s lease', ({ test }) => {
+suite("a leader's lease", ({ test }) => {
   test('lets it answer reads at once, also those of followers, while a quorum promises to elect no other leader', () => {
     const bench = beatingLeader()
     promise(bench, [2])
     bench.sent = []
     bench.read(1).step(3, readRequest(1, 70))
     expect.equal(bench.ready, [1])
-    expect.equal(bench.takeSent('read-reply', 3).map(({ id, index, accepted: isAccepted }) => [id, index, isAccepted]), [[70, 1, true]])
+    expect.equal(
+      bench.takeSent('read-reply', 3).map(({ id, index, accepted: isAccepted }) => [id, index, isAccepted]),
+      [[70, 1, true]]
+    )
     expect.is(bench.peekSent('append').length, 0)
   })
 
@@ -75,7 +79,7 @@ suite('a leader\'s lease', ({ test }) => {
     expect.equal(bench.ready, [])
   })
 
-  test('does not begin before an entry of the leader\'s term is committed', () => {
+  test("does not begin before an entry of the leader's term is committed", () => {
     const bench = new Bench({ tuning: LEASES, boot: { log: [1, 1], commit: 1, term: 3 } }).lead()
     bench.step(2, { ...accepted(4, 2, 1), promiseMs: PROMISE_MS }).read(1)
     expect.equal(bench.ready, [])
@@ -104,10 +108,20 @@ suite('a leader\'s lease', ({ test }) => {
   })
 })
 
-suite('a follower\'s promise', ({ test }) => {
+suite("a follower's promise", ({ test }) => {
   test('is part of its answers if a limit on clock drift is set', () => {
-    expect.equal(follower().takeSent('append-reply').map(({ round, promiseMs }) => [round, promiseMs]), [[4, PROMISE_MS]])
-    expect.equal(follower({ tuning: {} }).takeSent('append-reply').map(({ promiseMs }) => promiseMs), [0])
+    expect.equal(
+      follower()
+        .takeSent('append-reply')
+        .map(({ round, promiseMs }) => [round, promiseMs]),
+      [[4, PROMISE_MS]]
+    )
+    expect.equal(
+      follower({ tuning: {} })
+        .takeSent('append-reply')
+        .map(({ promiseMs }) => promiseMs),
+      [0]
+    )
   })
 
   test('lasts even after a hint that its leader is dead: it campaigns and votes only when the promise has ended, but soon after', () => {
@@ -116,10 +130,16 @@ suite('a follower\'s promise', ({ test }) => {
     bench.take()
     bench.sent = []
     bench.pass(PROMISE_MS - 1)
-    bench.step(3, voteRequest(2, [1, 1], { preVote: true })).step(3, voteRequest(2, [1, 1])).flush()
+    bench
+      .step(3, voteRequest(2, [1, 1], { preVote: true }))
+      .step(3, voteRequest(2, [1, 1]))
+      .flush()
     expect.is(bench.sent.length, 0)
     expect.is(bench.group.term, 1)
-    bench.pass(1).step(3, voteRequest(2, [1, 1], { preVote: true })).flush()
+    bench
+      .pass(1)
+      .step(3, voteRequest(2, [1, 1], { preVote: true }))
+      .flush()
     expect.equal(bench.takeSent('vote-reply', 3), [voteReply(2, true, true)])
     const hurried = follower()
     hurried.group.memberDisconnected(member(2), hurried.nowMs)
@@ -152,16 +172,31 @@ suite('a follower\'s promise', ({ test }) => {
   test('remains valid while the group is quiescent', () => {
     const bench = follower()
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 5, quiesceSession: 77 })).flush()
-    expect.equal(bench.takeSent('append-reply').map(({ quiesceSession, promiseMs }) => [quiesceSession !== 0, promiseMs]), [[false, PROMISE_MS], [true, PROMISE_MS]])
-    bench.group.woken({ partition: append({ term: 1 }).partition, member: member(2), heardMs: bench.nowMs - 4000, contactMs: 0 }, bench.nowMs)
+    expect.equal(
+      bench.takeSent('append-reply').map(({ quiesceSession, promiseMs }) => [quiesceSession !== 0, promiseMs]),
+      [
+        [false, PROMISE_MS],
+        [true, PROMISE_MS]
+      ]
+    )
+    bench.group.woken(
+      { partition: append({ term: 1 }).partition, member: member(2), heardMs: bench.nowMs - 4000, contactMs: 0 },
+      bench.nowMs
+    )
     bench.group.memberDisconnected(member(2), bench.nowMs)
-    bench.pass(PROMISE_MS - 1).step(3, voteRequest(2, [1, 1])).flush()
+    bench
+      .pass(PROMISE_MS - 1)
+      .step(3, voteRequest(2, [1, 1]))
+      .flush()
     expect.equal([bench.group.role, bench.group.term], ['follower', 1])
   })
 
   test('may have been given before a restart: the replica waits for that long before it votes or campaigns', () => {
     const bench = new Bench({ preferred: 1, boot: { log: [1], promisedMs: PROMISE_MS } })
-    bench.pass(PROMISE_MS - 1).step(3, voteRequest(2, [1, 1])).flush()
+    bench
+      .pass(PROMISE_MS - 1)
+      .step(3, voteRequest(2, [1, 1]))
+      .flush()
     expect.equal([bench.group.role, bench.group.term, bench.sent.length], ['follower', 1, 0])
     bench.pass(151)
     expect.is(bench.group.role, 'pre-candidate')

@@ -26,12 +26,12 @@ export class DiskContent {
   installing = false
 
   /** @param born the group's first configuration */
-  constructor (born: LoggedConfiguration) {
+  constructor(born: LoggedConfiguration) {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
   }
 
   /** Deletes everything except the term, the vote, and `index`, the last entry that may have been acknowledged. */
-  retire (index: LogIndex, born: LoggedConfiguration): void {
+  retire(index: LogIndex, born: LoggedConfiguration): void {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
     this.hardState = { ...this.hardState, commitIndex: toLogIndex(0) }
     this.entries = []
@@ -40,18 +40,23 @@ export class DiskContent {
     this.voteFloor = index
   }
 
-  get lastIndex (): number {
+  get lastIndex(): number {
     return this.start.index + this.entries.length
   }
 
-  termAt (index: number): number | undefined {
+  termAt(index: number): number | undefined {
     return index === this.start.index ? this.start.term : this.entries[index - this.start.index - 1]?.term
   }
 
-  store ({ hardState, truncateFrom, entries, logStart }: PersistEffect): void {
+  store({ hardState, truncateFrom, entries, logStart }: PersistEffect): void {
     if (hardState !== undefined) {
       assert(hardState.term >= this.hardState.term, 'a stored term never falls')
-      assert(hardState.term > this.hardState.term || this.hardState.vote === undefined || hardState.vote === this.hardState.vote, 'a stored vote changes only with its term')
+      assert(
+        hardState.term > this.hardState.term ||
+          this.hardState.vote === undefined ||
+          hardState.vote === this.hardState.vote,
+        'a stored vote changes only with its term'
+      )
       assert(hardState.commitIndex >= this.hardState.commitIndex, 'a stored commit index never falls')
       this.hardState = hardState
     }
@@ -69,15 +74,20 @@ export class DiskContent {
     if (logStart !== undefined) this.#forget(logStart)
   }
 
-  #forget (start: LogStart): void {
+  #forget(start: LogStart): void {
     this.entries = start.index >= this.lastIndex ? [] : this.entries.slice(Math.max(0, start.index - this.start.index))
     this.start = start
   }
 
-  boot (): GroupBoot {
+  boot(): GroupBoot {
     return {
-      hardState: this.hardState, logStart: { index: this.start.index, term: this.start.term }, entries: [...this.entries],
-      appliedIndex: this.machine.index, installing: this.installing, configuration: this.start.configuration, voteFloor: this.voteFloor
+      hardState: this.hardState,
+      logStart: { index: this.start.index, term: this.start.term },
+      entries: [...this.entries],
+      appliedIndex: this.machine.index,
+      installing: this.installing,
+      configuration: this.start.configuration,
+      voteFloor: this.voteFloor
     }
   }
 }
@@ -106,24 +116,24 @@ export class LogDisk {
   readonly #startFlush: (done: () => void) => void
 
   /** @param startFlush calls `done` when the flush is complete */
-  constructor (born: LoggedConfiguration, startFlush: (done: () => void) => void) {
+  constructor(born: LoggedConfiguration, startFlush: (done: () => void) => void) {
     this.content = new DiskContent(born)
     this.#startFlush = startFlush
   }
 
-  add (operation: (content: DiskContent) => void): void {
+  add(operation: (content: DiskContent) => void): void {
     this.#gathering.operations.push(operation)
   }
 
   /** Calls back when everything added so far is durable; immediately if it already is. */
-  afterAll (callback: () => void): void {
+  afterAll(callback: () => void): void {
     const newest = this.#gathering.operations.length > 0 ? this.#gathering : this.#queue[this.#queue.length - 1]
     if (newest === undefined) callback()
     else newest.afterDurable.push(callback)
   }
 
   /** Ends a turn. */
-  flush (): void {
+  flush(): void {
     if (this.#gathering.operations.length > 0 && !(this.isGrouping && this.#isFlushing)) {
       this.#queue.push(this.#gathering)
       this.#gathering = new Batch()
@@ -143,10 +153,11 @@ export class LogDisk {
   }
 
   /** Loses what is not durable. `keepsFlight`: the batch in flight was written just in time. */
-  crash (keepsFlight: boolean): void {
+  crash(keepsFlight: boolean): void {
     this.#life++
     const [inFlight] = this.#queue
-    if (keepsFlight && this.#isFlushing && inFlight !== undefined) for (const operation of inFlight.operations) operation(this.content)
+    if (keepsFlight && this.#isFlushing && inFlight !== undefined)
+      for (const operation of inFlight.operations) operation(this.content)
     this.#isFlushing = false
     this.#queue = []
     this.#gathering = new Batch()

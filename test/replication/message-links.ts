@@ -3,11 +3,11 @@ import { Timeline } from '../../sim/kernel/event-queue.js'
 
 /** Virtual time in milliseconds. */
 export class Agenda extends Timeline {
-  get nowMs (): number {
+  get nowMs(): number {
     return this.now
   }
 
-  after (delayMs: number, run: () => void): void {
+  after(delayMs: number, run: () => void): void {
     this.at(this.now + delayMs, run)
   }
 }
@@ -26,7 +26,13 @@ export interface LinkBehaviour {
 }
 
 export const calmLinks: LinkBehaviour = {
-  delayMsMin: 1, delayMsMax: 1, lossPerMille: 0, duplicatePerMille: 0, tailPerMille: 0, tailMsMax: 0, isOrdered: true
+  delayMsMin: 1,
+  delayMsMax: 1,
+  lossPerMille: 0,
+  duplicatePerMille: 0,
+  tailPerMille: 0,
+  tailMsMax: 0,
+  isOrdered: true
 }
 
 /**
@@ -40,34 +46,34 @@ export class MessageLinks {
   readonly #cut = new Set<string>()
   readonly #lastMs = new Map<string, number>()
 
-  constructor (agenda: Agenda, random: Prng, behaviour: LinkBehaviour) {
+  constructor(agenda: Agenda, random: Prng, behaviour: LinkBehaviour) {
     this.#agenda = agenda
     this.#random = random
     this.behaviour = behaviour
   }
 
-  cut (from: MemberId, to: MemberId): void {
+  cut(from: MemberId, to: MemberId): void {
     this.#cut.add(`${from}>${to}`)
   }
 
-  heal (): void {
+  heal(): void {
     this.#cut.clear()
   }
 
   /** New connections: messages from now on do not wait for earlier ones. */
-  reconnect (): void {
+  reconnect(): void {
     this.#lastMs.clear()
   }
 
-  mend (from: MemberId, to: MemberId): void {
+  mend(from: MemberId, to: MemberId): void {
     this.#cut.delete(`${from}>${to}`)
   }
 
-  isCut (from: MemberId, to: MemberId): boolean {
+  isCut(from: MemberId, to: MemberId): boolean {
     return this.#cut.has(`${from}>${to}`)
   }
 
-  send (from: MemberId, to: MemberId, deliver: () => void): void {
+  send(from: MemberId, to: MemberId, deliver: () => void): void {
     const { lossPerMille, duplicatePerMille } = this.behaviour
     const random = this.#random
     if (this.isCut(from, to) || random.chance(lossPerMille, 1000)) return
@@ -75,10 +81,10 @@ export class MessageLinks {
     if (random.chance(duplicatePerMille, 1000)) this.#deliver(from, to, deliver)
   }
 
-  #deliver (from: MemberId, to: MemberId, deliver: () => void): void {
+  #deliver(from: MemberId, to: MemberId, deliver: () => void): void {
     const { delayMsMin, delayMsMax, tailPerMille, tailMsMax, isOrdered } = this.behaviour
     const random = this.#random
-    let delayMs = delayMsMin + random.below(1024) / 1024 * (delayMsMax - delayMsMin)
+    let delayMs = delayMsMin + (random.below(1024) / 1024) * (delayMsMax - delayMsMin)
     if (random.chance(tailPerMille, 1000)) delayMs += tailMsMax * (random.below(1024) / 1024) ** 4
     let atMs = this.#agenda.nowMs + delayMs
     if (isOrdered) {
@@ -86,6 +92,8 @@ export class MessageLinks {
       atMs = Math.max(atMs, this.#lastMs.get(link) ?? 0)
       this.#lastMs.set(link, atMs)
     }
-    this.#agenda.at(atMs, () => { if (!this.isCut(from, to)) deliver() })
+    this.#agenda.at(atMs, () => {
+      if (!this.isCut(from, to)) deliver()
+    })
   }
 }

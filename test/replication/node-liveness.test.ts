@@ -15,7 +15,7 @@ const [BEGINS, ANSWERS] = ['begins', 'answers']
 const livenessOf = (seed: string): NodeLiveness => new NodeLiveness(tuning, new Prng(seed))
 
 /** The heartbeat that is due at this time. */
-function beat (liveness: NodeLiveness, nowMs: number): NodeHeartbeat {
+function beat(liveness: NodeLiveness, nowMs: number): NodeHeartbeat {
   liveness.tick(nowMs)
   const [due] = liveness.takeEffects().heartbeats
   if (due === undefined) throw new Error(`no heartbeat at ${nowMs}`)
@@ -23,10 +23,16 @@ function beat (liveness: NodeLiveness, nowMs: number): NodeHeartbeat {
 }
 
 /** Two nodes that share two Raft groups, both quiescent (idle, with no heartbeats of their own) since time 0. The first node leads both. */
-function agreed (): { leader: NodeLiveness, follower: NodeLiveness } {
+function agreed(): { leader: NodeLiveness; follower: NodeLiveness } {
   const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
   for (const partition of [p, q]) {
-    const session = follower.acceptQuiescence(LEADER, leader.offerQuiescence(FOLLOWER, partition, term, 0), partition, term, 0)
+    const session = follower.acceptQuiescence(
+      LEADER,
+      leader.offerQuiescence(FOLLOWER, partition, term, 0),
+      partition,
+      term,
+      0
+    )
     expect.ok(leader.quiescenceAccepted(FOLLOWER, session, partition, 0))
   }
   return { leader, follower }
@@ -48,7 +54,10 @@ suite('node heartbeats', ({ test }) => {
       const { leader, follower } = agreed()
       follower.step(LEADER, beat(leader, 200), 200 + delayMs)
       expect.is(follower.takeEffects().heartbeats.length, 1, 'the follower answers')
-      expect.ok(follower.nextDeadlineMs <= 200 + delayMs + 300, `after an answer at ${200 + delayMs} ms, the next one is due at ${follower.nextDeadlineMs} ms`)
+      expect.ok(
+        follower.nextDeadlineMs <= 200 + delayMs + 300,
+        `after an answer at ${200 + delayMs} ms, the next one is due at ${follower.nextDeadlineMs} ms`
+      )
     }
   })
 
@@ -57,8 +66,14 @@ suite('node heartbeats', ({ test }) => {
     leader.announceWake(FOLLOWER, p)
     expect.equal(beat(leader, 200).woken, [{ partition: p, term }])
     follower.step(LEADER, beat(leader, 400), 401)
-    const { wakeUps, heartbeats: [answer] } = follower.takeEffects()
-    expect.equal(wakeUps.map(({ partition, heardMs }) => [partition, heardMs]), [[p, 0]])
+    const {
+      wakeUps,
+      heartbeats: [answer]
+    } = follower.takeEffects()
+    expect.equal(
+      wakeUps.map(({ partition, heardMs }) => [partition, heardMs]),
+      [[p, 0]]
+    )
     expect.is(follower.heardMs(LEADER, p), -Infinity)
     expect.is(follower.heardMs(LEADER, q), 401)
     if (answer === undefined) throw new Error('no answer')
@@ -68,7 +83,9 @@ suite('node heartbeats', ({ test }) => {
 
   test('list a group that was woken before the first answer to any offer came', () => {
     const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
-    const [session = 0] = [p, q].map((partition) => follower.acceptQuiescence(LEADER, leader.offerQuiescence(FOLLOWER, partition, term, 0), partition, term, 0))
+    const [session = 0] = [p, q].map((partition) =>
+      follower.acceptQuiescence(LEADER, leader.offerQuiescence(FOLLOWER, partition, term, 0), partition, term, 0)
+    )
     leader.announceWake(FOLLOWER, p)
     expect.ok(leader.quiescenceAccepted(FOLLOWER, session, q, 0))
     expect.equal(beat(leader, 200).woken, [{ partition: p, term }])
@@ -78,7 +95,9 @@ suite('node heartbeats', ({ test }) => {
     const { leader, follower } = agreed()
     for (let nowMs = 200; nowMs <= 2000; nowMs += 200) {
       follower.step(LEADER, beat(leader, nowMs), nowMs + 50)
-      const { heartbeats: [answer] } = follower.takeEffects()
+      const {
+        heartbeats: [answer]
+      } = follower.takeEffects()
       if (answer === undefined) throw new Error(`no answer at ${nowMs}`)
       leader.step(FOLLOWER, answer.heartbeat, nowMs + 51)
       expect.equal(leader.takeEffects().heartbeats, [])
@@ -114,7 +133,10 @@ suite('node heartbeats', ({ test }) => {
   test('of a new process wake all groups except those that became quiescent again', () => {
     const { follower } = agreed()
     follower.acceptQuiescence(LEADER, livenessOf('restarted').offerQuiescence(FOLLOWER, q, term, 50), q, term, 50)
-    expect.equal(follower.takeEffects().wakeUps.map(({ partition }) => partition), [p])
+    expect.equal(
+      follower.takeEffects().wakeUps.map(({ partition }) => partition),
+      [p]
+    )
     expect.is(follower.heardMs(LEADER, p), -Infinity)
     expect.is(follower.heardMs(LEADER, q), 50)
   })

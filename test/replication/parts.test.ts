@@ -10,19 +10,47 @@ import { entriesOf, member } from './bench.js'
 suite('parts of replication', ({ test }) => {
   test('the index that a quorum has reached is the highest one that a majority has', () => {
     const table: Array<[values: number[], agreed: number]> = [
-      [[7], 7], [[3, 9], 3], [[3, 9, 5], 5], [[9, 0, 0], 0], [[4, 4, 9, 1], 4], [[1, 2, 3, 4], 2], [[1, 2, 3, 4, 5], 3], [[9, 9, 9, 0, 0], 9], [[9, 9, 0, 0, 0], 0]
+      [[7], 7],
+      [[3, 9], 3],
+      [[3, 9, 5], 5],
+      [[9, 0, 0], 0],
+      [[4, 4, 9, 1], 4],
+      [[1, 2, 3, 4], 2],
+      [[1, 2, 3, 4, 5], 3],
+      [[9, 9, 9, 0, 0], 9],
+      [[9, 9, 0, 0, 0], 0]
     ]
     for (const [values, agreed] of table) {
-      const voters = new VoterSet(values.map((_, at) => member(at + 1)), member(1))
-      expect.is(voters.quorumValue((each) => values[each - 1] ?? -1), agreed, values.join())
-      expect.is(voters.quorumValue((each) => values[each - 1] ?? -1), agreed, 'asked twice')
+      const voters = new VoterSet(
+        values.map((_, at) => member(at + 1)),
+        member(1)
+      )
+      expect.is(
+        voters.quorumValue((each) => values[each - 1] ?? -1),
+        agreed,
+        values.join()
+      )
+      expect.is(
+        voters.quorumValue((each) => values[each - 1] ?? -1),
+        agreed,
+        'asked twice'
+      )
     }
   })
 
   test('an election is decided as soon as a majority has granted its votes, or a majority is no longer possible', () => {
-    const voters = (count: number): VoterSet => new VoterSet(Array.from({ length: count }, (_, at) => member(at + 1)), member(1))
+    const voters = (count: number): VoterSet =>
+      new VoterSet(
+        Array.from({ length: count }, (_, at) => member(at + 1)),
+        member(1)
+      )
     const verdict = (count: number, granted: number[], refused: number[]): string =>
-      voters(count).verdict(new Map([...granted.map((each) => [member(each), true] as const), ...refused.map((each) => [member(each), false] as const)]))
+      voters(count).verdict(
+        new Map([
+          ...granted.map((each) => [member(each), true] as const),
+          ...refused.map((each) => [member(each), false] as const)
+        ])
+      )
     expect.is(verdict(1, [1], []), 'won')
     expect.is(verdict(3, [1], []), 'open')
     expect.is(verdict(3, [1, 2], [3]), 'won')
@@ -45,7 +73,12 @@ suite('parts of replication', ({ test }) => {
         const choice = random.below(10)
         if (choice < 7) {
           if (random.chance(1, 5)) term++
-          const entry: LogEntry = { term: toTerm(term), index: toLogIndex(last + 1), kind: 'commands', payload: new Uint8Array(random.below(50)) }
+          const entry: LogEntry = {
+            term: toTerm(term),
+            index: toLogIndex(last + 1),
+            kind: 'commands',
+            payload: new Uint8Array(random.below(50))
+          }
           log.append(entry)
           model.push(entry)
         } else if (choice < 8 && model.length > 0) {
@@ -60,12 +93,19 @@ suite('parts of replication', ({ test }) => {
           start = { index: to, term: dropped?.term ?? 0 }
         }
         expect.is(log.lastIndex, start.index + model.length)
-        expect.is(log.bytes, model.reduce((sum, entry) => sum + entryBytes(entry), 0), `seed ${seed} step ${step}`)
+        expect.is(
+          log.bytes,
+          model.reduce((sum, entry) => sum + entryBytes(entry), 0),
+          `seed ${seed} step ${step}`
+        )
         expect.is(log.lastTerm, model[model.length - 1]?.term ?? start.term)
         if (model.length > 0) {
           const a = random.between(1, model.length)
           const b = random.between(a, model.length)
-          expect.equal(log.slice(toLogIndex(start.index + a), toLogIndex(start.index + b)).map(({ index }) => index), model.slice(a - 1, b).map(({ index }) => index))
+          expect.equal(
+            log.slice(toLogIndex(start.index + a), toLogIndex(start.index + b)).map(({ index }) => index),
+            model.slice(a - 1, b).map(({ index }) => index)
+          )
         }
         const probe = random.between(0, start.index + model.length + 2)
         const known = probe === start.index ? start.term : model[probe - start.index - 1]?.term
@@ -78,25 +118,36 @@ suite('parts of replication', ({ test }) => {
     const entries = entriesOf([1, 1, 2, 2, 2, 3, 3, 4])
     const stored = [...entries]
     const log = new RetainedLog({ index: toLogIndex(0), term: toTerm(0) }, entries, (from) => {
-      const lastIndex = toLogIndex(from + from % 2) // records of two entries
+      const lastIndex = toLogIndex(from + (from % 2)) // records of two entries
       return { lastIndex, entries: stored.slice(from - 1, lastIndex) }
     })
     const size = entryBytes(entries[0]!)
-    const read = (from: number, entriesMax: number, bytesMax: number): unknown => log.readBatch(toLogIndex(from), entriesMax, bytesMax).entries?.map(({ index }) => index)
+    const read = (from: number, entriesMax: number, bytesMax: number): unknown =>
+      log.readBatch(toLogIndex(from), entriesMax, bytesMax).entries?.map(({ index }) => index)
     log.release(toLogIndex(7))
     expect.is(log.bytes, size)
-    expect.equal([read(2, 9, 1000), read(2, 2, 1000), read(1, 9, 3.5 * size), read(1, 9, 1)], [[2, 3, 4, 5, 6, 7], [2, 3], [1, 2, 3], [1]])
+    expect.equal(
+      [read(2, 9, 1000), read(2, 2, 1000), read(1, 9, 3.5 * size), read(1, 9, 1)],
+      [[2, 3, 4, 5, 6, 7], [2, 3], [1, 2, 3], [1]]
+    )
     stored[5] = { ...entries[5]!, term: toTerm(2) }
     expect.equal(read(2, 9, 1000), [2, 3, 4])
     expect.equal(log.readBatch(toLogIndex(5), 9, 1000), { lastIndex: 6, entries: undefined })
     log.compact(toLogIndex(4))
-    expect.equal(entries.map(({ index }) => log.termAt(index)), [undefined, undefined, undefined, 2, 2, 3, 3, 4])
+    expect.equal(
+      entries.map(({ index }) => log.termAt(index)),
+      [undefined, undefined, undefined, 2, 2, 3, 3, 4]
+    )
     expect.is(log.lastIndexWithTermAtMost(toLogIndex(8), toTerm(2)), 5)
   })
 
   test('a batch holds as many entries as fit, and at least one', () => {
-    const log = new RetainedLog({ index: toLogIndex(0), term: toTerm(0) }, entriesOf([1, 1, 1, 1]).map((entry) => ({ ...entry, payload: new Uint8Array(36) })))
-    const sizes = (entriesMax: number, bytesMax: number): number => log.batch(toLogIndex(1), entriesMax, bytesMax).length
+    const log = new RetainedLog(
+      { index: toLogIndex(0), term: toTerm(0) },
+      entriesOf([1, 1, 1, 1]).map((entry) => ({ ...entry, payload: new Uint8Array(36) }))
+    )
+    const sizes = (entriesMax: number, bytesMax: number): number =>
+      log.batch(toLogIndex(1), entriesMax, bytesMax).length
     expect.is(sizes(9, 1000), 4)
     expect.is(sizes(3, 1000), 3)
     expect.is(sizes(9, 200), 2)
@@ -111,12 +162,19 @@ suite('parts of replication', ({ test }) => {
       let term = 1
       const terms = Array.from({ length: random.below(12) }, () => (term += random.below(3)))
       const startTerm = random.between(0, 1)
-      const log = new RetainedLog({ index: toLogIndex(startTerm === 0 ? 0 : 5), term: toTerm(startTerm) }, entriesOf(terms, startTerm === 0 ? 0 : 5))
+      const log = new RetainedLog(
+        { index: toLogIndex(startTerm === 0 ? 0 : 5), term: toTerm(startTerm) },
+        entriesOf(terms, startTerm === 0 ? 0 : 5)
+      )
       for (let index = log.startIndex as number; index <= log.lastIndex + 2; index++) {
         for (let of = startTerm; of <= term + 1; of++) {
           let expected = Math.min(index, log.lastIndex)
           while (expected > log.startIndex && (log.termAt(toLogIndex(expected)) ?? 0) > of) expected--
-          expect.is(log.lastIndexWithTermAtMost(toLogIndex(index), toTerm(of)), expected, `seed ${seed}: ${terms.join()} at ${index} of ${of}`)
+          expect.is(
+            log.lastIndexWithTermAtMost(toLogIndex(index), toTerm(of)),
+            expected,
+            `seed ${seed}: ${terms.join()} at ${index} of ${of}`
+          )
         }
       }
       if (startTerm === 1) {
@@ -151,7 +209,10 @@ suite('parts of replication', ({ test }) => {
     const first = rounds.beginTimed(100)
     const second = rounds.begin()
     const third = rounds.beginTimed(200)
-    expect.equal([first, second, third].map((round) => rounds.beganMs(round)), [100, 100, 200])
+    expect.equal(
+      [first, second, third].map((round) => rounds.beganMs(round)),
+      [100, 100, 200]
+    )
     expect.is(rounds.beganMs(0), -Infinity)
     for (let at = 300; at <= 5000; at += 100) rounds.beginTimed(at)
     expect.is(rounds.beganMs(third), -Infinity)

@@ -12,7 +12,7 @@ import type { Node } from './virtual-node.js'
 const SESSION = 77
 
 /** A quiescent follower with one committed entry. Its leader is member 2. */
-function quiescentFollower (): Bench {
+function quiescentFollower(): Bench {
   const bench = new Bench()
   bench.step(2, append({ term: 1, log: [1] })).flush()
   bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
@@ -22,18 +22,28 @@ function quiescentFollower (): Bench {
 }
 
 /** Followers 2 and 3 answer every heartbeat, and accept every offer to become quiescent. */
-function keep (bench: Bench, durationMs: number): void {
+function keep(bench: Bench, durationMs: number): void {
   for (const untilMs = bench.nowMs + durationMs; bench.nowMs < untilMs;) {
     bench.pass(20)
     for (const follower of [2, 3]) {
       const newest = bench.peekSent('append', follower).at(-1)
-      if (newest !== undefined) bench.step(follower, accepted(newest.term, bench.group.lastIndex, newest.round, false, newest.quiesceSession === 0 ? 0 : SESSION + follower))
+      if (newest !== undefined)
+        bench.step(
+          follower,
+          accepted(
+            newest.term,
+            bench.group.lastIndex,
+            newest.round,
+            false,
+            newest.quiesceSession === 0 ? 0 : SESSION + follower
+          )
+        )
     }
     bench.sent = []
   }
 }
 
-function quiescentLeader (): Bench {
+function quiescentLeader(): Bench {
   const bench = new Bench().leadReady()
   keep(bench, 900)
   expect.is(bench.group.nextDeadlineMs, Infinity)
@@ -41,7 +51,7 @@ function quiescentLeader (): Bench {
 }
 
 /** A quiescent cluster and its leader. */
-function quiescentCluster (seed: string, voters = 3): { cluster: Cluster, leader: Node } {
+function quiescentCluster(seed: string, voters = 3): { cluster: Cluster; leader: Node } {
   const cluster = new Cluster({ voters, seed }).startAll()
   const leader = cluster.elect()
   expect.ok(cluster.runFor(3000, () => cluster.quiescences === 1))
@@ -65,28 +75,44 @@ suite('a quiescent follower', ({ test }) => {
   test('accepts an offer to become quiescent only if its whole log is durable and committed', () => {
     const bench = new Bench()
     bench.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
-    expect.is(bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0), false)
+    expect.is(
+      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false
+    )
     bench.flush()
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 0, round: 2, quiesceSession: SESSION }))
-    expect.ok(bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0), 'it was committed before')
+    expect.ok(
+      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      'it was committed before'
+    )
     const behind = new Bench()
     behind.step(2, append({ term: 1, log: [1, 1], commit: 1 })).flush()
     behind.sent = []
     behind.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
-    expect.is(behind.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0), false)
+    expect.is(
+      behind.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false
+    )
     expect.ok(behind.group.nextDeadlineMs < Infinity)
     const lacking = new Bench()
     lacking.step(2, append({ term: 1, log: [1], commit: 1 })).flush()
     lacking.sent = []
     lacking.step(2, append({ term: 1, prev: [1, 1], commit: 2, round: 2, quiesceSession: SESSION })).flush()
-    expect.is(lacking.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0), false, 'its leader has committed more than it has')
+    expect.is(
+      lacking.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      false,
+      'its leader has committed more than it has'
+    )
   })
 
   test('does not accept an offer that a later heartbeat has overtaken, because it may lack entries that were committed since', () => {
     const bench = quiescentFollower()
     bench.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), bench.nowMs)
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
-    expect.equal(bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]), [[30, 0]])
+    expect.equal(
+      bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]),
+      [[30, 0]]
+    )
   })
 
   test('is not woken by an append that the offer has overtaken', () => {
@@ -102,7 +128,18 @@ suite('a quiescent follower', ({ test }) => {
       return bench.liveness.takeEffects().heartbeats[0]?.heartbeat
     }
     const woken = [{ partition, term: bench.group.term }]
-    bench.liveness.step(member(2), { kind: 'node-heartbeat', session: SESSION, peerSession: heartbeatAt(400)?.session ?? 0, round: 1, echo: 0, woken }, 410)
+    bench.liveness.step(
+      member(2),
+      {
+        kind: 'node-heartbeat',
+        session: SESSION,
+        peerSession: heartbeatAt(400)?.session ?? 0,
+        round: 1,
+        echo: 0,
+        woken
+      },
+      410
+    )
     for (const wakeUp of bench.liveness.takeEffects().wakeUps) bench.group.woken(wakeUp, 410)
     expect.equal(heartbeatAt(1000)?.woken, woken)
   })
@@ -145,7 +182,9 @@ suite('a quiescent leader', ({ test }) => {
       bench.pass(100)
       const newest = bench.peekSent('append', 2).at(-1)
       if (newest === undefined) throw new Error('a heartbeat is missing')
-      bench.step(2, accepted(1, 1, newest.round, false, newest.quiesceSession === 0 ? 0 : SESSION)).step(3, accepted(1, 1, newest.round))
+      bench
+        .step(2, accepted(1, 1, newest.round, false, newest.quiesceSession === 0 ? 0 : SESSION))
+        .step(3, accepted(1, 1, newest.round))
       bench.sent = []
     }
     expect.ok(bench.group.nextDeadlineMs < Infinity)
@@ -164,7 +203,13 @@ suite('a quiescent leader', ({ test }) => {
   test('sends a proposal at once, and heartbeats again', () => {
     const bench = quiescentLeader()
     bench.propose()
-    expect.equal(bench.takeSent('append').map(({ entries, quiesceSession }) => [entries.length, quiesceSession]), [[1, 0], [1, 0]])
+    expect.equal(
+      bench.takeSent('append').map(({ entries, quiesceSession }) => [entries.length, quiesceSession]),
+      [
+        [1, 0],
+        [1, 0]
+      ]
+    )
     expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
   })
 
@@ -172,8 +217,13 @@ suite('a quiescent leader', ({ test }) => {
     const bench = quiescentLeader()
     bench.read(5)
     const rounds = bench.takeSent('append')
-    expect.equal(rounds.map(({ quiesceSession }) => quiesceSession !== 0), [true, true])
-    bench.step(2, accepted(1, 1, rounds[0]?.round, false, SESSION + 2)).step(3, accepted(1, 1, rounds[0]?.round, false, SESSION + 3))
+    expect.equal(
+      rounds.map(({ quiesceSession }) => quiesceSession !== 0),
+      [true, true]
+    )
+    bench
+      .step(2, accepted(1, 1, rounds[0]?.round, false, SESSION + 2))
+      .step(3, accepted(1, 1, rounds[0]?.round, false, SESSION + 3))
     expect.equal(bench.ready, [5])
     bench.pass(200)
     expect.is(bench.takeSent('append').length, 0)
@@ -203,7 +253,10 @@ suite('a quiescent leader', ({ test }) => {
     const bench = quiescentLeader()
     const contactMs = bench.nowMs
     bench.nowMs += 1000
-    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs - 10, contactMs: bench.nowMs - 20 }, bench.nowMs)
+    bench.group.woken(
+      { partition, member: member(2), heardMs: bench.nowMs - 10, contactMs: bench.nowMs - 20 },
+      bench.nowMs
+    )
     bench.take()
     expect.is(bench.steppedDown, 0)
     expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
@@ -218,19 +271,24 @@ suite('a quiescent group', ({ test }) => {
   test('sends nothing and holds no election for an hour, and reports correct ages', () => {
     const { cluster, leader } = quiescentCluster('hour')
     let messages = 0
-    cluster.hooks.sent = () => { messages++ }
+    cluster.hooks.sent = () => {
+      messages++
+    }
     cluster.runFor(3_600_000)
     expect.is(messages, 0)
     expect.is(cluster.leaderChanges, 1)
     expect.ok(cluster.nowMs - leader.up.asOfMs < 850)
-    for (const follower of leader.up.followers) expect.ok(cluster.nowMs - follower.answeredMs < 450 && follower.isCaughtUp)
+    for (const follower of leader.up.followers)
+      expect.ok(cluster.nowMs - follower.answeredMs < 450 && follower.isCaughtUp)
     for (const node of cluster.nodes) if (node !== leader) expect.ok(cluster.nowMs - node.up.lastLeaderContactMs < 450)
   })
 
   test('answers reads anywhere, takes writes, and becomes quiescent again', () => {
     const { cluster, leader } = quiescentCluster('use')
     const offers: boolean[] = []
-    cluster.hooks.sent = (_node, _to, message) => { if (message.kind === 'append') offers.push(message.quiesceSession !== 0) }
+    cluster.hooks.sent = (_node, _to, message) => {
+      if (message.kind === 'append') offers.push(message.quiesceSession !== 0)
+    }
     for (const node of cluster.nodes) {
       cluster.runFor(10_000)
       const id = cluster.read(node)
@@ -286,7 +344,10 @@ suite('a quiescent group', ({ test }) => {
 
   test('has no leader on the side of a minority', () => {
     const { cluster, leader } = quiescentCluster('minority', 5)
-    cluster.split([leader, cluster.nodes.find((node) => node !== leader) as Node], cluster.nodes.filter((node) => node !== leader).slice(1))
+    cluster.split(
+      [leader, cluster.nodes.find((node) => node !== leader) as Node],
+      cluster.nodes.filter((node) => node !== leader).slice(1)
+    )
     cluster.runFor(2500)
     expect.is(leader.up.role === 'leader', false)
     expect.ok(cluster.runFor(3000, () => cluster.leader?.up.isLeaderReady === true))
@@ -328,7 +389,10 @@ suite('a quiescent group', ({ test }) => {
     expect.ok(cluster.runFor(8000, () => leader.isQuiescent))
     cluster.hooks.drops = () => false
     cluster.runFor(1300)
-    expect.equal(leader.up.followers.map(({ matchIndex }) => matchIndex), [leader.up.lastIndex, leader.up.lastIndex])
+    expect.equal(
+      leader.up.followers.map(({ matchIndex }) => matchIndex),
+      [leader.up.lastIndex, leader.up.lastIndex]
+    )
   })
 
   // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to ask and learners never campaign.

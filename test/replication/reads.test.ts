@@ -8,7 +8,10 @@ suite('linearizable reads', ({ test }) => {
     const bench = new Bench().leadReady()
     bench.read(7)
     const round = newestRound(bench)
-    expect.equal(bench.peekSent('append', 2).map(({ entries }) => entries.length), [0])
+    expect.equal(
+      bench.peekSent('append', 2).map(({ entries }) => entries.length),
+      [0]
+    )
     bench.step(2, accepted(1, 1, round - 1)).step(3, accepted(1, 1, round - 1))
     expect.equal(bench.ready, [])
     bench.step(3, accepted(1, 1, round))
@@ -65,7 +68,10 @@ suite('linearizable reads', ({ test }) => {
     bench.group.step(member(3), readRequest(1, 70), bench.nowMs)
     bench.take()
     bench.step(2, accepted(1, 2, newestRound(bench)))
-    expect.equal(bench.takeSent('read-reply').map(({ index }) => index), [2])
+    expect.equal(
+      bench.takeSent('read-reply').map(({ index }) => index),
+      [2]
+    )
   })
 
   test('if reads of too many turns are waiting, further ones join the newest and wait for a new round', () => {
@@ -149,7 +155,10 @@ suite('linearizable reads', ({ test }) => {
     bench.read(4)
     const id = bench.takeSent('read-request')[0]?.id
     bench.pass(250)
-    expect.equal(bench.takeSent('read-request').map((request) => request.id), [id, id])
+    expect.equal(
+      bench.takeSent('read-request').map((request) => request.id),
+      [id, id]
+    )
     bench.step(2, readReply(1, id ?? -1, 0)).step(2, readReply(1, id ?? -1, 0))
     expect.equal(bench.ready, [4])
     bench.pass(300)
@@ -161,7 +170,10 @@ suite('linearizable reads', ({ test }) => {
     bench.step(2, append({ term: 4, prev: [1, 1] })).flush()
     bench.read(4)
     const id = bench.takeSent('read-request')[0]?.id ?? -1
-    bench.step(2, readReply(4, id + 1, 0)).step(2, readReply(3, id, 0)).step(3, readReply(4, id, 0))
+    bench
+      .step(2, readReply(4, id + 1, 0))
+      .step(2, readReply(3, id, 0))
+      .step(3, readReply(4, id, 0))
     expect.equal(bench.ready, [])
     expect.equal(bench.refusals, [])
   })
@@ -198,18 +210,27 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.refusals, [1, 2])
   })
 
-  test('a leader treats a follower\'s read request like a read of its own, and repeated requests do no harm', () => {
+  test("a leader treats a follower's read request like a read of its own, and repeated requests do no harm", () => {
     const bench = new Bench().leadReady()
     bench.step(2, readRequest(1, 70)).step(2, readRequest(1, 70)).pass(2)
     expect.is(bench.peekSent('read-reply').length, 0)
     bench.step(3, accepted(1, 1, newestRound(bench)))
-    expect.equal(bench.takeSent('read-reply', 2).map(({ id, index, accepted: ok }) => [id, index, ok]), [[70, 1, true], [70, 1, true]])
+    expect.equal(
+      bench.takeSent('read-reply', 2).map(({ id, index, accepted: ok }) => [id, index, ok]),
+      [
+        [70, 1, true],
+        [70, 1, true]
+      ]
+    )
   })
 
   test('a replica that is not the leader of the term refuses the request', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, readRequest(1, 70))
-    expect.equal(bench.takeSent('read-reply', 2).map(({ accepted: ok }) => ok), [false])
+    expect.equal(
+      bench.takeSent('read-reply', 2).map(({ accepted: ok }) => ok),
+      [false]
+    )
     bench.step(3, append({ term: 1, prev: [1, 1] })).read(9)
     const id = bench.takeSent('read-request')[0]?.id ?? -1
     bench.step(3, readReply(1, id, 0, false))

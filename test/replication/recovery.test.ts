@@ -6,7 +6,7 @@ import { append, Bench, voteRequest } from './bench.js'
 const FAR = toTerm(1_000_000)
 
 /** One of three replicas. It has just learned that its last two entries are committed, and has applied them. */
-function left (): Bench {
+function left(): Bench {
   const bench = new Bench({ self: 2, boot: { term: 5, log: [4, 5, 5], commit: 1, voteFloor: 7 } })
   expect.ok(bench.group.learnCommitted(toLogIndex(3), toTerm(5)))
   bench.take()
@@ -21,18 +21,31 @@ suite('a group that has lost its quorum for good', ({ test }) => {
     bench.take()
     expect.is(bench.group.role, 'candidate', 'its own vote is not durable yet')
     bench.flush().flush()
-    expect.equal([bench.group.role, bench.group.isLeaderReady, bench.group.configuration.voters], ['leader', true, [toMemberId(2)]])
+    expect.equal(
+      [bench.group.role, bench.group.isLeaderReady, bench.group.configuration.voters],
+      ['leader', true, [toMemberId(2)]]
+    )
     expect.equal([bench.group.commitIndex, bench.group.term], [recoveredStart(FAR).index + 1, FAR + 1])
     expect.is(bench.sent.length, 0, 'no vote is requested')
   })
 
   test('starts its log after all entries of any copy, however many there were', () => {
     const lastIndex = toLogIndex(2 ** 33)
-    const term = recoveryTerm([{ term: toTerm(7), lastIndex }, { term: toTerm(9), lastIndex: toLogIndex(3) }], toTerm(0))
+    const term = recoveryTerm(
+      [
+        { term: toTerm(7), lastIndex },
+        { term: toTerm(9), lastIndex: toLogIndex(3) }
+      ],
+      toTerm(0)
+    )
     expect.ok(recoveredStart(term).index > lastIndex + 2 ** 31)
     expect.ok(recoveryTerm([], term) > term)
     const impossible = { term: toTerm(Number.MAX_SAFE_INTEGER), lastIndex }
-    expect.is(recoveryTerm([{ term: toTerm(7), lastIndex }, impossible], toTerm(0)), term, 'a faulty member reports this')
+    expect.is(
+      recoveryTerm([{ term: toTerm(7), lastIndex }, impossible], toTerm(0)),
+      term,
+      'a faulty member reports this'
+    )
   })
 
   test('recovers only once, and only from a replica with a state', () => {
@@ -41,7 +54,9 @@ suite('a group that has lost its quorum for good', ({ test }) => {
     expect.ok(bench.group.recover(FAR, bench.nowMs))
     bench.flush().flush()
     expect.not(bench.group.recover(FAR, bench.nowMs), 'a repeated request')
-    expect.not(new Bench({ self: 2, boot: { term: 5, log: [4, 5], commit: 1, installing: true } }).group.recover(FAR, 0))
+    expect.not(
+      new Bench({ self: 2, boot: { term: 5, log: [4, 5], commit: 1, installing: true } }).group.recover(FAR, 0)
+    )
   })
 
   test('ignores members that were declared lost, even if they return', () => {

@@ -6,14 +6,14 @@ const preferred = toMemberId(2)
 const MINUTE_MS = 60_000
 
 /** Cuts off the preferred voter (the one to which leadership returns when possible) for 2 s, and reconnects it. */
-function interrupt (cluster: Cluster): void {
+function interrupt(cluster: Cluster): void {
   cluster.isolate(cluster.node(preferred))
   cluster.runFor(2000)
   cluster.network.heal()
 }
 
 /** A group whose preferred voter was cut off once every 8 s, for this many minutes. */
-function flapping (seed: string, minutes: number): Cluster {
+function flapping(seed: string, minutes: number): Cluster {
   const cluster = new Cluster({ voters: 3, seed, preferred }).startAll()
   cluster.elect()
   const untilMs = cluster.nowMs + minutes * MINUTE_MS
@@ -59,7 +59,10 @@ suite('returns to a preferred voter whose link keeps failing', ({ test }) => {
       cluster.runFor(1000)
       interrupt(cluster)
     }
-    expect.ok(delaysMs.every((delayMs, at) => at === 0 || delayMs > 1.5 * (delaysMs[at - 1] ?? 0) || delayMs > 4.9 * MINUTE_MS), delaysMs.join(' '))
+    expect.ok(
+      delaysMs.every((delayMs, at) => at === 0 || delayMs > 1.5 * (delaysMs[at - 1] ?? 0) || delayMs > 4.9 * MINUTE_MS),
+      delaysMs.join(' ')
+    )
     expect.ok(Math.max(...delaysMs) < 5.2 * MINUTE_MS, delaysMs.join(' '))
   })
 

@@ -7,7 +7,8 @@ const say = (bench: Bench, from: number, room: DiskRoom, index: number = bench.g
   bench.step(from, { ...accepted(bench.group.term, index), room })
 }
 
-const entryCount = (bench: Bench, to: number): number => bench.takeSent('append', to).reduce((sum, { entries }) => sum + entries.length, 0)
+const entryCount = (bench: Bench, to: number): number =>
+  bench.takeSent('append', to).reduce((sum, { entries }) => sum + entries.length, 0)
 
 suite('free space on the disks of a group', ({ test }) => {
   test('sets need a leader and a quorum with free space', () => {
@@ -30,7 +31,12 @@ suite('free space on the disks of a group', ({ test }) => {
     const round = Math.max(...bench.takeSent('append').map((each) => each.round))
     for (const from of [2, 3]) {
       bench.step(from, accepted(1, bench.group.lastIndex, round))
-      bench.step(from, { ...accepted(1, bench.group.lastIndex, round - 1, true), room: 'none', unfit: true, logFull: true })
+      bench.step(from, {
+        ...accepted(1, bench.group.lastIndex, round - 1, true),
+        room: 'none',
+        unfit: true,
+        logFull: true
+      })
     }
     expect.equal([bench.group.hasRoom, bench.group.needsFullLog], [true, false])
     expect.ok(bench.group.followers.every(({ isUnfit, hasState }) => !isUnfit && hasState))
@@ -56,7 +62,10 @@ suite('free space on the disks of a group', ({ test }) => {
       bench.pass(100)
       for (const from of [2, 3]) {
         const round = Math.max(...bench.peekSent('append', from).map((each) => each.round))
-        bench.step(from, { ...accepted(1, from === 2 ? bench.group.lastIndex : 1, round), room: from === 2 ? 'ample' : room })
+        bench.step(from, {
+          ...accepted(1, from === 2 ? bench.group.lastIndex : 1, round),
+          room: from === 2 ? 'ample' : room
+        })
       }
     }
     const offers = (): number => bench.snapshotsWanted.splice(0).filter((to) => to === 3).length
@@ -121,7 +130,10 @@ suite('free space on the disks of a group', ({ test }) => {
     bench.sent = []
     bench.group.setRoom('none', bench.nowMs)
     bench.take()
-    expect.equal(bench.takeSent('append-reply', 2).map(({ room }) => room), ['none'])
+    expect.equal(
+      bench.takeSent('append-reply', 2).map(({ room }) => room),
+      ['none']
+    )
   })
 
   test('a leader without space hands over if the others have some, and stays if not', () => {
@@ -130,7 +142,8 @@ suite('free space on the disks of a group', ({ test }) => {
       say(bench, 2, 'ample')
       say(bench, 3, room)
       bench.sent = []
-      for (let times = 0; times < 2; times++) { // the first setRoom notes the last log index; the second hands over if the others have it
+      for (let times = 0; times < 2; times++) {
+        // the first setRoom notes the last log index; the second hands over if the others have it
         bench.group.setRoom('short', bench.nowMs)
         bench.take()
         bench.pass(100)

@@ -11,10 +11,11 @@ const votersOf = (node: Node): number[] => [...node.up.configuration.voters].sor
 const learnersOf = (node: Node): number[] => [...node.up.configuration.learners]
 
 /** A cluster in which member 1 leads and has committed in its term. */
-function ledByOne (options: Partial<ClusterOptions> & Pick<ClusterOptions, 'voters' | 'seed'>): Cluster {
+function ledByOne(options: Partial<ClusterOptions> & Pick<ClusterOptions, 'voters' | 'seed'>): Cluster {
   const cluster = new Cluster({ preferred: toMemberId(1), ...options }).startAll()
   cluster.elect()
-  if (!cluster.runFor(5000, () => cluster.leader?.member === 1 && cluster.leader.up.isLeaderReady)) throw new Error('member 1 does not lead')
+  if (!cluster.runFor(5000, () => cluster.leader?.member === 1 && cluster.leader.up.isLeaderReady))
+    throw new Error('member 1 does not lead')
   cluster.runFor(200)
   return cluster
 }
@@ -25,19 +26,26 @@ const lead = (cluster: Cluster): Node => {
 }
 
 /** Keeps proposing a change to the current leader until the change is accepted, and waits for the commit, as real callers of the Raft group do. */
-function step (cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): void {
+function step(cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): void {
   const member = toMemberId(number)
   const isDone = (): boolean => {
     const { leader } = cluster
     if (leader === undefined || !leader.up.isLeaderReady) return false
     const { voters, learners } = leader.up.configuration
-    const isThere = kind === 'add-learner' ? voters.includes(member) || learners.includes(member) : kind === 'promote' ? voters.includes(member) : !voters.includes(member) && !learners.includes(member)
+    const isThere =
+      kind === 'add-learner'
+        ? voters.includes(member) || learners.includes(member)
+        : kind === 'promote'
+          ? voters.includes(member)
+          : !voters.includes(member) && !learners.includes(member)
     if (isThere) return leader.up.isConfigurationCommitted
-    const isReady = kind !== 'promote' || leader.up.followers.some((follower) => follower.member === member && follower.isCaughtUp)
+    const isReady =
+      kind !== 'promote' || leader.up.followers.some((follower) => follower.member === member && follower.isCaughtUp)
     if (isReady) cluster.change(leader, { kind, member })
     return false
   }
-  if (!cluster.runFor(withinMs, isDone)) throw new Error(`seed ${cluster.options.seed}: ${kind} ${number} did not end:\n${cluster.log.join('\n')}`)
+  if (!cluster.runFor(withinMs, isDone))
+    throw new Error(`seed ${cluster.options.seed}: ${kind} ${number} did not end:\n${cluster.log.join('\n')}`)
 }
 
 /** Proposes a change to this node, and returns the answer. */
@@ -47,7 +55,7 @@ const propose = (cluster: Cluster, node: Node, kind: Kind, number: number): stri
 }
 
 /** Commits a write through the current leader, and waits until all members have it. */
-function settle (cluster: Cluster, withinMs = 20_000): void {
+function settle(cluster: Cluster, withinMs = 20_000): void {
   let written: number | undefined
   const isWritten = (): boolean => {
     const { leader } = cluster
@@ -55,18 +63,25 @@ function settle (cluster: Cluster, withinMs = 20_000): void {
       written = cluster.write(leader)
       return false
     }
-    return written !== undefined && leader !== undefined && leader.up.commitIndex === leader.up.lastIndex &&
+    return (
+      written !== undefined &&
+      leader !== undefined &&
+      leader.up.commitIndex === leader.up.lastIndex &&
       cluster.members.every((node) => node.group === undefined || node.machine.index === leader.up.lastIndex)
+    )
   }
-  if (!cluster.runFor(withinMs, isWritten)) throw new Error(`seed ${cluster.options.seed}: not level:\n${cluster.log.join('\n')}`)
+  if (!cluster.runFor(withinMs, isWritten))
+    throw new Error(`seed ${cluster.options.seed}: not level:\n${cluster.log.join('\n')}`)
   for (const node of cluster.members) cluster.invariants.checkMachine(node.member, node.machine)
 }
 
 /** Writes every ms through the current leader, until the test ends. */
-function load (cluster: Cluster): void {
+function load(cluster: Cluster): void {
   const { leader } = cluster
   if (leader !== undefined && leader.up.lastIndex - leader.up.commitIndex < 100) cluster.write(leader)
-  cluster.agenda.after(1, () => { load(cluster) })
+  cluster.agenda.after(1, () => {
+    load(cluster)
+  })
 }
 
 suite('scenarios with configuration changes', ({ test }) => {
@@ -83,7 +98,15 @@ suite('scenarios with configuration changes', ({ test }) => {
       expect.is(propose(cluster, cluster.node(1), change, change === 'remove' ? 3 : 2), 'accepted')
       const written = cluster.write(cluster.node(1))
       expect.ok(written !== undefined)
-      expect.ok(cluster.runFor(20_000, () => cluster.leader?.up.isConfigurationCommitted === true && cluster.leader.up.commitIndex === cluster.leader.up.lastIndex), cluster.log.join('\n'))
+      expect.ok(
+        cluster.runFor(
+          20_000,
+          () =>
+            cluster.leader?.up.isConfigurationCommitted === true &&
+            cluster.leader.up.commitIndex === cluster.leader.up.lastIndex
+        ),
+        cluster.log.join('\n')
+      )
       expect.equal(votersOf(lead(cluster)), left)
     })
   }
@@ -127,7 +150,12 @@ suite('scenarios with configuration changes', ({ test }) => {
     expect.is(propose(cluster, first, 'remove', 1), 'accepted')
     for (let count = 0; count < 20; count++) cluster.write(first)
     const { lastIndex } = first.up
-    expect.ok(cluster.runFor(100, () => cluster.leader !== undefined && cluster.leader !== first && cluster.leader.up.isLeaderReady))
+    expect.ok(
+      cluster.runFor(
+        100,
+        () => cluster.leader !== undefined && cluster.leader !== first && cluster.leader.up.isLeaderReady
+      )
+    )
     expect.is(cluster.leaderChanges, 2)
     expect.ok(lead(cluster).up.commitIndex > lastIndex)
     expect.equal(votersOf(lead(cluster)), [2, 3])
@@ -150,7 +178,11 @@ suite('scenarios with configuration changes', ({ test }) => {
     const { acknowledgedCount } = cluster
     expect.ok(acknowledgedCount > 20, `${acknowledgedCount} writes meanwhile`)
     expect.ok(cluster.runFor(500, () => cluster.acknowledgedCount > acknowledgedCount + 50))
-    expect.ok([1, 2, 3, 4].every((number) => cluster.node(number).up.retiredIndex !== undefined || cluster.node(number).up.isMember))
+    expect.ok(
+      [1, 2, 3, 4].every(
+        (number) => cluster.node(number).up.retiredIndex !== undefined || cluster.node(number).up.isMember
+      )
+    )
   })
 
   test('of two voters a dead one is removed and the other continues alone; the removed one learns it when it returns', () => {
@@ -182,11 +214,19 @@ suite('scenarios with configuration changes', ({ test }) => {
     expect.is(propose(cluster, one, 'add-learner', 3), 'accepted')
     // From now on member 2 receives nothing from member 1. Its log has the entry that adds the learner, but it does not learn of the commit.
     cluster.hooks.drops = (from, to) => from === one && to === two.member
-    expect.ok(cluster.runFor(500, () => one.up.isConfigurationCommitted && propose(cluster, one, 'promote', 3) === 'accepted'))
-    expect.ok(cluster.runFor(500, () => one.up.isConfigurationCommitted), 'committed by members 1 and 3')
+    expect.ok(
+      cluster.runFor(500, () => one.up.isConfigurationCommitted && propose(cluster, one, 'promote', 3) === 'accepted')
+    )
+    expect.ok(
+      cluster.runFor(500, () => one.up.isConfigurationCommitted),
+      'committed by members 1 and 3'
+    )
     expect.ok(two.up.commitIndex < two.up.configuration.index)
     cluster.crash(one)
-    expect.ok(cluster.runFor(10_000, () => cluster.leader?.up.isLeaderReady === true), 'two of three voters are running')
+    expect.ok(
+      cluster.runFor(10_000, () => cluster.leader?.up.isLeaderReady === true),
+      'two of three voters are running'
+    )
     expect.is(lead(cluster), three)
     settle(cluster)
   })
@@ -214,7 +254,13 @@ suite('scenarios with configuration changes', ({ test }) => {
   })
 
   test('a configuration that a deposed leader proposed without success is no longer in force anywhere', () => {
-    const cluster = ledByOne({ voters: 3, spares: 1, seed: 'truncated', preferred: toMemberId(1), tuning: { transferBackAfterMs: 1e9 } })
+    const cluster = ledByOne({
+      voters: 3,
+      spares: 1,
+      seed: 'truncated',
+      preferred: toMemberId(1),
+      tuning: { transferBackAfterMs: 1e9 }
+    })
     const [one] = cluster.nodes as [Node]
     cluster.split([one], others(cluster, one))
     expect.is(propose(cluster, one, 'add-learner', 4), 'accepted')
@@ -240,7 +286,8 @@ suite('scenarios with configuration changes', ({ test }) => {
     cluster.runFor(50)
     expect.equal(votersOf(five), [1, 2, 3, 4, 5])
     // Member 2 or 3 becomes leader with the vote of member 4, but the new leader's appends do not reach member 4.
-    cluster.hooks.drops = (from, to, { kind }) => (to === four.member && kind === 'append') || (from === four && kind === 'vote-request')
+    cluster.hooks.drops = (from, to, { kind }) =>
+      (to === four.member && kind === 'append') || (from === four && kind === 'vote-request')
     expect.ok(cluster.runFor(20_000, () => cluster.leader === two || cluster.leader === three))
     const rival = lead(cluster)
     expect.is(propose(cluster, rival, 'remove', 1), 'not_ready')
@@ -264,7 +311,11 @@ suite('scenarios with configuration changes', ({ test }) => {
       for (const victim of kind === 'remove' ? [1, 2, 3] : [1, 2, 3, 4]) {
         for (const atMs of moments) {
           for (const keepsFlight of [false, true]) {
-            const cluster = ledByOne({ voters: 3, spares: 1, seed: `${kind} while ${victim} crashes after ${atMs} ms${keepsFlight ? ', its batch written' : ''}` })
+            const cluster = ledByOne({
+              voters: 3,
+              spares: 1,
+              seed: `${kind} while ${victim} crashes after ${atMs} ms${keepsFlight ? ', its batch written' : ''}`
+            })
             const number = kind === 'remove' ? 1 : 4
             if (kind === 'promote') step(cluster, 'add-learner', 4)
             if (kind === 'promote') settle(cluster)
@@ -296,7 +347,12 @@ suite('scenarios with configuration changes', ({ test }) => {
     cluster.runFor(20_000)
     expect.is(cluster.leader, undefined, 'only one of the two remaining members is running')
     cluster.start(two)
-    expect.ok(cluster.runFor(20_000, () => cluster.leader !== undefined && cluster.leader !== one && cluster.leader.up.isLeaderReady))
+    expect.ok(
+      cluster.runFor(
+        20_000,
+        () => cluster.leader !== undefined && cluster.leader !== one && cluster.leader.up.isLeaderReady
+      )
+    )
     settle(cluster)
     expect.equal(votersOf(lead(cluster)), [2, 3])
   })

@@ -10,13 +10,14 @@ const TIMEOUT_MS = 2000
 const others = (cluster: Cluster, ...nodes: Node[]): Node[] => cluster.nodes.filter((node) => !nodes.includes(node))
 
 /** Makes node `number` the leader, by a leadership transfer if necessary. */
-function lead (cluster: Cluster, number: number): Node {
+function lead(cluster: Cluster, number: number): Node {
   const node = cluster.node(number)
   const leader = cluster.elect()
   if (leader !== node) {
     leader.up.transferLeadership(node.member, cluster.nowMs)
     cluster.carryOut(leader)
-    if (!cluster.runFor(5000, () => cluster.leader === node && node.up.isLeaderReady)) throw new Error(`member ${number} does not lead`)
+    if (!cluster.runFor(5000, () => cluster.leader === node && node.up.isLeaderReady))
+      throw new Error(`member ${number} does not lead`)
   }
   return node
 }
@@ -103,8 +104,16 @@ suite('scenarios of elections', ({ test }) => {
     const leader = cluster.elect()
     for (const node of others(cluster, leader)) cluster.network.cut(leader.member, node.member)
     cluster.runFor(1300)
-    expect.is(leader.up.role === 'leader' && leader.up.term === cluster.leader?.up.term && cluster.leader === leader, false)
-    expect.ok(cluster.runFor(2 * TIMEOUT_MS, () => cluster.leader !== undefined && cluster.leader !== leader && cluster.leader.up.isLeaderReady))
+    expect.is(
+      leader.up.role === 'leader' && leader.up.term === cluster.leader?.up.term && cluster.leader === leader,
+      false
+    )
+    expect.ok(
+      cluster.runFor(
+        2 * TIMEOUT_MS,
+        () => cluster.leader !== undefined && cluster.leader !== leader && cluster.leader.up.isLeaderReady
+      )
+    )
   })
 
   test('9. a leader that can only send steps down within a timeout, although its followers hear it', () => {
@@ -113,7 +122,12 @@ suite('scenarios of elections', ({ test }) => {
     for (const node of others(cluster, leader)) cluster.network.cut(node.member, leader.member)
     cluster.runFor(1300)
     expect.is(leader.up.role === 'leader', false)
-    expect.ok(cluster.runFor(2 * TIMEOUT_MS, () => cluster.leader !== undefined && cluster.leader !== leader && cluster.leader.up.isLeaderReady))
+    expect.ok(
+      cluster.runFor(
+        2 * TIMEOUT_MS,
+        () => cluster.leader !== undefined && cluster.leader !== leader && cluster.leader.up.isLeaderReady
+      )
+    )
   })
 
   test('9. a member with a higher term than the others is included again, with at most one election', () => {
@@ -123,7 +137,12 @@ suite('scenarios of elections', ({ test }) => {
     cluster.start(cluster.node(2))
     cluster.elect()
     cluster.start(cluster.node(3))
-    expect.ok(cluster.runFor(3 * TIMEOUT_MS, () => cluster.isLevel && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== undefined)))
+    expect.ok(
+      cluster.runFor(
+        3 * TIMEOUT_MS,
+        () => cluster.isLevel && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== undefined)
+      )
+    )
     expect.ok(cluster.leaderChanges <= 2)
   })
 
@@ -144,21 +163,27 @@ suite('scenarios of elections', ({ test }) => {
     const [hub, ...rest] = others(cluster, leader)
     if (hub === undefined) throw new Error('five members')
     cluster.connectOnly([...rest, leader].map((node) => [node.member, hub.member] as const))
-    expect.ok(cluster.runFor(6 * TIMEOUT_MS, () => hub.up.isLeaderReady), 'the hub leads')
+    expect.ok(
+      cluster.runFor(6 * TIMEOUT_MS, () => hub.up.isLeaderReady),
+      'the hub leads'
+    )
     const changes = cluster.leaderChanges
     cluster.runFor(30_000)
     expect.is(cluster.leaderChanges, changes)
     expect.is(cluster.leader?.member, hub.member)
   })
 
-  test('10. constrained election: the only member that reaches a quorum leads if its log is as new as the others\'', () => {
+  test("10. constrained election: the only member that reaches a quorum leads if its log is as new as the others'", () => {
     const cluster = new Cluster({ voters: 5, seed: 'constrained' }).startAll()
     const leader = cluster.elect()
     cluster.write(leader)
     cluster.runFor(500)
     const [hub, a, b] = others(cluster, leader)
     if (hub === undefined || a === undefined || b === undefined) throw new Error('five members')
-    cluster.connectOnly([[hub.member, a.member], [hub.member, b.member]])
+    cluster.connectOnly([
+      [hub.member, a.member],
+      [hub.member, b.member]
+    ])
     expect.ok(cluster.runFor(8 * TIMEOUT_MS, () => hub.up.isLeaderReady))
     const changes = cluster.leaderChanges
     cluster.runFor(30_000)
@@ -169,7 +194,10 @@ suite('scenarios of elections', ({ test }) => {
     for (const first of [1, 2, 3]) {
       const cluster = new Cluster({ voters: 3, seed: `chain ${first}` }).startAll()
       lead(cluster, first)
-      cluster.connectOnly([[1, 2], [2, 3]])
+      cluster.connectOnly([
+        [1, 2],
+        [2, 3]
+      ])
       expect.ok(cluster.runFor(6 * TIMEOUT_MS, () => cluster.leader?.up.isLeaderReady === true))
       cluster.runFor(TIMEOUT_MS)
       const changes = cluster.leaderChanges
@@ -183,7 +211,13 @@ suite('scenarios of elections', ({ test }) => {
     for (const first of [1, 2, 3, 4, 5]) {
       const cluster = new Cluster({ voters: 5, seed: `hanging ${first}` }).startAll()
       lead(cluster, first)
-      cluster.connectOnly([[1, 2], [1, 3], [2, 3], [4, 2], [5, 3]])
+      cluster.connectOnly([
+        [1, 2],
+        [1, 3],
+        [2, 3],
+        [4, 2],
+        [5, 3]
+      ])
       cluster.runFor(4 * TIMEOUT_MS)
       expect.ok(cluster.leader?.up.isLeaderReady === true, `led by ${first}`)
       const changes = cluster.leaderChanges
@@ -197,8 +231,18 @@ suite('scenarios of elections', ({ test }) => {
     let slowestMs = 0
     for (let seed = 0; seed < 30; seed++) {
       const cluster = new Cluster({
-        voters: 5, seed: `split ${seed}`, tuning: { electionTimeoutMsMin: 1000, electionTimeoutMsMax: 1010 },
-        links: { delayMsMin: 1, delayMsMax: 10, lossPerMille: 0, duplicatePerMille: 0, tailPerMille: 0, tailMsMax: 0, isOrdered: true }
+        voters: 5,
+        seed: `split ${seed}`,
+        tuning: { electionTimeoutMsMin: 1000, electionTimeoutMsMax: 1010 },
+        links: {
+          delayMsMin: 1,
+          delayMsMax: 10,
+          lossPerMille: 0,
+          duplicatePerMille: 0,
+          tailPerMille: 0,
+          tailMsMax: 0,
+          isOrdered: true
+        }
       }).startAll()
       cluster.elect(60_000)
       slowestMs = Math.max(slowestMs, cluster.nowMs)
@@ -216,7 +260,10 @@ suite('scenarios of elections', ({ test }) => {
       leader.up.transferLeadership(toMemberId(target), cluster.nowMs)
       cluster.carryOut(leader)
       expect.is(cluster.write(leader), undefined)
-      expect.ok(cluster.runFor(1000, () => cluster.node(target).up.isLeaderReady), `to ${target}`)
+      expect.ok(
+        cluster.runFor(1000, () => cluster.node(target).up.isLeaderReady),
+        `to ${target}`
+      )
       expect.ok(cluster.nowMs - fromMs < 50, `took ${cluster.nowMs - fromMs} ms`)
     }
     cluster.runFor(500)
@@ -243,7 +290,10 @@ suite('scenarios of elections', ({ test }) => {
     const [target] = others(cluster, leader)
     if (target === undefined) throw new Error('three members')
     cluster.hooks.sent = (_from, _to, message: ReplicationMessage) => {
-      if (message.kind === 'vote-request' && message.transfer) cluster.agenda.after(0, () => { cluster.crash(target) })
+      if (message.kind === 'vote-request' && message.transfer)
+        cluster.agenda.after(0, () => {
+          cluster.crash(target)
+        })
     }
     leader.up.transferLeadership(target.member, cluster.nowMs)
     cluster.carryOut(leader)

@@ -25,14 +25,19 @@ suite('scenarios of the log', ({ test }) => {
   test('1. a new commit index reaches the followers soon, not only with the next heartbeat', () => {
     const cluster = new Cluster({ voters: 3, seed: 'commit spreads' }).startAll()
     const leader = cluster.elect()
-    cluster.runFor(105 - cluster.nowMs % 100)
+    cluster.runFor(105 - (cluster.nowMs % 100))
     cluster.write(leader)
     cluster.runFor(60)
     expect.ok(cluster.isLevel)
   })
 
   test('2. figure 8: an entry of an earlier term on a majority is not reported as committed, and may be overwritten', () => {
-    const cluster = new Cluster({ voters: 5, seed: 'figure 8', preferred: toMemberId(1), tuning: { appendEntriesMax: 1 } })
+    const cluster = new Cluster({
+      voters: 5,
+      seed: 'figure 8',
+      preferred: toMemberId(1),
+      tuning: { appendEntriesMax: 1 }
+    })
     const [s1, s2, s3, s4, s5] = cluster.nodes as [Node, Node, Node, Node, Node]
     cluster.preload(s1, [1, 2], 3)
     cluster.preload(s2, [1, 2], 3)
@@ -40,12 +45,20 @@ suite('scenarios of the log', ({ test }) => {
     cluster.preload(s4, [1], 3)
     cluster.preload(s5, [1, 3], 3)
     // S1's entry of the new term (4) reaches no other member, but S3 does receive S1's older entries.
-    cluster.hooks.drops = (_from, _to, message) => message.kind === 'append' && message.entries.some(({ term }) => term === 4)
+    cluster.hooks.drops = (_from, _to, message) =>
+      message.kind === 'append' && message.entries.some(({ term }) => term === 4)
     for (const node of [s1, s2, s3, s4]) cluster.start(node)
     expect.ok(cluster.run(900, () => s1.up.role === 'leader'))
     expect.ok(cluster.runFor(500, () => cluster.termsOf(s3).length === 2))
     cluster.runFor(500)
-    expect.equal([cluster.termsOf(s1), cluster.termsOf(s2), cluster.termsOf(s3)], [[1, 2, 4], [1, 2], [1, 2]])
+    expect.equal(
+      [cluster.termsOf(s1), cluster.termsOf(s2), cluster.termsOf(s3)],
+      [
+        [1, 2, 4],
+        [1, 2],
+        [1, 2]
+      ]
+    )
     expect.is(cluster.invariants.committedCount, 0)
     cluster.crash(s1)
     cluster.crash(s4)
@@ -67,7 +80,7 @@ suite('scenarios of the log', ({ test }) => {
     expect.is(cluster.termsOf(s1)[1], 3)
   })
 
-  test('3. figure 7: six divergent logs agree with the leader\'s after a bounded number of probes', () => {
+  test("3. figure 7: six divergent logs agree with the leader's after a bounded number of probes", () => {
     const logs = [
       [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
       [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -78,20 +91,29 @@ suite('scenarios of the log', ({ test }) => {
       [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]
     ]
     const cluster = new Cluster({ voters: 7, seed: 'figure 7', preferred: toMemberId(1) })
-    cluster.nodes.forEach((node, at) => { cluster.preload(node, logs[at] ?? [], 7) })
+    cluster.nodes.forEach((node, at) => {
+      cluster.preload(node, logs[at] ?? [], 7)
+    })
     const refusals = new Map<MemberId, number>()
     cluster.hooks.sent = (from, _to, message) => {
-      if (message.kind === 'append-reply' && !message.accepted) refusals.set(from.member, (refusals.get(from.member) ?? 0) + 1)
+      if (message.kind === 'append-reply' && !message.accepted)
+        refusals.set(from.member, (refusals.get(from.member) ?? 0) + 1)
     }
     cluster.startAll()
     cluster.run(1000, () => cluster.node(1).up.role === 'leader')
     expect.is(cluster.node(1).up.role, 'leader')
-    expect.ok(cluster.runFor(300, () => cluster.isLevel), 'all have caught up before the second heartbeat')
+    expect.ok(
+      cluster.runFor(300, () => cluster.isLevel),
+      'all have caught up before the second heartbeat'
+    )
     for (const node of cluster.nodes) {
       cluster.runFor(10)
       expect.equal(cluster.termsOf(node), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8])
     }
-    expect.ok([...refusals.values()].every((count) => count <= 3), JSON.stringify([...refusals]))
+    expect.ok(
+      [...refusals.values()].every((count) => count <= 3),
+      JSON.stringify([...refusals])
+    )
   })
 
   test('4. a vote that was not durable when the voter died has no effect', () => {
@@ -138,8 +160,10 @@ suite('scenarios of the log', ({ test }) => {
 
   test('6. all messages of earlier terms, delivered again twice and in reverse order, change nothing', () => {
     const cluster = new Cluster({ voters: 3, seed: 'stale' }).startAll()
-    const recorded: Array<{ from: MemberId, to: MemberId, message: ReplicationMessage }> = []
-    cluster.hooks.sent = (from, to, message) => { recorded.push({ from: from.member, to, message }) }
+    const recorded: Array<{ from: MemberId; to: MemberId; message: ReplicationMessage }> = []
+    cluster.hooks.sent = (from, to, message) => {
+      recorded.push({ from: from.member, to, message })
+    }
     for (let term = 0; term < 4; term++) {
       const leader = cluster.elect()
       for (let count = 0; count < 5; count++) cluster.write(leader)
@@ -160,7 +184,10 @@ suite('scenarios of the log', ({ test }) => {
       cluster.step(cluster.node(to), from, message)
       cluster.step(cluster.node(to), from, message)
     }
-    expect.equal(cluster.nodes.map(({ up }) => [up.term, up.commitIndex, up.lastIndex, up.role]), before)
+    expect.equal(
+      cluster.nodes.map(({ up }) => [up.term, up.commitIndex, up.lastIndex, up.role]),
+      before
+    )
     cluster.write(leader)
     cluster.runFor(100)
     expect.ok(cluster.isLevel)
@@ -169,12 +196,14 @@ suite('scenarios of the log', ({ test }) => {
 
   test('6. the messages of this term, delivered again in reverse order, do no harm either', () => {
     const cluster = new Cluster({ voters: 3, seed: 'again', tuning: { appendEntriesMax: 2 } }).startAll()
-    const recorded: Array<{ from: MemberId, to: MemberId, message: ReplicationMessage }> = []
-    cluster.hooks.sent = (from, to, message) => { recorded.push({ from: from.member, to, message }) }
+    const recorded: Array<{ from: MemberId; to: MemberId; message: ReplicationMessage }> = []
+    cluster.hooks.sent = (from, to, message) => {
+      recorded.push({ from: from.member, to, message })
+    }
     const leader = cluster.elect()
     for (let count = 0; count < 40; count++) {
       cluster.write(leader)
-      cluster.read(cluster.node(1 + count % 3))
+      cluster.read(cluster.node(1 + (count % 3)))
       cluster.runFor(2)
     }
     delete cluster.hooks.sent
@@ -213,16 +242,26 @@ suite('scenarios of the log', ({ test }) => {
 
   test('18. reads at every member, during writes and handovers, see all writes acknowledged before', () => {
     const cluster = new Cluster({
-      voters: 3, seed: 'follower reads', flushMs: [0.5, 6],
-      links: { delayMsMin: 0.5, delayMsMax: 6, lossPerMille: 20, duplicatePerMille: 50, tailPerMille: 20, tailMsMax: 100, isOrdered: false }
+      voters: 3,
+      seed: 'follower reads',
+      flushMs: [0.5, 6],
+      links: {
+        delayMsMin: 0.5,
+        delayMsMax: 6,
+        lossPerMille: 20,
+        duplicatePerMille: 50,
+        tailPerMille: 20,
+        tailMsMax: 100,
+        isOrdered: false
+      }
     }).startAll()
     cluster.elect()
     for (let turn = 0; turn < 400; turn++) {
       const { leader } = cluster
       if (leader !== undefined) cluster.write(leader)
-      cluster.read(cluster.node(1 + turn % 3))
+      cluster.read(cluster.node(1 + (turn % 3)))
       if (turn % 50 === 49) {
-        leader?.up.transferLeadership(toMemberId(1 + turn % 3), cluster.nowMs)
+        leader?.up.transferLeadership(toMemberId(1 + (turn % 3)), cluster.nowMs)
         if (leader !== undefined) cluster.carryOut(leader)
       }
       cluster.runFor(4)
@@ -232,7 +271,7 @@ suite('scenarios of the log', ({ test }) => {
     expect.ok(cluster.acknowledgedCount > 200, `${cluster.acknowledgedCount} writes acknowledged`)
   })
 
-  test('a follower\'s read does not wait for its own disk', () => {
+  test("a follower's read does not wait for its own disk", () => {
     const cluster = new Cluster({ voters: 3, seed: 'read and disk' }).startAll()
     const leader = cluster.elect()
     cluster.runFor(300)

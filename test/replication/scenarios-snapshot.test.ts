@@ -4,7 +4,10 @@ import { Cluster } from './cluster.js'
 import type { ClusterOptions, Node } from './virtual-node.js'
 
 /** A leader with a compacted log, and a follower that was down since before the compaction. */
-function sleeper (seed: string, options: Partial<ClusterOptions> = {}): { cluster: Cluster, leader: Node, follower: Node } {
+function sleeper(
+  seed: string,
+  options: Partial<ClusterOptions> = {}
+): { cluster: Cluster; leader: Node; follower: Node } {
   const cluster = new Cluster({ voters: 3, seed, ...options }).startAll()
   const leader = cluster.elect()
   const follower = cluster.nodes.find((node) => node !== leader)
@@ -21,7 +24,7 @@ function sleeper (seed: string, options: Partial<ClusterOptions> = {}): { cluste
   return { cluster, leader, follower }
 }
 
-function compactAll (cluster: Cluster): void {
+function compactAll(cluster: Cluster): void {
   for (const node of cluster.nodes) cluster.compact(node, 3)
 }
 
@@ -46,7 +49,10 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.crash(follower, at % 2 === 0)
       cluster.runFor(50)
       cluster.start(follower)
-      expect.ok(cluster.runFor(8000, () => cluster.isLevel), `after ${at} ms`)
+      expect.ok(
+        cluster.runFor(8000, () => cluster.isLevel),
+        `after ${at} ms`
+      )
       cluster.invariants.checkMachine(follower.member, follower.machine)
     }
   })
@@ -57,7 +63,10 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.start(follower)
       cluster.runFor(at)
       cluster.crash(leader)
-      expect.ok(cluster.runFor(12_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true), `after ${at} ms`)
+      expect.ok(
+        cluster.runFor(12_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true),
+        `after ${at} ms`
+      )
     }
   })
 
@@ -69,7 +78,10 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
     const third = cluster.nodes.find((node) => node !== leader && node !== follower)
     if (third === undefined) throw new Error('three members')
     cluster.crash(leader)
-    expect.ok(cluster.runFor(4000, () => third.up.role === 'leader'), 'the third member wins with the installing follower\'s vote')
+    expect.ok(
+      cluster.runFor(4000, () => third.up.role === 'leader'),
+      "the third member wins with the installing follower's vote"
+    )
   })
 
   test('19. two snapshots in quick succession: the leader compacts again while the first is being sent', () => {
@@ -118,7 +130,11 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('20. with a window and batches of one entry, a follower that is far behind catches up, and no backlog builds up', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'window one', tuning: { inflightAppendsMax: 1, appendEntriesMax: 1 } }).startAll()
+    const cluster = new Cluster({
+      voters: 3,
+      seed: 'window one',
+      tuning: { inflightAppendsMax: 1, appendEntriesMax: 1 }
+    }).startAll()
     const leader = cluster.elect()
     const follower = cluster.nodes.find((node) => node !== leader)
     if (follower === undefined) throw new Error('three members')
@@ -134,7 +150,9 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       if (to !== follower.member || message.kind !== 'append' || message.entries.length === 0) return
       underWay++
       most = Math.max(most, underWay)
-      cluster.agenda.after(1, () => { underWay-- })
+      cluster.agenda.after(1, () => {
+        underWay--
+      })
     }
     expect.ok(cluster.runFor(2000, () => cluster.isLevel))
     expect.is(most, 1)
@@ -143,15 +161,28 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   test('20. messages that are lost without notice are sent again, in every state of the flow control', () => {
     for (let seed = 0; seed < 20; seed++) {
       const cluster = new Cluster({
-        voters: 3, seed: `lossy ${seed}`, tuning: { inflightAppendsMax: 1 + seed % 3, appendEntriesMax: 1 + seed % 4 },
-        links: { delayMsMin: 1, delayMsMax: 4, lossPerMille: 150, duplicatePerMille: 50, tailPerMille: 0, tailMsMax: 0, isOrdered: seed % 2 === 0 }
+        voters: 3,
+        seed: `lossy ${seed}`,
+        tuning: { inflightAppendsMax: 1 + (seed % 3), appendEntriesMax: 1 + (seed % 4) },
+        links: {
+          delayMsMin: 1,
+          delayMsMax: 4,
+          lossPerMille: 150,
+          duplicatePerMille: 50,
+          tailPerMille: 0,
+          tailMsMax: 0,
+          isOrdered: seed % 2 === 0
+        }
       }).startAll()
       cluster.elect()
       for (let count = 0; count < 40; count++) {
         if (cluster.leader !== undefined) cluster.write(cluster.leader)
         cluster.runFor(10)
       }
-      expect.ok(cluster.runFor(20_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true), `seed ${seed}`)
+      expect.ok(
+        cluster.runFor(20_000, () => cluster.isLevel && cluster.leader?.up.isLeaderReady === true),
+        `seed ${seed}`
+      )
     }
   })
 

@@ -13,13 +13,22 @@ suite('the window of one member', ({ test }) => {
     const window = new SendWindow(8 * MIB)
     expect.ok(window.admits(a, 0))
     window.report(a, LARGE, 0)
-    expect.equal([b, c, a].map((group) => window.admits(group, 0)), [false, false, false])
+    expect.equal(
+      [b, c, a].map((group) => window.admits(group, 0)),
+      [false, false, false]
+    )
     window.report(a, 0, 10)
-    expect.equal([a, c, b].map((group) => window.admits(group, 10)), [false, false, true])
+    expect.equal(
+      [a, c, b].map((group) => window.admits(group, 10)),
+      [false, false, true]
+    )
     window.report(b, LARGE, 10)
     expect.ok(!window.admits(b, 10))
     window.report(b, 0, 20)
-    expect.equal([b, a, c].map((group) => window.admits(group, 20)), [false, false, true])
+    expect.equal(
+      [b, a, c].map((group) => window.admits(group, 20)),
+      [false, false, true]
+    )
   })
 
   test('does not wait for groups that no longer lead', () => {
@@ -44,7 +53,10 @@ suite('the window of one member', ({ test }) => {
   test('lets heartbeats and votes overtake fewer bytes too, which take seconds on a slow link', () => {
     const windows = new SendWindows()
     const window = windows.of(member(2), 8 * MIB, 0)
-    const urgent = (nowMs: number): boolean[] => (['node-heartbeat', 'vote-reply', 'append-reply', 'append'] as const).map((kind) => windows.isUrgent(member(2), kind, nowMs))
+    const urgent = (nowMs: number): boolean[] =>
+      (['node-heartbeat', 'vote-reply', 'append-reply', 'append'] as const).map((kind) =>
+        windows.isUrgent(member(2), kind, nowMs)
+      )
     window.report(a, 1000, 0)
     expect.equal(urgent(0), [false, false, false, false])
     window.report(a, 100_000, 0)
@@ -80,8 +92,10 @@ suite('the window of one member', ({ test }) => {
 })
 
 suite('a leader whose node leads other groups, too', ({ test }) => {
-  const windowOf = (bench: Bench): SendWindow => bench.windows.of(member(2), defaultGroupOptions.inflightBytesMax, bench.nowMs)
-  const sentTo2 = (bench: Bench): number[] => bench.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ payload }) => payload.length))
+  const windowOf = (bench: Bench): SendWindow =>
+    bench.windows.of(member(2), defaultGroupOptions.inflightBytesMax, bench.nowMs)
+  const sentTo2 = (bench: Bench): number[] =>
+    bench.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ payload }) => payload.length))
 
   test('sends small entries at once, and large ones as soon as the other groups leave room for them', () => {
     const bench = new Bench().leadReady()
@@ -96,7 +110,7 @@ suite('a leader whose node leads other groups, too', ({ test }) => {
     expect.equal(sentTo2(bench), [LARGE])
   })
 
-  test('does not delay the other groups with entries that a follower ignores, although the follower\'s node answers those groups', () => {
+  test("does not delay the other groups with entries that a follower ignores, although the follower's node answers those groups", () => {
     const bench = new Bench().leadReady()
     const window = windowOf(bench)
     bench.propose(LARGE)

@@ -21,7 +21,10 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
     const schedule = new SnapshotSchedule(OPTIONS)
     schedule.begin(toLogIndex(10), 0)
     schedule.end('read', 1, 5000)
-    expect.equal([14_999, 15_000].map((nowMs) => schedule.neededFrom(nowMs)), [10, undefined])
+    expect.equal(
+      [14_999, 15_000].map((nowMs) => schedule.neededFrom(nowMs)),
+      [10, undefined]
+    )
   })
 
   test('tries again at once when the cause of a failure may be gone, but not beside a snapshot that is under way', () => {

@@ -13,34 +13,49 @@ export interface SnapshotCluster {
   readonly hooks: ClusterHooks
   readonly nowMs: number
   snapshotsInstalled: number
-  node (member: MemberId): Node
-  carryOut (node: Node): void
-  turn (node: Node): void
+  node(member: MemberId): Node
+  carryOut(node: Node): void
+  turn(node: Node): void
 }
 
 /** Simulates a snapshot transfer: the sender offers its durable state, and the receiver clears its old state and, after a delay, has the new one. */
-export function streamSnapshot (cluster: SnapshotCluster, sender: Node, to: MemberId): void {
+export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: MemberId): void {
   const target = cluster.node(to)
   const { life: senderLife } = sender
   const state = sender.disk.content.machine
-  const position = { term: sender.up.term, lastIndex: state.index, lastTerm: state.term, configuration: sender.up.configurationAt(state.index) }
+  const position = {
+    term: sender.up.term,
+    lastIndex: state.index,
+    lastTerm: state.term,
+    configuration: sender.up.configurationAt(state.index)
+  }
   const [min, max] = cluster.options.snapshotMs ?? [2, 2]
-  const durationMs = min + cluster.random.below(1024) / 1024 * (max - min)
+  const durationMs = min + (cluster.random.below(1024) / 1024) * (max - min)
   const report = (ok: boolean): void => {
     if (sender.group === undefined || sender.life !== senderLife) return
     sender.group.snapshotSent(to, ok, cluster.nowMs)
     cluster.carryOut(sender)
   }
-  const isBroken = (): boolean => sender.life !== senderLife || sender.group === undefined || cluster.network.isCut(sender.member, to)
+  const isBroken = (): boolean =>
+    sender.life !== senderLife || sender.group === undefined || cluster.network.isCut(sender.member, to)
   cluster.agenda.after(1, () => {
-    if (isBroken() || target.group === undefined || target.streaming || !target.group.offerSnapshot(sender.member, position, cluster.nowMs)) {
+    if (
+      isBroken() ||
+      target.group === undefined ||
+      target.streaming ||
+      !target.group.offerSnapshot(sender.member, position, cluster.nowMs)
+    ) {
       if (target.group !== undefined) cluster.carryOut(target)
-      cluster.agenda.after(1, () => { report(false) })
+      cluster.agenda.after(1, () => {
+        report(false)
+      })
       return
     }
     const { life: targetLife } = target
     target.streaming = true
-    target.disk.add((content) => { content.installing = true })
+    target.disk.add((content) => {
+      content.installing = true
+    })
     cluster.carryOut(target)
     cluster.hooks.installing?.(target)
     cluster.agenda.after(durationMs, () => {
@@ -50,7 +65,9 @@ export function streamSnapshot (cluster: SnapshotCluster, sender: Node, to: Memb
       }
       target.streaming = false
       if (isBroken()) {
-        cluster.agenda.after(1, () => { report(false) })
+        cluster.agenda.after(1, () => {
+          report(false)
+        })
         return
       }
       cluster.invariants.checkMachine(target.member, state)
@@ -62,7 +79,9 @@ export function streamSnapshot (cluster: SnapshotCluster, sender: Node, to: Memb
       })
       cluster.snapshotsInstalled++
       cluster.turn(target) // one pass of the node's main loop, so that the writes that complete the snapshot reach the disk in one batch
-      cluster.agenda.after(1, () => { report(true) })
+      cluster.agenda.after(1, () => {
+        report(true)
+      })
     })
   })
 }

@@ -3,7 +3,12 @@ import { toLogIndex, toTerm } from '../../src/base/index.js'
 import type { SnapshotPosition } from '../../src/replication/index.js'
 import { append, Bench, member, timeoutNow, voteRequest } from './bench.js'
 
-const position = (term: number, lastIndex: number, lastTerm: number): SnapshotPosition => ({ term: toTerm(term), lastIndex: toLogIndex(lastIndex), lastTerm: toTerm(lastTerm), configuration: { index: toLogIndex(0), voters: [1, 2, 3].map(member), learners: [] } })
+const position = (term: number, lastIndex: number, lastTerm: number): SnapshotPosition => ({
+  term: toTerm(term),
+  lastIndex: toLogIndex(lastIndex),
+  lastTerm: toTerm(lastTerm),
+  configuration: { index: toLogIndex(0), voters: [1, 2, 3].map(member), learners: [] }
+})
 
 const offer = (bench: Bench, from: number, header: SnapshotPosition): boolean => {
   const isTaken = bench.group.offerSnapshot(member(from), header, bench.nowMs)
@@ -70,7 +75,10 @@ suite('the receiver of a snapshot', ({ test }) => {
     bench.step(2, timeoutNow(1)).pass(5000)
     expect.is(bench.group.role, 'follower')
     bench.step(3, voteRequest(2, [4, 1])).flush()
-    expect.equal(bench.takeSent('vote-reply').map(({ granted }) => granted), [true])
+    expect.equal(
+      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      [true]
+    )
   })
 
   test('replaces its whole log by a snapshot from beyond it, and tells the leader once that is durable', () => {
@@ -79,15 +87,25 @@ suite('the receiver of a snapshot', ({ test }) => {
     offer(bench, 2, header)
     bench.sent = []
     install(bench, header)
-    expect.equal(bench.persists[bench.persists.length - 1]?.logStart, { index: 9, term: 2, configuration: { index: 0, voters: [1, 2, 3], learners: [] } })
+    expect.equal(bench.persists[bench.persists.length - 1]?.logStart, {
+      index: 9,
+      term: 2,
+      configuration: { index: 0, voters: [1, 2, 3], learners: [] }
+    })
     expect.is(bench.group.appliedIndex, 9)
     expect.is(bench.group.commitIndex, 9)
     expect.is(bench.group.lastIndex, 9)
     expect.is(bench.peekSent('append-reply').filter(({ index }) => index === 9).length, 0)
     bench.flush()
-    expect.equal(bench.takeSent('append-reply').map(({ accepted, index, snapshotWanted }) => [accepted, index, snapshotWanted]), [[true, 9, false]])
+    expect.equal(
+      bench.takeSent('append-reply').map(({ accepted, index, snapshotWanted }) => [accepted, index, snapshotWanted]),
+      [[true, 9, false]]
+    )
     bench.step(2, append({ term: 3, prev: [9, 2], log: [3], commit: 10 }))
-    expect.equal(bench.committed.map(({ index }) => index), [10])
+    expect.equal(
+      bench.committed.map(({ index }) => index),
+      [10]
+    )
   })
 
   test('keeps the log after the position of the snapshot, and then applies what is committed there', () => {
@@ -98,7 +116,10 @@ suite('the receiver of a snapshot', ({ test }) => {
     install(bench, header)
     expect.is(bench.group.firstIndex, 4)
     expect.is(bench.group.lastIndex, 4)
-    expect.equal(bench.committed.map(({ index }) => index), [4])
+    expect.equal(
+      bench.committed.map(({ index }) => index),
+      [4]
+    )
     expect.is(bench.persists[bench.persists.length - 1]?.truncateFrom, undefined)
   })
 
@@ -119,7 +140,10 @@ suite('the receiver of a snapshot', ({ test }) => {
     install(bench, header)
     const persist = bench.persists[bench.persists.length - 1]
     expect.equal(persist?.logStart, { index: 4, term: 1, configuration: { index: 0, voters: [1, 2, 3], learners: [] } })
-    expect.equal(persist?.entries.map(({ index }) => index), [5, 6])
+    expect.equal(
+      persist?.entries.map(({ index }) => index),
+      [5, 6]
+    )
     bench.flush()
     expect.is(Math.max(...bench.takeSent('append-reply').map(({ index }) => index)), 6)
   })
@@ -160,12 +184,18 @@ suite('the receiver of a snapshot', ({ test }) => {
     const bench = new Bench({ boot: { start: [2, 1], log: [1, 1, 1], commit: 4, applied: 0, installing: true } })
     expect.is(bench.committed.length, 0)
     bench.step(2, append({ term: 1, prev: [5, 1] })).flush()
-    expect.equal(bench.takeSent('append-reply').map(({ accepted, index, snapshotWanted }) => [accepted, index, snapshotWanted]), [[true, 5, true]])
+    expect.equal(
+      bench.takeSent('append-reply').map(({ accepted, index, snapshotWanted }) => [accepted, index, snapshotWanted]),
+      [[true, 5, true]]
+    )
     expect.is(offer(bench, 2, position(1, 1, 1)), false)
     const header = position(1, 3, 1)
     expect.is(offer(bench, 2, header), true)
     install(bench, header)
-    expect.equal(bench.committed.map(({ index }) => index), [4])
+    expect.equal(
+      bench.committed.map(({ index }) => index),
+      [4]
+    )
     expect.is(bench.group.isInstalling, false)
   })
 
@@ -175,7 +205,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.is(bench.anomalies.length, 1)
   })
 
-  test('still wants a snapshot after a broken stream, and accepts the next leader\'s offer', () => {
+  test("still wants a snapshot after a broken stream, and accepts the next leader's offer", () => {
     const bench = new Bench({ boot: { log: [1] } })
     offer(bench, 2, position(1, 9, 1))
     bench.take()

@@ -6,9 +6,9 @@ import type { BenchOptions } from './bench.js'
 const DELAY_MS = 10
 
 /** Lets `count` heartbeats pass. Each follower answers a heartbeat `afterMs` after it was sent; `answers` must be in the order of `afterMs`. */
-function beat (bench: Bench, count: number, answers: ReadonlyArray<readonly [follower: number, afterMs: number]>): void {
+function beat(bench: Bench, count: number, answers: ReadonlyArray<readonly [follower: number, afterMs: number]>): void {
   for (let beats = 0; beats < count; beats++) {
-    bench.pass(100 - bench.nowMs % 100)
+    bench.pass(100 - (bench.nowMs % 100))
     const round = bench.takeSent('append').at(-1)?.round ?? 0
     const beganMs = bench.nowMs
     for (const [follower, afterMs] of answers) {
@@ -20,7 +20,13 @@ function beat (bench: Bench, count: number, answers: ReadonlyArray<readonly [fol
 }
 
 /** A leader whose followers have answered some heartbeats. */
-function leading (answers: ReadonlyArray<readonly [follower: number, afterMs: number]> = [[2, 1], [3, 1]], options: BenchOptions = {}): Bench {
+function leading(
+  answers: ReadonlyArray<readonly [follower: number, afterMs: number]> = [
+    [2, 1],
+    [3, 1]
+  ],
+  options: BenchOptions = {}
+): Bench {
   const bench = new Bench({ ...options, tuning: { thriftyDelayMs: DELAY_MS } }).leadReady()
   beat(bench, 4, answers)
   return bench
@@ -44,15 +50,27 @@ suite('followers that are not needed for a commit', ({ test }) => {
   })
 
   test('are the last ones in member order after the leader, so that other leaders choose others', () => {
-    for (const [self, others, counts] of [[1, [2, 3, 4, 5], [1, 1, 0, 0]], [4, [1, 2, 3, 5], [1, 0, 0, 1]]] as const) {
-      const bench = leading(others.map((other) => [other, 1] as const), { self, voters: 5 })
+    for (const [self, others, counts] of [
+      [1, [2, 3, 4, 5], [1, 1, 0, 0]],
+      [4, [1, 2, 3, 5], [1, 0, 0, 1]]
+    ] as const) {
+      const bench = leading(
+        others.map((other) => [other, 1] as const),
+        { self, voters: 5 }
+      )
       bench.propose()
-      expect.equal(others.map((to) => sentTo(bench, to).length), counts)
+      expect.equal(
+        others.map((to) => sentTo(bench, to).length),
+        counts
+      )
     }
   })
 
   test('are the slow ones', () => {
-    const bench = leading([[3, 1], [2, 30]])
+    const bench = leading([
+      [3, 1],
+      [2, 30]
+    ])
     bench.propose()
     expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[], [1]])
   })
@@ -75,7 +93,7 @@ suite('followers that are not needed for a commit', ({ test }) => {
 
   test('get waiting entries with a heartbeat', () => {
     const bench = leading()
-    bench.pass(100 - bench.nowMs % 100 - 1)
+    bench.pass(100 - (bench.nowMs % 100) - 1)
     bench.group.tick(bench.nowMs)
     bench.propose()
     expect.equal(sentTo(bench, 3), [])
@@ -84,8 +102,13 @@ suite('followers that are not needed for a commit', ({ test }) => {
   })
 
   test('are not delayed while they catch up', () => {
-    const bench = new Bench({ tuning: { thriftyDelayMs: DELAY_MS, inflightAppendsMax: 1, appendEntriesMax: 2 } }).leadReady()
-    beat(bench, 4, [[2, 1], [3, 1]])
+    const bench = new Bench({
+      tuning: { thriftyDelayMs: DELAY_MS, inflightAppendsMax: 1, appendEntriesMax: 2 }
+    }).leadReady()
+    beat(bench, 4, [
+      [2, 1],
+      [3, 1]
+    ])
     for (let count = 0; count < 6; count++) bench.group.propose('commands', new Uint8Array(8))
     bench.take()
     bench.pass(DELAY_MS)
@@ -121,7 +144,7 @@ suite('followers that are not needed for a commit', ({ test }) => {
 
 suite('entries that may lag', ({ test }) => {
   /** Proposes an entry, which the quick follower confirms after 1 ms. */
-  function commit (bench: Bench, size = 1, mayLag = true): void {
+  function commit(bench: Bench, size = 1, mayLag = true): void {
     bench.group.tick(bench.nowMs)
     bench.propose(size, mayLag)
     bench.pass(1)
@@ -149,7 +172,14 @@ suite('entries that may lag', ({ test }) => {
 
   test('reach a learner after the short delay', () => {
     const configuration = { index: toLogIndex(0), voters: [1, 2, 3].map(toMemberId), learners: [toMemberId(4)] }
-    const bench = leading([[2, 1], [3, 1], [4, 1]], { boot: { configuration } })
+    const bench = leading(
+      [
+        [2, 1],
+        [3, 1],
+        [4, 1]
+      ],
+      { boot: { configuration } }
+    )
     commit(bench)
     bench.pass(DELAY_MS)
     expect.equal([sentTo(bench, 3), sentTo(bench, 4)], [[], [1]])
@@ -163,9 +193,15 @@ suite('entries that may lag', ({ test }) => {
   })
 
   const reasons: Readonly<Record<string, (bench: Bench) => void>> = {
-    'an entry that may not lag': (bench) => { commit(bench, 1, false) },
-    'a large entry': (bench) => { commit(bench, 20_000) },
-    'a read at a follower': (bench) => { bench.step(3, { kind: 'read-request', partition, term: bench.group.term, id: 1 }) },
+    'an entry that may not lag': (bench) => {
+      commit(bench, 1, false)
+    },
+    'a large entry': (bench) => {
+      commit(bench, 20_000)
+    },
+    'a read at a follower': (bench) => {
+      bench.step(3, { kind: 'read-request', partition, term: bench.group.term, id: 1 })
+    },
     'a handover': (bench) => {
       bench.group.transferLeadership(toMemberId(3), bench.nowMs)
       bench.take()

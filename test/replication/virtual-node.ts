@@ -5,7 +5,13 @@ import type { MachineState, LogDisk } from './log-disk.js'
 import type { LinkBehaviour } from './message-links.js'
 
 /** Deliberate bugs in the code that drives a Raft group, to test that the checks find them. */
-export type PlantedFault = 'none' | 'sends-before-flush' | 'acknowledges-by-index' | 'acknowledges-at-proposal' | 'reads-at-once' | 'loses-tail'
+export type PlantedFault =
+  | 'none'
+  | 'sends-before-flush'
+  | 'acknowledges-by-index'
+  | 'acknowledges-at-proposal'
+  | 'reads-at-once'
+  | 'loses-tail'
 
 export interface ClusterOptions {
   readonly voters: number
@@ -28,15 +34,20 @@ export interface ClusterOptions {
 /** Events that chaos runs and scenarios react to. */
 export interface ClusterHooks {
   /** Returns true to drop the message. */
-  drops? (from: Node, to: MemberId, message: ReplicationMessage): boolean
-  sent? (from: Node, to: MemberId, message: ReplicationMessage): void
-  appended? (node: Node): void
-  led? (node: Node): void
-  installing? (node: Node): void
+  drops?(from: Node, to: MemberId, message: ReplicationMessage): boolean
+  sent?(from: Node, to: MemberId, message: ReplicationMessage): void
+  appended?(node: Node): void
+  led?(node: Node): void
+  installing?(node: Node): void
 }
 
-export interface PendingWrite { readonly id: number, readonly term: number }
-export interface PendingRead { readonly visible: number }
+export interface PendingWrite {
+  readonly id: number
+  readonly term: number
+}
+export interface PendingRead {
+  readonly visible: number
+}
 
 /** One member: its disk and, while it is running, its group and its state machine. */
 export class Node {
@@ -60,14 +71,14 @@ export class Node {
   /** Whether a snapshot is being received. */
   streaming = false
 
-  constructor (member: MemberId, disk: LogDisk) {
+  constructor(member: MemberId, disk: LogDisk) {
     this.member = member
     this.disk = disk
     this.machine = disk.content.machine
   }
 
   /** The group of a running node. */
-  get up (): ReplicationGroup {
+  get up(): ReplicationGroup {
     if (this.group === undefined) throw new Error(`member ${this.member} is down`)
     return this.group
   }

@@ -4,7 +4,14 @@ import { expect, suite } from '../harness.js'
 suite('the clock', ({ test }) => {
   const shown = { monotonic: 50, wall: 1_700_000_000_000, uptime: 900_000 }
   let readCount = 0
-  const clock = createClock({ monotonicMs: () => shown.monotonic, wallMs: () => shown.wall, uptimeMs: () => { readCount++; return shown.uptime } })
+  const clock = createClock({
+    monotonicMs: () => shown.monotonic,
+    wallMs: () => shown.wall,
+    uptimeMs: () => {
+      readCount++
+      return shown.uptime
+    }
+  })
   readCount = 0
   const pass = (ms: number): void => {
     shown.monotonic += ms
@@ -38,7 +45,11 @@ suite('the clock', ({ test }) => {
 
   test('does not mistake a set wall clock for a suspension if the uptime is in whole seconds', () => {
     const time = { monotonic: 0, wall: 0 }
-    const coarse = createClock({ monotonicMs: () => time.monotonic, wallMs: () => time.wall, uptimeMs: () => 5000 + Math.floor((time.monotonic + 950) / 1000) * 1000 })
+    const coarse = createClock({
+      monotonicMs: () => time.monotonic,
+      wallMs: () => time.wall,
+      uptimeMs: () => 5000 + Math.floor((time.monotonic + 950) / 1000) * 1000
+    })
     time.monotonic = 50
     time.wall = 250
     expect.is(coarse(), 50)
@@ -49,9 +60,12 @@ suite('a clock that is read once a ms', ({ test }) => {
   test('is read again whenever the wall clock has moved, also backwards', () => {
     let [wallMs, readCount] = [0, 0]
     const clock = oncePerMs(() => ++readCount, { wallMs: () => wallMs })
-    expect.equal([5, 5, 6, 6, 2, 2].map((atMs) => {
-      wallMs = atMs
-      return clock()
-    }), [1, 1, 2, 2, 3, 3])
+    expect.equal(
+      [5, 5, 6, 6, 2, 2].map((atMs) => {
+        wallMs = atMs
+        return clock()
+      }),
+      [1, 1, 2, 2, 3, 3]
+    )
   })
 })

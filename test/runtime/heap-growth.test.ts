@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 const MIB = 1024 * 1024
 
 /** The percentages after full collections that come every `everyMs`, and leave `liveMib` of each peak. */
-function percents (liveMib: number, everyMs: number, peaksMib: readonly number[], youngMib = 4): number[] {
+function percents(liveMib: number, everyMs: number, peaksMib: readonly number[], youngMib = 4): number[] {
   const growth = new HeapGrowth()
   return peaksMib.map((peakMib, at) => {
     growth.collectedYoung(peakMib * MIB)
@@ -18,7 +18,10 @@ suite('the growth of the heap', ({ test }) => {
   })
 
   test('follows a young generation that has grown, unless the heap is large', () => {
-    expect.equal([4, 7, 7.87, 16, 64].flatMap((youngMib) => percents(20, 500, [40], youngMib)), [60, 60, 157, 320, 320])
+    expect.equal(
+      [4, 7, 7.87, 16, 64].flatMap((youngMib) => percents(20, 500, [40], youngMib)),
+      [60, 60, 157, 320, 320]
+    )
     expect.equal(percents(200, 500, [400], 16), [60])
   })
 

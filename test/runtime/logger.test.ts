@@ -4,7 +4,7 @@ import { createLogger } from '../../src/runtime/index.js'
 import type { LogLevel } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'
 
-function collect (level: LogLevel): { readonly lines: string[], readonly logger: ReturnType<typeof createLogger> } {
+function collect(level: LogLevel): { readonly lines: string[]; readonly logger: ReturnType<typeof createLogger> } {
   const lines: string[] = []
   return { lines, logger: createLogger({ level, stream: { write: (line) => lines.push(line) } }) }
 }
@@ -51,7 +51,7 @@ suite('logger', ({ test }) => {
     const logger = createLogger({
       level: 'info',
       stream: {
-        write (line) {
+        write(line) {
           if (broken) throw new Error('EPIPE')
           lines.push(line)
         }
@@ -62,32 +62,63 @@ suite('logger', ({ test }) => {
     broken = false
     logger.info('heard')
     logger.info('heard too')
-    expect.equal(lines.map((line) => [parse(line).msg, parse(line).linesLost]), [['heard', 2], ['heard too', undefined]])
+    expect.equal(
+      lines.map((line) => [parse(line).msg, parse(line).linesLost]),
+      [
+        ['heard', 2],
+        ['heard too', undefined]
+      ]
+    )
   })
 
   test('every line is written, even if the process kills itself right afterwards', async () => {
     const child = spawn(process.execPath, [childFile, '500', 'kill'], { stdio: ['ignore', 'ignore', 'pipe'] })
     let output = ''
-    child.stderr.setEncoding('utf8').on('data', (data: string) => { output += data })
-    const signal = await new Promise((resolve) => { child.once('close', (_code, by) => { resolve(by) }) })
+    child.stderr.setEncoding('utf8').on('data', (data: string) => {
+      output += data
+    })
+    const signal = await new Promise((resolve) => {
+      child.once('close', (_code, by) => {
+        resolve(by)
+      })
+    })
     expect.is(signal, 'SIGKILL')
     const lines = output.trimEnd().split('\n')
-    expect.equal(lines.map((line) => parse(line).index), Array.from({ length: 500 }, (_, index) => index))
+    expect.equal(
+      lines.map((line) => parse(line).index),
+      Array.from({ length: 500 }, (_, index) => index)
+    )
   })
 
   test('a process continues if its log is no longer read', async () => {
     const child = spawn(process.execPath, [childFile, '2000'], { stdio: ['ignore', 'pipe', 'pipe'] })
     child.stderr.destroy()
     let output = ''
-    child.stdout.setEncoding('utf8').on('data', (data: string) => { output += data })
-    const code = await new Promise((resolve) => { child.once('close', resolve) })
+    child.stdout.setEncoding('utf8').on('data', (data: string) => {
+      output += data
+    })
+    const code = await new Promise((resolve) => {
+      child.once('close', resolve)
+    })
     expect.equal([code, output], [0, 'logged\n'])
   })
 
-  test('a process does not wait again for each line while the pipe stays full', async () => {
-    // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer than a test may run.
-    const child = spawn(process.execPath, [childFile, '5000', 'unread'], { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000 })
-    expect.is(await new Promise((resolve) => { child.once('exit', resolve) }), 0)
-    child.stderr.destroy()
-  }, { limitMs: 30_000 })
+  test(
+    'a process does not wait again for each line while the pipe stays full',
+    async () => {
+      // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer than a test may run.
+      const child = spawn(process.execPath, [childFile, '5000', 'unread'], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+        timeout: 20_000
+      })
+      expect.is(
+        await new Promise((resolve) => {
+          child.once('exit', resolve)
+        }),
+        0
+      )
+      child.stderr.destroy()
+    },
+    { limitMs: 30_000 }
+  )
 })

@@ -8,18 +8,22 @@ const LIMITS = { budgetBytes: 100 * MIB, liveBytesMax: 100 * MIB }
 /** A heap with the given amounts of live objects, old-generation garbage and young-generation garbage, in MiB. */
 class FakeHeap implements Heap {
   readonly collections: string[] = []
-  mib: { live: number, old: number, young: number }
+  mib: { live: number; old: number; young: number }
 
-  constructor (live: number, old: number, young: number) { this.mib = { live, old, young } }
+  constructor(live: number, old: number, young: number) {
+    this.mib = { live, old, young }
+  }
 
-  usedBytes (): number { return (this.mib.live + this.mib.old + this.mib.young) * MIB }
+  usedBytes(): number {
+    return (this.mib.live + this.mib.old + this.mib.young) * MIB
+  }
 
-  collectYoung (): void {
+  collectYoung(): void {
     this.collections.push('young')
     this.mib.young = 0
   }
 
-  collectAll (): void {
+  collectAll(): void {
     this.collections.push('all')
     this.mib = { live: this.mib.live, old: 0, young: 0 }
   }

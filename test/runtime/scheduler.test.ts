@@ -1,10 +1,13 @@
 import { createScheduler, nowMs } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'
 
-const loop = (): Promise<void> => new Promise((resolve) => { setImmediate(resolve) })
+const loop = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve)
+  })
 
 /** The delays of the timers that `action` sets. */
-function timersSet (action: () => void): number[] {
+function timersSet(action: () => void): number[] {
   const original = globalThis.setTimeout
   const delaysMs: number[] = []
   globalThis.setTimeout = Object.assign((...parameters: Parameters<typeof original>) => {
@@ -24,13 +27,16 @@ interface Counting {
   /** The times of all turns. */
   readonly turnsMs: readonly number[]
   /** Waits for the turn with number `count`, counted from 1. Resolves with its time. */
-  until (count: number): Promise<number>
+  until(count: number): Promise<number>
 }
 
-function counting (): Counting {
+function counting(): Counting {
   const turnsMs: number[] = []
   let reached: () => void = () => {}
-  const scheduler = createScheduler(() => { turnsMs.push(nowMs()); reached() })
+  const scheduler = createScheduler(() => {
+    turnsMs.push(nowMs())
+    reached()
+  })
   return {
     scheduler,
     turnsMs,
@@ -38,7 +44,9 @@ function counting (): Counting {
       for (;;) {
         const turnMs = turnsMs[count - 1]
         if (turnMs !== undefined) return turnMs
-        await new Promise<void>((resolve) => { reached = resolve })
+        await new Promise<void>((resolve) => {
+          reached = resolve
+        })
       }
     }
   }
@@ -67,7 +75,9 @@ suite('scheduler', ({ test }) => {
       if (++turns < 3) scheduler.requestTurn()
     })
     scheduler.requestTurn()
-    setImmediate(() => { order.push('input') })
+    setImmediate(() => {
+      order.push('input')
+    })
     while (turns < 3) await loop()
     expect.equal(order, ['turn', 'input', 'turn', 'turn'])
     scheduler.stop()
@@ -75,7 +85,12 @@ suite('scheduler', ({ test }) => {
 
   test('after a connection was accepted, the turn runs one pass later', async () => {
     let turns = 0
-    const scheduler = createScheduler(() => { turns++ }, () => 1)
+    const scheduler = createScheduler(
+      () => {
+        turns++
+      },
+      () => 1
+    )
     scheduler.requestTurn()
     await loop()
     expect.is(turns, 0)
@@ -115,7 +130,7 @@ suite('scheduler', ({ test }) => {
     const secondMs = nowMs()
     scheduler.wakeAt(secondMs + 60_000)
     scheduler.wakeAt(secondMs + 10)
-    expect.ok(await until(2) - secondMs < 30_000)
+    expect.ok((await until(2)) - secondMs < 30_000)
     scheduler.stop()
   })
 
@@ -126,14 +141,29 @@ suite('scheduler', ({ test }) => {
       for (let index = 0; index < 50; index++) scheduler.wakeAt(startMs + 60_000 + index)
     })
     expect.is(delaysMs.length, 1)
-    expect.is(timersSet(() => { scheduler.wakeAt(startMs + 120_000) }).length, 1)
-    expect.is(timersSet(() => { scheduler.wakeAt(Infinity) }).length, 0)
+    expect.is(
+      timersSet(() => {
+        scheduler.wakeAt(startMs + 120_000)
+      }).length,
+      1
+    )
+    expect.is(
+      timersSet(() => {
+        scheduler.wakeAt(Infinity)
+      }).length,
+      0
+    )
     scheduler.stop()
   })
 
   test('there is no turn now if the deadline is too far away for a timer, or if there is no deadline', async () => {
     const { scheduler, turnsMs, until } = counting()
-    expect.equal(timersSet(() => { scheduler.wakeAt(nowMs() + 2 ** 40) }), [2 ** 31 - 1])
+    expect.equal(
+      timersSet(() => {
+        scheduler.wakeAt(nowMs() + 2 ** 40)
+      }),
+      [2 ** 31 - 1]
+    )
     await loop()
     scheduler.wakeAt(Infinity)
     await loop()
@@ -165,8 +195,15 @@ suite('scheduler', ({ test }) => {
     scheduler.stop()
     scheduler.requestTurn()
     scheduler.wakeAt(nowMs() - 1)
-    expect.equal(timersSet(() => { scheduler.wakeAt(nowMs() + 1) }), [])
-    await new Promise((resolve) => { setTimeout(resolve, 5) }) // there is no event that the test could wait for
+    expect.equal(
+      timersSet(() => {
+        scheduler.wakeAt(nowMs() + 1)
+      }),
+      []
+    )
+    await new Promise((resolve) => {
+      setTimeout(resolve, 5)
+    }) // there is no event that the test could wait for
     expect.is(turnsMs.length, 0)
   })
 })

@@ -15,7 +15,10 @@ for (let turn = 0; turn < 300; turn++) {
 }
 console.log(largest / 1024 ** 2)`
 
-const largestMib = (...flags: string[]): number => Number(execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} }))
+const largestMib = (...flags: string[]): number =>
+  Number(
+    execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} })
+  )
 
 /** Fills the old generation until the young one has grown beyond 4 MiB, or the time is up. */
 const BUSY_PROGRAM = `
@@ -30,7 +33,12 @@ for (let turn = 0; generationSizes().youngBytes <= 4 * 1024 ** 2 && performance.
 console.log(generationSizes().youngBytes / 1024 ** 2, performance.now())`
 
 const afterBusyTime = (hasAmpleMemory: boolean, limitMs: number): number[] =>
-  execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM, String(hasAmpleMemory), String(limitMs)], { encoding: 'utf8', env: {} }).split(' ').map(Number)
+  execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM, String(hasAmpleMemory), String(limitMs)], {
+    encoding: 'utf8',
+    env: {}
+  })
+    .split(' ')
+    .map(Number)
 
 const MIB = 1024 * 1024
 
@@ -42,13 +50,18 @@ const PLAIN: Second = [40, 0.7, 100]
 const RARE: Second = [4, 2, 650]
 
 /** The limit in MiB after each second. The generation grows as soon as it may. @param stallMs the first pause of each second takes this much longer */
-function limitsMib (seconds: readonly Second[], stallMs = 0): number[] {
+function limitsMib(seconds: readonly Second[], stallMs = 0): number[] {
   const limit = new YoungLimit()
   let [youngBytes, oldBytes] = [4 * MIB, 20 * MIB]
   return seconds.map(([count, pauseMs, promotedKib], second) => {
     for (let at = 1; at <= count; at++) {
       oldBytes = at % 20 === 0 ? 20 * MIB : oldBytes + promotedKib * 1024 // a full collection
-      limit.collected({ nowMs: 1000 * (second + at / count), pausesMs: [pauseMs + (at === 1 ? stallMs : 0)], youngBytes, oldBytes })
+      limit.collected({
+        nowMs: 1000 * (second + at / count),
+        pausesMs: [pauseMs + (at === 1 ? stallMs : 0)],
+        youngBytes,
+        oldBytes
+      })
     }
     youngBytes = Math.max(youngBytes, limit.bytes)
     return limit.bytes / MIB
@@ -62,7 +75,8 @@ suite('the young generation', ({ test }) => {
   })
 
   test('grows further after some seconds of costly collections, if memory is ample', () => {
-    if (Number.parseInt(process.versions.node) > 22) return skipped('with this Node.js, the size goes beyond 4 MiB under such a load in any case')
+    if (Number.parseInt(process.versions.node) > 22)
+      return skipped('with this Node.js, the size goes beyond 4 MiB under such a load in any case')
     const [mib, afterMs] = afterBusyTime(true, 40_000)
     expect.ok(mib! > 4 && afterMs! >= 3000, `${mib} MiB after ${afterMs} ms`)
     expect.ok(afterBusyTime(false, 4500)[0]! <= 4)

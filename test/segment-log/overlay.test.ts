@@ -5,7 +5,7 @@ import { ALL, put, range, remove } from '../storage/conformance.js'
 const newest = (overlay: Overlay): unknown[] => ['a', 'b'].map((key) => overlay.get(Buffer.from(key)))
 
 /** A checkpoint with `a` and `b` is being written, and `b` was deleted since. */
-function duringCheckpoint (): Overlay {
+function duringCheckpoint(): Overlay {
   const overlay = new Overlay()
   overlay.add([put('a', '1'), put('b', '1')])
   overlay.take()
@@ -50,6 +50,9 @@ suite('the changes that wait for a checkpoint', ({ test }) => {
     const frozen = [overlay.freeze(), overlay.freeze(range('a', 'b'))]
     overlay.release()
     overlay.add([put('b', '2')])
-    expect.equal(frozen.map((each) => each.within(ALL)), [[put('a', '1'), remove('b')], [put('a', '1')]])
+    expect.equal(
+      frozen.map((each) => each.within(ALL)),
+      [[put('a', '1'), remove('b')], [put('a', '1')]]
+    )
   })
 })

@@ -13,11 +13,21 @@ const underTest = (log: VirtualLog): DiskUnderTest => ({
   disk: log.disk,
   scan: (of) => collect(log.disk.snapshot(), of, 65_536),
   reopen: () => Promise.resolve(underTest(log.restart())),
-  failNextWrite: (error) => { log.files.nextWriteFailure = error },
+  failNextWrite: (error) => {
+    log.files.nextWriteFailure = error
+  },
   close: () => Promise.resolve()
 })
 
-conformsToDisk('SegmentLog on virtual files', () => Promise.resolve(underTest(new VirtualLog((step) => { setImmediate(step) }))))
+conformsToDisk('SegmentLog on virtual files', () =>
+  Promise.resolve(
+    underTest(
+      new VirtualLog((step) => {
+        setImmediate(step)
+      })
+    )
+  )
+)
 
 const VALUE_BYTES = 8192
 
@@ -25,14 +35,25 @@ suite('the log in segments', ({ test, beforeEach }) => {
   const steps: Array<() => void> = []
   let log: VirtualLog
   let index = 0
-  beforeEach(() => { log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024 }) })
+  beforeEach(() => {
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 128 * 1024 }
+    )
+  })
 
   /** On a full disk, the steps never end. */
-  const settle = (): void => { for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.() }
+  const settle = (): void => {
+    for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.()
+  }
   /** @returns whether the batch was acknowledged */
   const write = (...operations: DiskOperation[]): boolean => {
     let isDurable = false
-    log.disk.write(operations, (error) => { isDurable = error === undefined })
+    log.disk.write(operations, (error) => {
+      isDurable = error === undefined
+    })
     settle()
     return isDurable
   }
@@ -68,7 +89,10 @@ suite('the log in segments', ({ test, beforeEach }) => {
     const random = new Prng('overwrites')
     for (let count = 0; count < 4000; count++) set(random.below(400))
     const { writtenBytes, created, recycled } = log.files.counts
-    expect.ok(writtenBytes < 1.6 * 4000 * VALUE_BYTES && takenBytes() < 3 * 400 * VALUE_BYTES && recycled > 2 * created, `${takenBytes()} ${JSON.stringify(log.files.counts)}`)
+    expect.ok(
+      writtenBytes < 1.6 * 4000 * VALUE_BYTES && takenBytes() < 3 * 400 * VALUE_BYTES && recycled > 2 * created,
+      `${takenBytes()} ${JSON.stringify(log.files.counts)}`
+    )
   })
 
   test('an open snapshot keeps the segments of its moment, and no later ones', () => {
@@ -91,7 +115,13 @@ suite('the log in segments', ({ test, beforeEach }) => {
     fill((number) => number % 8 !== 0)
     const [beforeBytes, get] = [takenBytes(), log.database.get.bind(log.database)]
     let cachedCount = 0
-    Object.assign(log.database, { getUncached: get, get: (key: Uint8Array) => { cachedCount++; return get(key) } })
+    Object.assign(log.database, {
+      getUncached: get,
+      get: (key: Uint8Array) => {
+        cachedCount++
+        return get(key)
+      }
+    })
     pass(30, true)
     expect.equal([cachedCount, takenBytes() < beforeBytes / 2], [0, true])
     for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
@@ -99,7 +129,12 @@ suite('the log in segments', ({ test, beforeEach }) => {
 
   /** Empties a segment with hundreds of dead keys. @returns the most lookups in one step */
   const longestStep = (atFirstLookup: () => void): number => {
-    log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024, checkpointBytes: 1 }) // so that the overlay answers no lookup
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 128 * 1024, checkpointBytes: 1 }
+    ) // so that the overlay answers no lookup
     const entries = Array.from({ length: 500 }, (_, at) => logKey(toPartitionId(1), toLogIndex(at + 1)))
     for (const entry of entries) write(put(entry, Buffer.alloc(256)))
     write(...entries.map((entry) => remove(entry)))
@@ -122,14 +157,27 @@ suite('the log in segments', ({ test, beforeEach }) => {
 
   test('the cleaner looks up dead keys in short steps, unless the log grows quickly meanwhile', () => {
     expect.ok(longestStep(() => {}) <= 100)
-    expect.ok(longestStep(() => { log.disk.write([put('large', Buffer.alloc(20 * 1024))], () => {}) }) > 200)
+    expect.ok(
+      longestStep(() => {
+        log.disk.write([put('large', Buffer.alloc(20 * 1024))], () => {})
+      }) > 200
+    )
   })
 
   test('the cleaner keeps up with a thousand log records in each batch, though it gets one step for each', () => {
-    log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 1024 * 1024 })
+    log = new VirtualLog(
+      (step) => {
+        steps.push(step)
+      },
+      { segmentBytes: 1024 * 1024 }
+    )
     const held: Array<() => void> = []
     const readLater = log.files.readLater.bind(log.files)
-    log.files.readLater = (...given) => { held.push(() => { readLater(...given) }) }
+    log.files.readLater = (...given) => {
+      held.push(() => {
+        readLater(...given)
+      })
+    }
     let previous: Uint8Array[] = []
     for (let batch = 0; batch < 80; batch++) {
       const entries = Array.from({ length: 1000 }, () => logKey(toPartitionId(1), toLogIndex(++index)))
@@ -195,7 +243,8 @@ suite('the log in segments', ({ test, beforeEach }) => {
 
   test('a disk that was full gets back the space of a small partition, and then rests', () => {
     const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
-    for (let at = 1; at <= 400; at++) write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
+    for (let at = 1; at <= 400; at++)
+      write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
     log.disk.clear(logRange(toPartitionId(3)), () => {})
     pass(1, true)
     const beforeBytes = takenBytes()
@@ -227,7 +276,11 @@ suite('the log in segments', ({ test, beforeEach }) => {
     write()
     const create = log.files.create.bind(log.files)
     let resume = (): void => {}
-    log.files.create = (...call) => { resume = () => { create(...call) } }
+    log.files.create = (...call) => {
+      resume = () => {
+        create(...call)
+      }
+    }
     let count = 0
     while (count < 100 && write(put('key', Buffer.alloc(log.options.segmentBytes)))) count++
     expect.is(count, log.options.replayedSegmentsMax)
@@ -259,7 +312,7 @@ suite('the young segments, which the cleaner leaves alone under load', ({ test }
   test('take more space only on a large disk, and never more than 256 MiB', () => {
     const mebibytesOn = (gibibytes: number): number => {
       const { youngCount, segmentBytes } = segmentLogOptions(gibibytes * 1024 ** 3, Infinity)
-      return youngCount * segmentBytes / 1024 ** 2
+      return (youngCount * segmentBytes) / 1024 ** 2
     }
     expect.equal([1, 17, 32, 64, 4096].map(mebibytesOn), [16, 64, 128, 256, 256])
   })

@@ -11,18 +11,21 @@ export class VirtualLog {
   readonly options: SegmentLogOptions
   disk: SegmentLog
 
-  constructor (defer: (step: () => void) => void, chosen: Partial<SegmentLogOptions> = {}) {
+  constructor(defer: (step: () => void) => void, chosen: Partial<SegmentLogOptions> = {}) {
     this.files = new VirtualFiles(defer, new Prng('files'))
     this.database = new VirtualDisk({ defer })
     this.options = { ...segmentLogOptions(0, this.database.batchBytesMax), ...chosen }
     this.disk = this.#open()
   }
 
-  #open (): SegmentLog {
-    return new SegmentLog({ database: this.database, files: this.files, log: silentLogger, freshSalt: 0x5a17c0de }, this.options)
+  #open(): SegmentLog {
+    return new SegmentLog(
+      { database: this.database, files: this.files, log: silentLogger, freshSalt: 0x5a17c0de },
+      this.options
+    )
   }
 
-  restart (): this {
+  restart(): this {
     this.files.crash('without power')
     this.database.crash()
     this.disk = this.#open()

@@ -47,7 +47,10 @@ suite('random numbers with integers only', ({ test }) => {
 
   test('draws depend on seed, event and purpose, and are the same on every engine', () => {
     const chance = new KeyedChance('fixed')
-    expect.equal([chance.uint32(0, 0), chance.uint32(1, 0), chance.uint32(0, 1), chance.uint32(2 ** 31, 0)], [3680654311, 3955957977, 2980866447, 1533891600])
+    expect.equal(
+      [chance.uint32(0, 0), chance.uint32(1, 0), chance.uint32(0, 1), chance.uint32(2 ** 31, 0)],
+      [3680654311, 3955957977, 2980866447, 1533891600]
+    )
     expect.is.not(new KeyedChance('other').uint32(0, 0), chance.uint32(0, 0))
     let hits = 0
     for (let i = 0; i < 100_000; i++) if (chance.oneIn(50, i, 3)) hits++

@@ -9,15 +9,27 @@ import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
 suite('the command of the simulator', ({ test }) => {
-  test('ends quietly when its output is no longer read', async () => {
-    const program = new URL('../../sim/main.js', import.meta.url).pathname
-    const child = spawn(process.execPath, [program, '--seed', '1', '--time', '10s', '--trace', '--no-progress'], { stdio: ['ignore', 'pipe', 'pipe'] })
-    let complaint = ''
-    child.stderr.on('data', (chunk: Buffer) => { complaint += chunk.toString() })
-    child.stdout.once('data', () => { child.stdout.destroy() })
-    const code = await new Promise((resolve) => { child.on('close', resolve) })
-    expect.equal([code, complaint], [0, ''])
-  }, { limitMs: 60_000 })
+  test(
+    'ends quietly when its output is no longer read',
+    async () => {
+      const program = new URL('../../sim/main.js', import.meta.url).pathname
+      const child = spawn(process.execPath, [program, '--seed', '1', '--time', '10s', '--trace', '--no-progress'], {
+        stdio: ['ignore', 'pipe', 'pipe']
+      })
+      let complaint = ''
+      child.stderr.on('data', (chunk: Buffer) => {
+        complaint += chunk.toString()
+      })
+      child.stdout.once('data', () => {
+        child.stdout.destroy()
+      })
+      const code = await new Promise((resolve) => {
+        child.on('close', resolve)
+      })
+      expect.equal([code, complaint], [0, ''])
+    },
+    { limitMs: 60_000 }
+  )
 
   test('runs a scenario file with the seed that is written in it, unless the command line names one', () => {
     const file = join(temporaryDirectory(), 'small.yaml')
@@ -31,8 +43,13 @@ suite('the command of the simulator', ({ test }) => {
   })
 
   test('calls the partition of the cluster map "system", as the page does', () => {
-    const texts = [3, SYSTEM_PARTITION].map((partition) => violationText({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' }))
-    expect.equal(texts, ['vote-once: at 1 ms on node1 (partition 3): twice', 'vote-once: at 1 ms on node1 (system): twice'])
+    const texts = [3, SYSTEM_PARTITION].map((partition) =>
+      violationText({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' })
+    )
+    expect.equal(texts, [
+      'vote-once: at 1 ms on node1 (partition 3): twice',
+      'vote-once: at 1 ms on node1 (system): twice'
+    ])
   })
 
   test('refuses a number of nodes or operations that would have no effect', () => {
@@ -40,8 +57,11 @@ suite('the command of the simulator', ({ test }) => {
       const parsed = parseArguments(args.split(' '))
       return 'problem' in parsed ? parsed.problem.split(':')[0] : undefined
     }
-    for (const life of ['', '--moving ', '--scaling ', '--leases ']) expect.is(problemOf(`${life}--nodes 4 --ops 10`), undefined, life)
-    for (const life of ['--steady', '--lies', '--losses', '--access', '--kept', '--scenario some.yaml']) expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
-    for (const life of ['--steady', '--kept', '--scenario some.yaml']) expect.is(problemOf(`${life} --ops 4`), '--ops', life)
+    for (const life of ['', '--moving ', '--scaling ', '--leases '])
+      expect.is(problemOf(`${life}--nodes 4 --ops 10`), undefined, life)
+    for (const life of ['--steady', '--lies', '--losses', '--access', '--kept', '--scenario some.yaml'])
+      expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
+    for (const life of ['--steady', '--kept', '--scenario some.yaml'])
+      expect.is(problemOf(`${life} --ops 4`), '--ops', life)
   })
 })

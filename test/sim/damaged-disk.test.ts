@@ -1,5 +1,13 @@
 import { Prng, toBucket, toLogIndex, toPartitionId, toPeerId } from '../../src/base/index.js'
-import { batchKey, dataKey, hardStateKey, logKey, nodeKey, sessionKey, withChecksum } from '../../src/disk-format/index.js'
+import {
+  batchKey,
+  dataKey,
+  hardStateKey,
+  logKey,
+  nodeKey,
+  sessionKey,
+  withChecksum
+} from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { VirtualDisk } from '../../sim/disk/virtual-disk.js'
@@ -7,28 +15,40 @@ import { expect, suite } from '../harness.js'
 import { fill, keys, value } from './disk-support.js'
 import { ALL, collect, put, range, remove, thrown } from '../storage/conformance.js'
 
-
 const p = toPartitionId(3)
 const LOG = [1, 2, 300].map((index) => logKey(p, toLogIndex(index)))
 const DATA = ['x', 'y'].map((key) => dataKey(toBucket(7), Buffer.from(key)))
 const META = [nodeKey(), batchKey(), hardStateKey(p), sessionKey(p, toPeerId('12D3KooW'.padEnd(52, 'z')))]
 
-function populated (): VirtualDisk {
+function populated(): VirtualDisk {
   const disk = new VirtualDisk()
-  fill(disk, [...LOG, ...DATA, ...META].map((key) => ({ kind: 'put', key, value: withChecksum(key, Buffer.from(`of ${key.toString('hex')}`)) })))
+  fill(
+    disk,
+    [...LOG, ...DATA, ...META].map((key) => ({
+      kind: 'put',
+      key,
+      value: withChecksum(key, Buffer.from(`of ${key.toString('hex')}`))
+    }))
+  )
   return disk
 }
 
 /** Hex keys of the records that differ between two disks. */
-function differences (a: VirtualDisk, b: VirtualDisk): string[] {
+function differences(a: VirtualDisk, b: VirtualDisk): string[] {
   const show = (disk: VirtualDisk): Map<string, string> =>
-    new Map(disk.contents(ALL).map(({ key, value }) => [Buffer.from(key).toString('hex'), Buffer.from(value).toString('hex')]))
+    new Map(
+      disk.contents(ALL).map(({ key, value }) => [Buffer.from(key).toString('hex'), Buffer.from(value).toString('hex')])
+    )
   const [left, right] = [show(a), show(b)]
   return [...new Set([...left.keys(), ...right.keys()])].filter((key) => left.get(key) !== right.get(key)).sort()
 }
 
 suite('a damaged virtual disk', ({ test }) => {
-  for (const [recordClass, of, name] of [['log', LOG, /^log \(partition 3, firstIndex \d+\)$/], ['data', DATA, /^data \(bucket 7, key "[xy]"\)$/], ['meta', META, /^(node|batch|hard-state \(partition 3\)|session \(partition 3, peer \w+\))$/]] as const) {
+  for (const [recordClass, of, name] of [
+    ['log', LOG, /^log \(partition 3, firstIndex \d+\)$/],
+    ['data', DATA, /^data \(bucket 7, key "[xy]"\)$/],
+    ['meta', META, /^(node|batch|hard-state \(partition 3\)|session \(partition 3, peer \w+\))$/]
+  ] as const) {
     test(`bit rot in a ${recordClass} record flips one bit there, hits each record in the course of time, and reports the record`, () => {
       const hit = new Set<string>()
       for (let seed = 0; seed < 60; seed++) {
@@ -38,8 +58,13 @@ suite('a damaged virtual disk', ({ test }) => {
         expect.equal(others, [], `seed ${seed}`)
         expect.ok(key !== undefined)
         hit.add(key)
-        const [mine, sound] = [disk, populated()].map((each) => each.get(Buffer.from(key, 'hex')) ?? Buffer.alloc(0)) as [Uint8Array, Uint8Array]
-        const flipped = mine.reduce((sum, byte, at) => sum + (byte ^ (sound[at] ?? 0)).toString(2).replaceAll('0', '').length, 0)
+        const [mine, sound] = [disk, populated()].map(
+          (each) => each.get(Buffer.from(key, 'hex')) ?? Buffer.alloc(0)
+        ) as [Uint8Array, Uint8Array]
+        const flipped = mine.reduce(
+          (sum, byte, at) => sum + (byte ^ (sound[at] ?? 0)).toString(2).replaceAll('0', '').length,
+          0
+        )
         expect.is(flipped, 1, `seed ${seed}`)
       }
       expect.equal([...hit].sort(), of.map((key) => key.toString('hex')).sort())
@@ -48,7 +73,10 @@ suite('a damaged virtual disk', ({ test }) => {
 
   test('nothing is damaged if there is no record of the class', () => {
     const disk = new VirtualDisk()
-    fill(disk, [{ kind: 'put', key: batchKey(), value: Buffer.from('1') }, { kind: 'put', key: nodeKey(), value: Buffer.alloc(0) }])
+    fill(disk, [
+      { kind: 'put', key: batchKey(), value: Buffer.from('1') },
+      { kind: 'put', key: nodeKey(), value: Buffer.alloc(0) }
+    ])
     const random = new Prng(1)
     expect.is(disk.rot('log', random), undefined)
     expect.is(disk.rot('data', random), undefined)
@@ -94,7 +122,10 @@ suite('a damaged virtual disk', ({ test }) => {
       expect.is(changed.length, 1, `seed ${seed}`)
       const [from, to] = [gone[0] as Buffer, Buffer.from(changed[0] as string, 'hex')]
       expect.is(Buffer.compare(disk.get(to) ?? Buffer.alloc(0), sound.get(from) ?? Buffer.alloc(1)), 0, `seed ${seed}`)
-      expect.equal(told, { missing: `log (partition 3, firstIndex ${from.readUInt32BE(9)})`, overwritten: `log (partition 3, firstIndex ${to.readUInt32BE(9)})` })
+      expect.equal(told, {
+        missing: `log (partition 3, firstIndex ${from.readUInt32BE(9)})`,
+        overwritten: `log (partition 3, firstIndex ${to.readUInt32BE(9)})`
+      })
     }
   })
 
@@ -109,8 +140,13 @@ suite('a damaged virtual disk', ({ test }) => {
     const length = disk.get(key)?.length
     expect.ok(length !== undefined && length < (populated().get(key)?.length ?? 0))
     expect.is(snapshot.get(key)?.length, length)
-    const read = [...disk.entries(ALL), ...await collect(snapshot, ALL, 10)].filter((entry) => Buffer.compare(entry.key, key) === 0)
-    expect.equal(read.map((entry) => entry.value.length), [length, length])
+    const read = [...disk.entries(ALL), ...(await collect(snapshot, ALL, 10))].filter(
+      (entry) => Buffer.compare(entry.key, key) === 0
+    )
+    expect.equal(
+      read.map((entry) => entry.value.length),
+      [length, length]
+    )
     expect.is(disk.digest(), before)
     disk.endShortReads()
     expect.equal(differences(disk, populated()), [])
@@ -128,7 +164,14 @@ suite('a damaged virtual disk', ({ test }) => {
   test('a lost directory fails every use with "lost" until the disk is wiped or restored', () => {
     const disk = populated()
     const image = disk.image()
-    for (const repair of [() => { disk.wipe() }, () => { disk.restore(image) }]) {
+    for (const repair of [
+      () => {
+        disk.wipe()
+      },
+      () => {
+        disk.restore(image)
+      }
+    ]) {
       disk.loseDirectory()
       disk.crash()
       expect.is(disk.size, 0)
@@ -136,7 +179,9 @@ suite('a damaged virtual disk', ({ test }) => {
       expect.is(thrown(() => disk.get(nodeKey())).code, 'lost')
       expect.is(thrown(() => disk.snapshot().get(nodeKey())).code, 'lost')
       let told: DiskError | undefined
-      disk.write([put('a', '1')], (error) => { told = error })
+      disk.write([put('a', '1')], (error) => {
+        told = error
+      })
       disk.completeNext()
       expect.is(told?.code, 'lost')
       disk.restore(image)
@@ -187,8 +232,18 @@ suite('the digest of a virtual disk', ({ test }) => {
       return disk.digest()
     }
     const digests = [
-      digest(), digest(put('a', '')), digest(put('', 'a')), digest(put('a', 'bc')), digest(put('ab', 'c')), digest(put('a', 'bb')), digest(put('a', '1'), put('b', '2')),
-      digest(put('a', '2'), put('b', '1')), digest(put('a', '1')), digest(put('b', '1')), digest(put('a', Buffer.alloc(8))), digest(put('a', Buffer.alloc(12)))
+      digest(),
+      digest(put('a', '')),
+      digest(put('', 'a')),
+      digest(put('a', 'bc')),
+      digest(put('ab', 'c')),
+      digest(put('a', 'bb')),
+      digest(put('a', '1'), put('b', '2')),
+      digest(put('a', '2'), put('b', '1')),
+      digest(put('a', '1')),
+      digest(put('b', '1')),
+      digest(put('a', Buffer.alloc(8))),
+      digest(put('a', Buffer.alloc(12)))
     ]
     expect.is(new Set(digests).size, digests.length, digests.join(' '))
     const seen = new Set<string>()

@@ -3,13 +3,19 @@ import type { VirtualDisk } from '../../sim/disk/virtual-disk.js'
 import { expect } from '../harness.js'
 import { ALL, text } from '../storage/conformance.js'
 
-export const keys = (disk: VirtualDisk): string => disk.contents(ALL).map(({ key }) => text(key)).join('')
+export const keys = (disk: VirtualDisk): string =>
+  disk
+    .contents(ALL)
+    .map(({ key }) => text(key))
+    .join('')
 export const value = (disk: VirtualDisk, key: string): string | undefined => text(disk.get(Buffer.from(key)))
 
 /** Writes and completes each of these batches. */
-export function fill (disk: VirtualDisk, ...batches: DiskOperation[][]): void {
+export function fill(disk: VirtualDisk, ...batches: DiskOperation[][]): void {
   for (const batch of batches) {
-    disk.write(batch, (error) => { expect.is(error, undefined) })
+    disk.write(batch, (error) => {
+      expect.is(error, undefined)
+    })
     expect.ok(disk.completeNext())
   }
 }

@@ -11,19 +11,28 @@ import { ALL, put, range, remove, text } from '../storage/conformance.js'
 const ignore = (): void => {}
 
 /** A disk whose hooks record every event, in order. */
-function watched (options: VirtualDiskOptions = {}): { disk: VirtualDisk, batches: Array<readonly DiskOperation[]>, seen: string[] } {
+function watched(options: VirtualDiskOptions = {}): {
+  disk: VirtualDisk
+  batches: Array<readonly DiskOperation[]>
+  seen: string[]
+} {
   const batches: Array<readonly DiskOperation[]> = []
   const seen: string[] = []
   const disk = new VirtualDisk({
     ...options,
-    onDurable: (operations) => { batches.push(operations); seen.push(`+${operations.map(({ key }) => text(key)).join('')}`) },
-    onCleared: (cleared) => { seen.push(`-${cleared.map((key) => text(key)).join('')}`) }
+    onDurable: (operations) => {
+      batches.push(operations)
+      seen.push(`+${operations.map(({ key }) => text(key)).join('')}`)
+    },
+    onCleared: (cleared) => {
+      seen.push(`-${cleared.map((key) => text(key)).join('')}`)
+    }
   })
   return { disk, batches, seen }
 }
 
 /** Every set of keys that is left on a disk, over many seeds, when `pend` queues writes and `crash` then crashes the disk. */
-function leftovers (pend: (disk: VirtualDisk) => void, crash: (disk: VirtualDisk, random: Prng) => void): string[] {
+function leftovers(pend: (disk: VirtualDisk) => void, crash: (disk: VirtualDisk, random: Prng) => void): string[] {
   const seen = new Set<string>()
   for (let seed = 0; seed < 300; seed++) {
     const disk = new VirtualDisk({ clearKeysMax: 1 })
@@ -34,7 +43,9 @@ function leftovers (pend: (disk: VirtualDisk) => void, crash: (disk: VirtualDisk
   return [...seen].sort()
 }
 
-const pendThree = (disk: VirtualDisk): void => { for (const key of ['a', 'b', 'c']) disk.write([put(key, '1')], ignore) }
+const pendThree = (disk: VirtualDisk): void => {
+  for (const key of ['a', 'b', 'c']) disk.write([put(key, '1')], ignore)
+}
 
 suite('ByteMap', ({ test }) => {
   test('changes of a map do not affect its fork, and changes of the fork do not affect the map', () => {
@@ -44,7 +55,11 @@ suite('ByteMap', ({ test }) => {
     const second = map.fork()
     map.apply([put('a', '2'), remove('b'), put('c', '2')])
     second.apply([put('d', '3')])
-    const show = (of: ByteMap): string => of.entries(ALL).map(({ key, value }) => `${text(key)}${text(value)}`).join(' ')
+    const show = (of: ByteMap): string =>
+      of
+        .entries(ALL)
+        .map(({ key, value }) => `${text(key)}${text(value)}`)
+        .join(' ')
     expect.is(show(fork), 'a1 b1')
     expect.is(show(map), 'a2 c2')
     expect.is(show(second), 'a1 b1 d3')
@@ -53,9 +68,9 @@ suite('ByteMap', ({ test }) => {
   test('after random changes, forks and releases every map equals a simple model', () => {
     for (let seed = 0; seed < 20; seed++) {
       const random = new Prng(`forks ${seed}`)
-      const maps: Array<{ map: ByteMap, model: Map<string, string> }> = [{ map: new ByteMap(), model: new Map() }]
+      const maps: Array<{ map: ByteMap; model: Map<string, string> }> = [{ map: new ByteMap(), model: new Map() }]
       for (let round = 0; round < 400; round++) {
-        const chosen = maps[random.below(maps.length)] as { map: ByteMap, model: Map<string, string> }
+        const chosen = maps[random.below(maps.length)] as { map: ByteMap; model: Map<string, string> }
         if (random.chance(1, 10) && maps.length < 6) maps.push({ map: chosen.map.fork(), model: new Map(chosen.model) })
         else if (random.chance(1, 10) && maps.length > 1) {
           chosen.map.release()
@@ -70,9 +85,13 @@ suite('ByteMap', ({ test }) => {
             chosen.map.apply([put(key, String(round))])
           }
         }
-        const { map, model } = maps[random.below(maps.length)] as { map: ByteMap, model: Map<string, string> }
-        const expected = [...model].sort(([a], [b]) => a < b ? -1 : 1).map((pair) => pair.join('='))
-        expect.equal(map.entries(ALL).map((entry) => `${text(entry.key)}=${text(entry.value)}`), expected, `seed ${seed}, round ${round}`)
+        const { map, model } = maps[random.below(maps.length)] as { map: ByteMap; model: Map<string, string> }
+        const expected = [...model].sort(([a], [b]) => (a < b ? -1 : 1)).map((pair) => pair.join('='))
+        expect.equal(
+          map.entries(ALL).map((entry) => `${text(entry.key)}=${text(entry.value)}`),
+          expected,
+          `seed ${seed}, round ${round}`
+        )
         expect.is(map.size, model.size)
       }
     }
@@ -88,7 +107,12 @@ suite('ByteMap', ({ test }) => {
       map.apply([{ kind: 'put', key, value: key }])
     }
     const sorted = [...all.values()].sort((a, b) => Buffer.compare(a, b)).map((key) => Buffer.from(key).toString('hex'))
-    expect.equal(map.entries({ from: Buffer.alloc(0), to: Buffer.alloc(15, 0xff) }).map(({ key }) => Buffer.from(key).toString('hex')), sorted)
+    expect.equal(
+      map
+        .entries({ from: Buffer.alloc(0), to: Buffer.alloc(15, 0xff) })
+        .map(({ key }) => Buffer.from(key).toString('hex')),
+      sorted
+    )
     for (const key of all.values()) expect.is(Buffer.compare(map.get(key) ?? Buffer.from('none'), key), 0)
   })
 
@@ -106,10 +130,30 @@ suite('ByteMap', ({ test }) => {
 suite('crashes of a virtual disk', ({ test }) => {
   test('each kind of loss leaves exactly the data that it should', () => {
     const prefixes = ['', 'a', 'ab', 'abc']
-    expect.equal(leftovers(pendThree, (disk) => { disk.crash('everything') }), [''])
-    expect.equal(leftovers(pendThree, (disk) => { disk.crash('nothing') }), ['abc'])
-    expect.equal(leftovers(pendThree, (disk, random) => { disk.crash('tail', random) }), prefixes)
-    expect.equal(leftovers(pendThree, (disk, random) => { disk.crash('subset', random) }), [...prefixes, 'ac', 'b', 'bc', 'c'].sort())
+    expect.equal(
+      leftovers(pendThree, (disk) => {
+        disk.crash('everything')
+      }),
+      ['']
+    )
+    expect.equal(
+      leftovers(pendThree, (disk) => {
+        disk.crash('nothing')
+      }),
+      ['abc']
+    )
+    expect.equal(
+      leftovers(pendThree, (disk, random) => {
+        disk.crash('tail', random)
+      }),
+      prefixes
+    )
+    expect.equal(
+      leftovers(pendThree, (disk, random) => {
+        disk.crash('subset', random)
+      }),
+      [...prefixes, 'ac', 'b', 'bc', 'c'].sort()
+    )
   })
 
   test('a pending clear can be lost in part, chunk by chunk', () => {
@@ -118,17 +162,34 @@ suite('crashes of a virtual disk', ({ test }) => {
       disk.clear(range('a', 'c'), ignore)
       disk.write([put('d', '1')], ignore)
     }
-    expect.equal(leftovers(pend, (disk) => { disk.crash('nothing') }), ['cd'])
+    expect.equal(
+      leftovers(pend, (disk) => {
+        disk.crash('nothing')
+      }),
+      ['cd']
+    )
     // the write outside the range overtakes the second chunk
-    expect.equal(leftovers(pend, (disk, random) => { disk.crash('tail', random) }), ['abc', 'bc', 'bcd', 'cd'])
-    expect.equal(leftovers(pend, (disk, random) => { disk.crash('subset', random) }), ['abc', 'abcd', 'ac', 'acd', 'bc', 'bcd', 'c', 'cd'])
+    expect.equal(
+      leftovers(pend, (disk, random) => {
+        disk.crash('tail', random)
+      }),
+      ['abc', 'bc', 'bcd', 'cd']
+    )
+    expect.equal(
+      leftovers(pend, (disk, random) => {
+        disk.crash('subset', random)
+      }),
+      ['abc', 'abcd', 'ac', 'acd', 'bc', 'bcd', 'c', 'cd']
+    )
   })
 
   test('the outcome counts the surviving batches, and the hooks are called for them in order before the crash returns', () => {
     const { disk, batches, seen } = watched({ clearKeysMax: 1 })
     fill(disk, [put('a', '1'), put('b', '1')])
     const batch = [put('c', '1')]
-    disk.write(batch, () => { throw new Error('no callback is called after a crash') })
+    disk.write(batch, () => {
+      throw new Error('no callback is called after a crash')
+    })
     disk.clear(range('a', 'c'), ignore)
     expect.equal(disk.crash('nothing'), { keptCount: 3, lostCount: 0, torn: undefined })
     expect.equal(seen, ['+ab', '+c', '-a', '-b'])
@@ -144,8 +205,18 @@ suite('crashes of a virtual disk', ({ test }) => {
       disk.write([put('a', '1'), put('b', '1'), put('c', '1')], ignore)
       disk.write([put('d', '1'), put('e', '1')], ignore)
     }
-    expect.equal(leftovers(pend, (disk, random) => { disk.crash('everything', random, { tears: true }) }), ['a', 'ab'])
-    expect.equal(leftovers(pend, (disk, random) => { disk.crash('tail', random, { tears: true }) }), ['a', 'ab', 'abcdex', 'abcdx', 'abx', 'ax'])
+    expect.equal(
+      leftovers(pend, (disk, random) => {
+        disk.crash('everything', random, { tears: true })
+      }),
+      ['a', 'ab']
+    )
+    expect.equal(
+      leftovers(pend, (disk, random) => {
+        disk.crash('tail', random, { tears: true })
+      }),
+      ['a', 'ab', 'abcdex', 'abcdx', 'abx', 'ax']
+    )
     const { disk, seen } = watched()
     const batch = [put('a', '1'), put('b', '1')]
     disk.write(batch, ignore)
@@ -156,8 +227,13 @@ suite('crashes of a virtual disk', ({ test }) => {
   })
 
   test('a missing random generator is a bug in the simulation', () => {
-    for (const loses of ['tail', 'subset'] as const) expect.throws(() => { new VirtualDisk().crash(loses) }, /source of randomness/)
-    expect.throws(() => { new VirtualDisk().crash('everything', undefined, { tears: true }) }, /source of randomness/)
+    for (const loses of ['tail', 'subset'] as const)
+      expect.throws(() => {
+        new VirtualDisk().crash(loses)
+      }, /source of randomness/)
+    expect.throws(() => {
+      new VirtualDisk().crash('everything', undefined, { tears: true })
+    }, /source of randomness/)
   })
 
   test('if a failed batch reached the disk nevertheless, the hooks are called at the crash', () => {
@@ -224,7 +300,9 @@ suite('a virtual disk at work', ({ test }) => {
     const { disk, batches } = watched()
     const batch = [put('a', '1')]
     let durableWhenTold = 0
-    disk.write(batch, () => { durableWhenTold = batches.length })
+    disk.write(batch, () => {
+      durableWhenTold = batches.length
+    })
     expect.is(batches.length, 0)
     disk.flushNext()
     expect.ok(batches.length === 1 && batches[0] === batch)
@@ -292,13 +370,23 @@ suite('a virtual disk that lies about flushes', ({ test }) => {
 
 suite('a slow, stalled or full virtual disk', ({ test }) => {
   test('a stalled disk flushes nothing until it is released, but callbacks of earlier flushes are still called', () => {
-    const steps: Array<{ readonly step: () => void, readonly kind: string }> = []
-    const run = (): void => { for (const { step } of steps.splice(0)) step() }
-    const disk = new VirtualDisk({ defer: (step, kind) => { steps.push({ step, kind }) } })
+    const steps: Array<{ readonly step: () => void; readonly kind: string }> = []
+    const run = (): void => {
+      for (const { step } of steps.splice(0)) step()
+    }
+    const disk = new VirtualDisk({
+      defer: (step, kind) => {
+        steps.push({ step, kind })
+      }
+    })
     const told: string[] = []
-    disk.write([put('a', '1')], () => { told.push('a') })
+    disk.write([put('a', '1')], () => {
+      told.push('a')
+    })
     run()
-    disk.write([put('b', '1')], () => { told.push('b') })
+    disk.write([put('b', '1')], () => {
+      told.push('b')
+    })
     disk.stall(true)
     run()
     expect.equal(told, ['a'])
@@ -306,17 +394,26 @@ suite('a slow, stalled or full virtual disk', ({ test }) => {
     expect.is(keys(disk), 'a')
     expect.is(disk.flushNext(), false)
     expect.is(disk.completeNext(), false)
-    disk.write([put('c', '1')], () => { told.push('c') })
+    disk.write([put('c', '1')], () => {
+      told.push('c')
+    })
     expect.is(steps.length, 0)
     disk.stall(false)
-    expect.equal(steps.map(({ kind }) => kind), ['flush'])
+    expect.equal(
+      steps.map(({ kind }) => kind),
+      ['flush']
+    )
     while (steps.length > 0) run()
     expect.equal(told, ['a', 'b', 'c'])
   })
 
   test('a flush in progress when the disk stalls does not complete, and a crash then leaves the expected data', () => {
     const steps: Array<() => void> = []
-    const disk = new VirtualDisk({ defer: (step) => { steps.push(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        steps.push(step)
+      }
+    })
     disk.write([put('a', '1')], ignore)
     disk.stall(true)
     steps[0]?.()
@@ -330,7 +427,12 @@ suite('a slow, stalled or full virtual disk', ({ test }) => {
   test('a slow disk reports its factor to the simulation for flushes, but its callbacks are never slower', () => {
     const asked: string[] = []
     const steps: Array<() => void> = []
-    const disk = new VirtualDisk({ defer: (step, kind, factor) => { asked.push(`${kind} ${factor}`); steps.push(step) } })
+    const disk = new VirtualDisk({
+      defer: (step, kind, factor) => {
+        asked.push(`${kind} ${factor}`)
+        steps.push(step)
+      }
+    })
     disk.write([put('a', '1')], ignore)
     disk.flushFactor = 100
     disk.write([put('b', '1')], ignore)
@@ -345,8 +447,12 @@ suite('a slow, stalled or full virtual disk', ({ test }) => {
     expect.is(disk.freeBytes(), 0)
     for (let process = 0; process < 2; process++) {
       const told: Array<string | undefined> = []
-      disk.write([put('b', '1')], (error) => { told.push(error?.code) })
-      disk.clear(ALL, (error) => { told.push(error?.code) })
+      disk.write([put('b', '1')], (error) => {
+        told.push(error?.code)
+      })
+      disk.clear(ALL, (error) => {
+        told.push(error?.code)
+      })
       while (disk.completeNext());
       expect.equal(told, ['full', 'full'])
       disk.crash()

@@ -36,7 +36,12 @@ suite('the tables behind the invariants', ({ test }) => {
         }
         expect.is(runs.last, last, `seed ${seed}`)
         expect.is(runs.base, base, `seed ${seed}`)
-        for (let index = 0; index <= last + 1; index++) expect.is(runs.termAt(index), index < base || index > last ? -1 : terms.get(index), `seed ${seed} index ${index}`)
+        for (let index = 0; index <= last + 1; index++)
+          expect.is(
+            runs.termAt(index),
+            index < base || index > last ? -1 : terms.get(index),
+            `seed ${seed} index ${index}`
+          )
         expect.is(firstDifference(runs, runs.clone(), 0, last), -1)
       }
     }
@@ -55,9 +60,11 @@ suite('the tables behind the invariants', ({ test }) => {
     expect.is(firstDifference(left, right, 0, 5), -1)
   })
 
-  test('a log record that begins inside an older one replaces the older record\'s tail, and deleting it does not restore that tail unnoticed', () => {
+  test("a log record that begins inside an older one replaces the older record's tail, and deleting it does not restore that tail unnoticed", () => {
     const durable = new DurableLog()
-    const put = (first: number, last: number, term: number): void => { durable.put({ first, last, runs: last < first ? [] : [first, term] }) }
+    const put = (first: number, last: number, term: number): void => {
+      durable.put({ first, last, runs: last < first ? [] : [first, term] })
+    }
     put(1, 6, 1)
     expect.is(durable.settle(), undefined)
     put(4, 5, 2)
@@ -83,7 +90,15 @@ suite('the tables behind the invariants', ({ test }) => {
     expect.ok(!entries.isPruneDue)
     expect.is(typeof entries.see(2600, 1, 1, 7), 'string')
     const states = new StateTable()
-    const digest = (hash: number) => ({ node: 'node1', appliedTerm: 1, dataHash: hash, recordHash: 0, sliceHash: 0, revision: 1, keyCount: 1 })
+    const digest = (hash: number) => ({
+      node: 'node1',
+      appliedTerm: 1,
+      dataHash: hash,
+      recordHash: 0,
+      sliceHash: 0,
+      revision: 1,
+      keyCount: 1
+    })
     for (let applied = 1; applied <= 3000; applied++) expect.is(states.see(applied, digest(applied)), undefined)
     expect.ok(states.isPruneDue)
     states.prune(2500)
@@ -95,6 +110,9 @@ suite('the tables behind the invariants', ({ test }) => {
     const script = settled()
     for (let times = 0; times < 3; times++) script.send('node2', 'node3', append(1, 2, 1, 2))
     expect.is(script.violations.length, 1)
-    expect.equal({ ...script.violations[0], text: '', atUs: 0 }, { invariant: 'election-safety', atUs: 0, node: 'node2', partition: 0, text: '' })
+    expect.equal(
+      { ...script.violations[0], text: '', atUs: 0 },
+      { invariant: 'election-safety', atUs: 0, node: 'node2', partition: 0, text: '' }
+    )
   })
 })

@@ -4,8 +4,23 @@ import { peerOf } from '../../sim/world/identities.js'
 import { toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import {
-  append, batchNumber, birth, data, dataGone, entry, gone, hard, installing, log, logOf, map, NAMES, report, Script, slice, state,
-  
+  append,
+  batchNumber,
+  birth,
+  data,
+  dataGone,
+  entry,
+  gone,
+  hard,
+  installing,
+  log,
+  logOf,
+  map,
+  NAMES,
+  report,
+  Script,
+  slice,
+  state
 } from './observer-support.js'
 import { ALL, bites, settled } from './invariant-support.js'
 
@@ -13,10 +28,14 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
   const NODES = ['node1', 'node2', 'node3']
   const RIGHT = toPartitionId(1)
   /** The disk records that a node writes when it splits partition 0 into two halves. */
-  const halves = (master = 1, voters?: readonly number[]) => [slice(0, [0, 511], { index: 3 }), ...birth(1, master, voters), slice(1, [512, 1023])]
+  const halves = (master = 1, voters?: readonly number[]) => [
+    slice(0, [0, 511], { index: 3 }),
+    ...birth(1, master, voters),
+    slice(1, [512, 1023])
+  ]
 
   /** All nodes have committed a third entry, and none has applied it. */
-  function ready (): Script {
+  function ready(): Script {
     const script = settled()
     for (const node of NODES) script.write(node, log(entry(3, 1)))
     for (const node of NODES) script.write(node, hard(1, 1, 3))
@@ -24,7 +43,7 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
   }
 
   /** As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition, `RIGHT`. */
-  function split (): Script {
+  function split(): Script {
     const script = ready()
     for (const node of NODES) script.write(node, ...halves())
     for (const node of NODES) script.write(node, logOf(RIGHT, entry(2, 2)))
@@ -39,7 +58,8 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     script.turn('node1', mastering)
     for (const node of NODES) script.write(node, slice(1, [512, 1023], { index: 2, term: 2, sealed: 7, revision: 3 }))
     for (const node of NODES) script.write(node, log(entry(4, 1)))
-    for (const node of NODES) script.write(node, hard(1, 1, 4), ...gone(1), slice(0, [0, 1023], { index: 4, revision: 3 }))
+    for (const node of NODES)
+      script.write(node, hard(1, 1, 4), ...gone(1), slice(0, [0, 1023], { index: 4, revision: 3 }))
     bites(script)
   })
 
@@ -112,7 +132,11 @@ suite('invariants: states, violated by', ({ test }) => {
   })
 
   test('two replicas with a different revision, key count or applied term', () => {
-    for (const [other, ...invariants] of [[state(2, 1, 7, 0), 'state-hash'], [state(2, 1, 0, 1), 'key-count', 'state-hash'], [state(2, 2, 0, 0), 'state-hash']] as const) {
+    for (const [other, ...invariants] of [
+      [state(2, 1, 7, 0), 'state-hash'],
+      [state(2, 1, 0, 1), 'key-count', 'state-hash'],
+      [state(2, 2, 0, 0), 'state-hash']
+    ] as const) {
       const script = settled()
       script.write('node2', other)
       bites(script, ...invariants)
@@ -124,7 +148,14 @@ suite('invariants: states, violated by', ({ test }) => {
     script.write('node1', data('a', 1, 'x'), data('b', 2, 'x'), state(2, 1, 0, ['a', 'b']))
     script.violations.length = 0
     const lone = new Script(['node1'])
-    lone.write('node1', hard(1, 1, 1), log(entry(1, 1)), data('a', 1, 'x'), data('b', 2, 'x'), state(1, 1, 2, ['a', 'b']))
+    lone.write(
+      'node1',
+      hard(1, 1, 1),
+      log(entry(1, 1)),
+      data('a', 1, 'x'),
+      data('b', 2, 'x'),
+      state(1, 1, 2, ['a', 'b'])
+    )
     bites(lone)
     lone.write('node1', hard(1, 1, 2), log(entry(2, 1)), dataGone('a'), dataGone('missing'), state(2, 1, 3, ['b']))
     bites(lone)
@@ -175,18 +206,35 @@ suite('invariants: states, violated by', ({ test }) => {
   })
 
   test('the tests of the invariants violate every invariant', () => {
-    const sources = ['invariants', 'invariants-states'].map((name) => readFileSync(new URL(`../../../test/sim/${name}.test.ts`, import.meta.url), 'utf8')).join('')
-    expect.equal(INVARIANT_NAMES.filter((name) => !sources.includes(`'${name}'`)), [])
+    const sources = ['invariants', 'invariants-states']
+      .map((name) => readFileSync(new URL(`../../../test/sim/${name}.test.ts`, import.meta.url), 'utf8'))
+      .join('')
+    expect.equal(
+      INVARIANT_NAMES.filter((name) => !sources.includes(`'${name}'`)),
+      []
+    )
   })
 })
 
 suite('the invariants of access', ({ test }) => {
   const closed = (epoch: number, ...joined: string[]) =>
-    map([...NAMES, ...joined], { epoch: toEpoch(epoch), level: 4, systemVoters: [toMemberId(1)], systemInitialVoters: [toMemberId(1)], admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] } })
+    map([...NAMES, ...joined], {
+      epoch: toEpoch(epoch),
+      level: 4,
+      systemVoters: [toMemberId(1)],
+      systemInitialVoters: [toMemberId(1)],
+      admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] }
+    })
 
   test('each peer that joins a closed cluster needs an invite of its own', () => {
     const script = new Script()
-    for (const [name, key] of [['a', 'one'], ['a', 'two'], ['b', 'one'], ['c', 'two']] as const) script.observer.access.invited(peerOf(name), peerOf(key))
+    for (const [name, key] of [
+      ['a', 'one'],
+      ['a', 'two'],
+      ['b', 'one'],
+      ['c', 'two']
+    ] as const)
+      script.observer.access.invited(peerOf(name), peerOf(key))
     script.write('node1', closed(2))
     script.write('node1', closed(4, 'a', 'b'))
     bites(script)
@@ -206,7 +254,18 @@ suite('the invariants of access', ({ test }) => {
 
   test('a revoked token may be in an older map, but in no newer one', () => {
     const script = new Script()
-    const tokens = [{ name: 'web', hash: '1'.repeat(64), createdAtMs: 1, expiresAtMs: undefined, isAdmin: true, read: [], write: [], databases: [] }]
+    const tokens = [
+      {
+        name: 'web',
+        hash: '1'.repeat(64),
+        createdAtMs: 1,
+        expiresAtMs: undefined,
+        isAdmin: true,
+        read: [],
+        write: [],
+        databases: []
+      }
+    ]
     const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), level: 4, tokens })
     script.write('node1', withToken(2))
     script.write('node1', map(NAMES, { epoch: toEpoch(3), level: 4 }))

@@ -1,7 +1,23 @@
 import { suite } from '../harness.js'
 import {
-  accept, allBack, append, cut, data, draft, entry, hard, log, logGone, logStart, onBack, refuse, report, Script, state,
-  storageKey, vote
+  accept,
+  allBack,
+  append,
+  cut,
+  data,
+  draft,
+  entry,
+  hard,
+  log,
+  logGone,
+  logStart,
+  onBack,
+  refuse,
+  report,
+  Script,
+  state,
+  storageKey,
+  vote
 } from './observer-support.js'
 import { bites, settled } from './invariant-support.js'
 
@@ -137,7 +153,7 @@ suite('invariants: elections, violated by', ({ test }) => {
     bites(script, 'leader-completeness')
   })
 
-  test('an entry that is committed without being in a newer master\'s log', () => {
+  test("an entry that is committed without being in a newer master's log", () => {
     const script = settled()
     script.elect('node2', 'node3', 2, 2, 1, 2)
     script.send('node2', 'node3', append(2, 2, 1, 2, [entry(3, 2)]))
@@ -160,7 +176,7 @@ suite('invariants: logs, violated by', ({ test }) => {
     flush()
   })
 
-  test('an acknowledgement of another entry than the master\'s', () => {
+  test("an acknowledgement of another entry than the master's", () => {
     const script = settled()
     script.send('node1', 'node2', append(1, 2, 1, 2, [entry(3, 1)]))
     script.write('node2', log(entry(3, 1)))
@@ -172,7 +188,7 @@ suite('invariants: logs, violated by', ({ test }) => {
     bites(script, 'append-durability')
   })
 
-  test('an acknowledgement beyond the master\'s log', () => {
+  test("an acknowledgement beyond the master's log", () => {
     const script = settled()
     script.write('node2', log(entry(3, 1)))
     script.send('node2', 'node1', accept(1, 3))
@@ -340,7 +356,11 @@ suite('invariants: commits, violated by', ({ test }) => {
   })
 
   test('a term, a vote and a commit index that are older after a restart', () => {
-    for (const [older, invariant] of [[hard(0, 0, 2), 'term-monotonic'], [hard(1, 2, 2), 'vote-stability'], [hard(1, 1, 1), 'commit-monotonic']] as const) {
+    for (const [older, invariant] of [
+      [hard(0, 0, 2), 'term-monotonic'],
+      [hard(1, 2, 2), 'vote-stability'],
+      [hard(1, 1, 1), 'commit-monotonic']
+    ] as const) {
       const script = settled()
       script.crash('node3')
       if (older.kind === 'put') script.disk('node3').set(Buffer.from(older.key).toString('hex'), older)
@@ -355,7 +375,7 @@ suite('invariants: commits, violated by', ({ test }) => {
     }
   })
 
-  test('a term, a commit index and an applied index that are older in a node\'s report', () => {
+  test("a term, a commit index and an applied index that are older in a node's report", () => {
     const terms = settled()
     terms.turn('node2', report('slave', 5, 2, 2))
     terms.turn('node2', report('slave', 4, 2, 2))

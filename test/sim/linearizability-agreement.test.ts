@@ -1,5 +1,10 @@
 import { Prng } from '../../src/base/index.js'
-import { DEFAULT_CHECK_LIMITS, orderUniqueWrites, registerModel, searchLinearization } from '../../sim/linearizability/index.js'
+import {
+  DEFAULT_CHECK_LIMITS,
+  orderUniqueWrites,
+  registerModel,
+  searchLinearization
+} from '../../sim/linearizability/index.js'
 import type { CheckResult, RegisterOperation } from '../../sim/linearizability/index.js'
 import { expect, suite } from '../harness.js'
 import { anyHistory, bend, faultOf, isLinearizableByTrying, trueHistory } from './linearizability-support.js'
@@ -7,14 +12,19 @@ import type { HistoryShape } from './linearizability-support.js'
 
 /** A history is not compared if its search needs more than `stepsMax` steps. */
 const LIMITS = { ...DEFAULT_CHECK_LIMITS, stepsMax: 30_000 }
-const search = (history: readonly RegisterOperation[]): CheckResult => searchLinearization(registerModel, history, LIMITS)
+const search = (history: readonly RegisterOperation[]): CheckResult =>
+  searchLinearization(registerModel, history, LIMITS)
 const returned = ({ returnedAt }: RegisterOperation): boolean => returnedAt !== Infinity
 
-function randomShape (random: Prng, operationsMax: number): HistoryShape {
+function randomShape(random: Prng, operationsMax: number): HistoryShape {
   const operations = random.between(Math.ceil(operationsMax / 2), operationsMax)
   return {
-    operations, time: random.between(operations, 8 * operations), durationMax: random.between(0, 12),
-    sets: random.between(1, 4), deletes: random.between(0, 4), unknownOneIn: random.between(3, 40)
+    operations,
+    time: random.between(operations, 8 * operations),
+    durationMax: random.between(0, 12),
+    sets: random.between(1, 4),
+    deletes: random.between(0, 4),
+    unknownOneIn: random.between(3, 40)
   }
 }
 
@@ -22,11 +32,18 @@ const KINDS: ReadonlyArray<readonly [string, (random: Prng, operationsMax: numbe
   ['any', (random, operationsMax) => anyHistory(random, randomShape(random, operationsMax))],
   ['true', (random, operationsMax) => trueHistory(random, randomShape(random, operationsMax))],
   ['bent', (random, operationsMax) => bend(random, trueHistory(random, randomShape(random, operationsMax)))],
-  ['bent twice', (random, operationsMax) => bend(random, bend(random, trueHistory(random, randomShape(random, operationsMax))))]
+  [
+    'bent twice',
+    (random, operationsMax) => bend(random, bend(random, trueHistory(random, randomShape(random, operationsMax))))
+  ]
 ]
 
 /** Calls `check` with histories of every kind. `says` makes an error message that contains the history's seed. */
-function eachHistory (count: number, operationsMax: number, check: (history: RegisterOperation[], says: (what: string) => string, kind: string) => void): void {
+function eachHistory(
+  count: number,
+  operationsMax: number,
+  check: (history: RegisterOperation[], says: (what: string) => string, kind: string) => void
+): void {
   for (const [kind, draw] of KINDS) {
     for (let i = 0; i < count; i++) {
       const seed = `${kind} ${operationsMax} ${i}`
@@ -37,8 +54,10 @@ function eachHistory (count: number, operationsMax: number, check: (history: Reg
 }
 
 /** The history as it was known when this operation returned. */
-function until (history: readonly RegisterOperation[], { returnedAt: endsAt }: RegisterOperation): RegisterOperation[] {
-  return history.filter(({ calledAt }) => calledAt <= endsAt).map((operation) => operation.returnedAt > endsAt ? { ...operation, returnedAt: Infinity } : operation)
+function until(history: readonly RegisterOperation[], { returnedAt: endsAt }: RegisterOperation): RegisterOperation[] {
+  return history
+    .filter(({ calledAt }) => calledAt <= endsAt)
+    .map((operation) => (operation.returnedAt > endsAt ? { ...operation, returnedAt: Infinity } : operation))
 }
 
 suite('the two methods that check the history of one key', ({ test }) => {
@@ -49,7 +68,11 @@ suite('the two methods that check the history of one key', ({ test }) => {
       const expected = isLinearizableByTrying(registerModel, history) ? 'ok' : 'illegal'
       counts[expected]++
       expect.is(verdict, expected, says('search'))
-      expect.is(faultOf(registerModel, history, order, (operation) => verdict === 'ok' && returned(operation)), undefined, says('order'))
+      expect.is(
+        faultOf(registerModel, history, order, (operation) => verdict === 'ok' && returned(operation)),
+        undefined,
+        says('order')
+      )
       expect.is(offender === undefined, verdict === 'ok', says('offender'))
       if (offender !== undefined) expect.is(order.includes(offender), false, says('offender in order'))
     })
@@ -65,7 +88,8 @@ suite('the two methods that check the history of one key', ({ test }) => {
       counts[expected.verdict]++
       expect.is(result.verdict, expected.verdict, says('unique writes'))
       if (kind === 'true') expect.is(result.verdict, 'ok', says('is true'))
-      if (result.verdict === 'ok') expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
+      if (result.verdict === 'ok')
+        expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
     })
     expect.ok(counts.ok > 5000 && counts.illegal > 5000, JSON.stringify(counts))
   })
@@ -77,7 +101,8 @@ suite('the two methods that check the history of one key', ({ test }) => {
       const result = orderUniqueWrites(history)
       counts[expected.verdict]++
       if (expected.verdict !== 'unknown') expect.is(result?.verdict, expected.verdict, says('unique writes'))
-      if (result?.verdict === 'ok') expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
+      if (result?.verdict === 'ok')
+        expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
     })
     expect.ok(counts.ok > 250 && counts.illegal > 250 && counts.unknown < 20, JSON.stringify(counts))
   })
@@ -91,8 +116,14 @@ suite('the two methods that check the history of one key', ({ test }) => {
       if (offender === undefined) throw new Error(says('no offender'))
       explained++
       expect.is(search(until(history, offender)).verdict, 'illegal', says('until the offender returned'))
-      const known = history.map((operation) => operation === offender ? { ...operation, returnedAt: Infinity } : operation)
-      expect.is(faultOf(registerModel, known, result.order, ({ returnedAt }) => returnedAt < offender.returnedAt), undefined, says('beginning'))
+      const known = history.map((operation) =>
+        operation === offender ? { ...operation, returnedAt: Infinity } : operation
+      )
+      expect.is(
+        faultOf(registerModel, known, result.order, ({ returnedAt }) => returnedAt < offender.returnedAt),
+        undefined,
+        says('beginning')
+      )
     })
     expect.ok(explained > 1500, String(explained))
   })

@@ -25,7 +25,7 @@ export interface KnownVerdict {
 }
 
 /** Searches for `shared/histories` upwards from the working directory, then from this module's directory. Returns undefined if there is none. */
-export function historiesFolder (): string | undefined {
+export function historiesFolder(): string | undefined {
   for (const start of [process.cwd(), dirname(fileURLToPath(import.meta.url))]) {
     for (let folder = start; ; folder = dirname(folder)) {
       const candidate = join(folder, 'shared', 'histories')
@@ -36,19 +36,21 @@ export function historiesFolder (): string | undefined {
   return undefined
 }
 
-export function knownVerdicts (folder: string): KnownVerdict[] {
+export function knownVerdicts(folder: string): KnownVerdict[] {
   const parsed: unknown = JSON.parse(readFileSync(join(folder, 'verdicts.json'), 'utf8'))
   if (!Array.isArray(parsed)) throw new Error('verdicts.json holds no list')
   return (parsed as KnownVerdict[]).filter(({ expected }) => expected === 'ok' || expected === 'illegal')
 }
 
-export function readEvents (folder: string, file: string): HistoryEvent[] {
-  const lines = readFileSync(join(folder, file), 'utf8').split('\n').filter((line) => line !== '')
+export function readEvents(folder: string, file: string): HistoryEvent[] {
+  const lines = readFileSync(join(folder, file), 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
   return lines.flatMap(file.startsWith('jepsen/') ? jepsenEvent : ednEvent)
 }
 
 /** `INFO  jepsen.util - 0 :invoke :cas [1 2]`; other lines are ignored. */
-function jepsenEvent (line: string): HistoryEvent[] {
+function jepsenEvent(line: string): HistoryEvent[] {
   const match = /^INFO\s+jepsen\.util - (\d+)\s+:(invoke|ok|fail|info)\s+:(read|write|cas)\s+(\S.*)$/.exec(line)
   if (match === null) return []
   const [, process = '', type = '', f = '', value = ''] = match
@@ -56,7 +58,7 @@ function jepsenEvent (line: string): HistoryEvent[] {
 }
 
 /** `{:process 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}` */
-function ednEvent (line: string): HistoryEvent[] {
+function ednEvent(line: string): HistoryEvent[] {
   const match = /^\{:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (?:nil|"(.*)")\}$/.exec(line)
   if (match === null) throw new Error(`not a line of a history: ${line}`)
   const [, process = '', type = '', f = '', key = '', value = ''] = match
@@ -71,8 +73,8 @@ interface Pair {
 }
 
 /** Pairs each call with its result. A call with no result, or with the result `info` (outcome unknown), counts as never having returned. */
-function pairs (events: readonly HistoryEvent[]): Pair[] {
-  const open = new Map<string, { readonly event: HistoryEvent, readonly at: number }>()
+function pairs(events: readonly HistoryEvent[]): Pair[] {
+  const open = new Map<string, { readonly event: HistoryEvent; readonly at: number }>()
   const paired: Pair[] = []
   for (const [at, event] of events.entries()) {
     if (event.type === 'invoke') {
@@ -83,20 +85,27 @@ function pairs (events: readonly HistoryEvent[]): Pair[] {
     const call = open.get(event.process)
     if (call === undefined) throw new Error(`process ${event.process} returns from nothing`)
     open.delete(event.process)
-    paired.push({ invoked: call.event, calledAt: call.at, ended: event, returnedAt: event.type === 'info' ? Infinity : at })
+    paired.push({
+      invoked: call.event,
+      calledAt: call.at,
+      ended: event,
+      returnedAt: event.type === 'info' ? Infinity : at
+    })
   }
-  for (const { event, at } of open.values()) paired.push({ invoked: event, calledAt: at, ended: undefined, returnedAt: Infinity })
+  for (const { event, at } of open.values())
+    paired.push({ invoked: event, calledAt: at, ended: undefined, returnedAt: Infinity })
   return paired.sort((a, b) => a.calledAt - b.calledAt)
 }
 
-export function toCasOperations (events: readonly HistoryEvent[]): CasOperation[] {
+export function toCasOperations(events: readonly HistoryEvent[]): CasOperation[] {
   return pairs(events).flatMap(({ invoked, calledAt, ended, returnedAt }): CasOperation[] => {
     const times = { calledAt, returnedAt }
     switch (invoked.f) {
       case 'read':
         if (ended?.type !== 'ok') return []
         return [{ ...times, kind: 'read', value: ended.value === 'nil' ? undefined : Number(ended.value) }]
-      case 'write': return [{ ...times, kind: 'write', value: Number(invoked.value) }]
+      case 'write':
+        return [{ ...times, kind: 'write', value: Number(invoked.value) }]
       default: {
         const [from = NaN, to = NaN] = invoked.value.replace(/[[\]]/g, '').split(' ').map(Number)
         return [{ ...times, kind: 'cas', from, to, swapped: ended?.type !== 'fail' }]
@@ -105,14 +114,14 @@ export function toCasOperations (events: readonly HistoryEvent[]): CasOperation[
   })
 }
 
-export function toAppendOperations (events: readonly HistoryEvent[]): KeyedAppend[] {
+export function toAppendOperations(events: readonly HistoryEvent[]): KeyedAppend[] {
   return pairs(events).map(({ invoked: { f, key, value }, calledAt, ended, returnedAt }) => {
     if (f !== 'get' && f !== 'put' && f !== 'append') throw new Error(`no operation is called ${f}`)
-    return { kind: f, key, value: f === 'get' ? ended?.value ?? '' : value, calledAt, returnedAt }
+    return { kind: f, key, value: f === 'get' ? (ended?.value ?? '') : value, calledAt, returnedAt }
   })
 }
 
-export function byKey (operations: readonly KeyedAppend[]): Map<string, KeyedAppend[]> {
+export function byKey(operations: readonly KeyedAppend[]): Map<string, KeyedAppend[]> {
   const histories = new Map<string, KeyedAppend[]>()
   for (const operation of operations) {
     const history = histories.get(operation.key)

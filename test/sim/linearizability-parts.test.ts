@@ -18,7 +18,8 @@ suite('the parts of the checker', ({ test }) => {
       const answers: Record<string, number> = {}
       const placed = new Set<number>()
       for (let i = 0; i < CONFIGURATIONS; i++) {
-        for (let j = 0; j < 9; j++) { // an odd number of changes, so that the set is never the same as before
+        for (let j = 0; j < 9; j++) {
+          // an odd number of changes, so that the set is never the same as before
           const operation = random.below(OPERATIONS)
           if (!placed.delete(operation)) placed.add(operation)
           configurations.toggle(operation)
@@ -36,9 +37,15 @@ suite('the parts of the checker', ({ test }) => {
   test('the same operations in another state are another configuration', () => {
     const configurations = new Configurations(3, 1_000_000)
     configurations.toggle(2)
-    expect.equal([1, 2, 1, 2].map((state) => configurations.add(state, 0)), ['new', 'new', 'known', 'known'])
+    expect.equal(
+      [1, 2, 1, 2].map((state) => configurations.add(state, 0)),
+      ['new', 'new', 'known', 'known']
+    )
     configurations.toggle(2)
-    expect.equal([1, 2].map((state) => configurations.add(state, 0)), ['new', 'new'])
+    expect.equal(
+      [1, 2].map((state) => configurations.add(state, 0)),
+      ['new', 'new']
+    )
   })
 
   test('beyond the memory limit no new configurations are stored, and earlier ones are still found', () => {

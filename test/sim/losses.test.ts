@@ -11,61 +11,102 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c', 'd']
 
 /** Four nodes with three copies of one partition, and an observer that checks the cluster's invariants. */
-async function four (seed: string, replaceAfterMs: number): Promise<{ readonly world: World, readonly observer: Observer }> {
+async function four(
+  seed: string,
+  replaceAfterMs: number
+): Promise<{ readonly world: World; readonly observer: Observer }> {
   const world = new World({ seed, tuning: { replaceAfterMs, probeIntervalMs: 500, probeTimeoutMs: 200 } })
-  const observer = new Observer({ onViolation () {} })
+  const observer = new Observer({ onViolation() {} })
   world.watch(observer)
   for (const name of NAMES) {
     world.add(name, namedOrigin(NAMES, { partitions: 1 }))
     world.start(name)
   }
-  await world.until(() => world.running().length === 4 && world.running().every(({ driver }) => driver?.partitions()[0]?.master !== undefined), 60_000)
+  await world.until(
+    () =>
+      world.running().length === 4 &&
+      world.running().every(({ driver }) => driver?.partitions()[0]?.master !== undefined),
+    60_000
+  )
   await world.run(1000)
   return { world, observer }
 }
 
-async function outcome (text: string, seed = '1'): Promise<{ readonly violations: string[], readonly notes: string[] }> {
+async function outcome(text: string, seed = '1'): Promise<{ readonly violations: string[]; readonly notes: string[] }> {
   const read = readScenario(text, 'losses.yaml')
   if ('problems' in read) throw new Error(JSON.stringify(read.problems))
   const notes: string[] = []
-  const { violations } = await runScenario(read.scenario, { seed, sink: { fact () {}, sent () {}, delivered () {}, fault: (fault) => { notes.push(fault.text) }, operation () {}, violation () {} } })
+  const { violations } = await runScenario(read.scenario, {
+    seed,
+    sink: {
+      fact() {},
+      sent() {},
+      delivered() {},
+      fault: (fault) => {
+        notes.push(fault.text)
+      },
+      operation() {},
+      violation() {}
+    }
+  })
   return { violations: violations.map(({ invariant, text: what }) => `${invariant}: ${what}`), notes }
 }
 
 suite('machines that are lost for good', ({ test }) => {
   test('are at most as many as the cluster tolerates: a further loss is not carried out', async () => {
-    const { notes } = await outcome('tuning: {replace-after: 1h}\nduration: 4s\nexpect: {heals: false}\nsteps:\n  - {at: 1s, lose: node2}\n  - {at: 2s, lose: node3}\n  - {at: 3s, start-all: }\n')
+    const { notes } = await outcome(
+      'tuning: {replace-after: 1h}\nduration: 4s\nexpect: {heals: false}\nsteps:\n  - {at: 1s, lose: node2}\n  - {at: 2s, lose: node3}\n  - {at: 3s, start-all: }\n'
+    )
     expect.equal(notes, ['node2 is lost for good', 'start all'])
   })
 
-  test('make a cluster weaker than its members allow, until they are replaced', async () => {
-    const { world, observer } = await four('weaker', 10_000)
-    const isThere = ({ driver }: { readonly driver: unknown }): boolean => driver !== undefined
-    const system = 0xffff
-    expect.is(weakness({ world, observer }, 3, isThere), undefined)
-    const holder = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
-    if (holder === undefined) throw new Error('no node is a slave')
-    expect.ok(canSpare({ world, observer }, holder))
-    world.lose(holder.name)
-    expect.is(toleranceOf({ world, observer }, 0, isThere), 0)
-    expect.match(weakness({ world, observer }, 3, isThere) ?? '', /^partition 0 tolerates the loss of 0 more nodes/)
-    const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
-    expect.ok(others.every((other) => !canSpare({ world, observer }, other)), 'of two copies with three votes none can be lost')
-    expect.ok(await world.until(() => weakness({ world, observer }, 3, isThere) === undefined, 60_000), weakness({ world, observer }, 3, isThere))
-    expect.is(toleranceOf({ world, observer }, system, isThere), 1)
-  }, { limitMs: 60_000 })
+  test(
+    'make a cluster weaker than its members allow, until they are replaced',
+    async () => {
+      const { world, observer } = await four('weaker', 10_000)
+      const isThere = ({ driver }: { readonly driver: unknown }): boolean => driver !== undefined
+      const system = 0xffff
+      expect.is(weakness({ world, observer }, 3, isThere), undefined)
+      const holder = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
+      if (holder === undefined) throw new Error('no node is a slave')
+      expect.ok(canSpare({ world, observer }, holder))
+      world.lose(holder.name)
+      expect.is(toleranceOf({ world, observer }, 0, isThere), 0)
+      expect.match(weakness({ world, observer }, 3, isThere) ?? '', /^partition 0 tolerates the loss of 0 more nodes/)
+      const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
+      expect.ok(
+        others.every((other) => !canSpare({ world, observer }, other)),
+        'of two copies with three votes none can be lost'
+      )
+      expect.ok(
+        await world.until(() => weakness({ world, observer }, 3, isThere) === undefined, 60_000),
+        weakness({ world, observer }, 3, isThere)
+      )
+      expect.is(toleranceOf({ world, observer }, system, isThere), 1)
+    },
+    { limitMs: 60_000 }
+  )
 
   test('a false "done" is detected if the member stays', async () => {
     const { world } = await four('liar', 1000)
     const commands = new Commands(world, 'liar')
     const node = world.node('a')
-    Object.defineProperty(node.driver, 'changeMember', { value: (_name: string, _change: string, _options: object, answer: (failure: undefined) => void) => { answer(undefined) } })
+    Object.defineProperty(node.driver, 'changeMember', {
+      value: (_name: string, _change: string, _options: object, answer: (failure: undefined) => void) => {
+        answer(undefined)
+      }
+    })
     commands.leave('b', node)
-    expect.is(commands.problem([world.node('c')]), '"leave b" through a was answered "done": by the map of c, b is still a member, and is not leaving')
+    expect.is(
+      commands.problem([world.node('c')]),
+      '"leave b" through a was answered "done": by the map of c, b is still a member, and is not leaving'
+    )
   })
 
-  test('a cluster of one node grows by joining nodes, and a lost node is replaced by its empty successor', async () => {
-    const { violations, notes } = await outcome(`nodes: 4
+  test(
+    'a cluster of one node grows by joining nodes, and a lost node is replaced by its empty successor',
+    async () => {
+      const { violations, notes } = await outcome(`nodes: 4
 joiners: [node2, node3, node4]
 replicas: 3
 tuning: {replace-after: 1s, probe-interval: 500ms, probe-timeout: 200ms}
@@ -77,12 +118,18 @@ steps:
   - {at: 2s, start: node4}
   - {at: 6s, lose: {node: node1, replaced: 2s, declared: 1s}}
 `)
-    expect.equal(violations, [])
-    expect.ok(notes.includes('an empty machine takes the place of node1'), notes.join('\n'))
-  }, { limitMs: 60_000 })
+      expect.equal(violations, [])
+      expect.ok(notes.includes('an empty machine takes the place of node1'), notes.join('\n'))
+    },
+    { limitMs: 60_000 }
+  )
 
   test('are part of every random scenario, and half of them are replaced', () => {
-    const lives = Array.from({ length: 300 }, (_, i) => losingScenario(String(i), { durationUs: 10_000_000 }).steps.flatMap(({ action }) => action.do === 'lose' ? [action] : []))
+    const lives = Array.from({ length: 300 }, (_, i) =>
+      losingScenario(String(i), { durationUs: 10_000_000 }).steps.flatMap(({ action }) =>
+        action.do === 'lose' ? [action] : []
+      )
+    )
     const losses = lives.flat()
     expect.ok(lives.filter((each) => each.length > 0).length > 280)
     expect.ok(losses.filter(({ replacedUs }) => replacedUs !== undefined).length > losses.length / 3)

@@ -6,10 +6,11 @@ import type { Latencies } from '../../sim/membership/threshold.js'
 import { suite, expect } from '../harness.js'
 
 /** Runs a subset of workload W1, which measures how soon blocked members are declared dead. The subset gives medians that are accurate to 1 %. */
-function latencies (name: ModeName, seed: string): Latencies {
+function latencies(name: ModeName, seed: string): Latencies {
   const into: Latencies = { firstS: [], fullS: [], virtualS: 0 }
   for (const anomalous of [8, 16, 24, 32]) {
-    for (const durationMs of [16_384, 32_768]) runThreshold({ seed: `${seed} ${anomalous} ${durationMs}`, mode: modeOf(name), anomalous, durationMs }, into)
+    for (const durationMs of [16_384, 32_768])
+      runThreshold({ seed: `${seed} ${anomalous} ${durationMs}`, mode: modeOf(name), anomalous, durationMs }, into)
   }
   return into
 }
@@ -18,12 +19,16 @@ const isWithin = (value: number, of: number): boolean => Math.abs(value / of - 1
 
 suite('sim: membership threshold workload', ({ test }) => {
   for (const name of ['swim', 'lifeguard'] as const) {
-    test(`[M18] threshold workload at alpha 5, ${name}: median first detection 12.44 s ±3 %, median full dissemination 12.90 s ±3 %`, () => {
-      const { firstS, fullS } = latencies(name, 'M18')
-      expect.ok(firstS.length > 150, `${firstS.length} members detected, seed M18`)
-      expect.ok(isWithin(median(firstS), 12.44), `first ${median(firstS)} s, seed M18`)
-      expect.ok(isWithin(median(fullS), 12.90), `full ${median(fullS)} s, seed M18`)
-    }, { limitMs: 60_000 })
+    test(
+      `[M18] threshold workload at alpha 5, ${name}: median first detection 12.44 s ±3 %, median full dissemination 12.90 s ±3 %`,
+      () => {
+        const { firstS, fullS } = latencies(name, 'M18')
+        expect.ok(firstS.length > 150, `${firstS.length} members detected, seed M18`)
+        expect.ok(isWithin(median(firstS), 12.44), `first ${median(firstS)} s, seed M18`)
+        expect.ok(isWithin(median(fullS), 12.9), `full ${median(fullS)} s, seed M18`)
+      },
+      { limitMs: 60_000 }
+    )
   }
 
   test('[M18] an anomaly shorter than the shortest suspicion time declares no member dead', () => {

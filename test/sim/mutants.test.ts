@@ -1,4 +1,13 @@
-import { existsSync, mkdtempSync, mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdtempSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArguments } from '../../sim/mutants/arguments.js'
@@ -13,7 +22,25 @@ import { readVerdict } from '../../sim/mutants/simulator.js'
 import { withRows } from '../../sim/mutants/table.js'
 import { expect, suite } from '../harness.js'
 
-const AREAS = ['election', 'leases', 'log', 'commit', 'reads', 'durability', 'storage', 'sessions', 'snapshots', 'membership', 'routing', 'map', 'scaling', 'fitness', 'store', 'access', 'determinism']
+const AREAS = [
+  'election',
+  'leases',
+  'log',
+  'commit',
+  'reads',
+  'durability',
+  'storage',
+  'sessions',
+  'snapshots',
+  'membership',
+  'routing',
+  'map',
+  'scaling',
+  'fitness',
+  'store',
+  'access',
+  'determinism'
+]
 
 suite('the list of mutants', ({ test }) => {
   test('has at least 48, in every area, each with a unique name', () => {
@@ -50,7 +77,10 @@ suite('the list of mutants', ({ test }) => {
 
   test('names only existing scenarios', () => {
     for (const { id, scenario } of MUTANTS) {
-      expect.ok(scenario === undefined || existsSync(scenarioFile('.', scenario)), `${id}: there is no scenario ${scenario}`)
+      expect.ok(
+        scenario === undefined || existsSync(scenarioFile('.', scenario)),
+        `${id}: there is no scenario ${scenario}`
+      )
     }
   })
 })
@@ -70,17 +100,25 @@ suite('an edit', ({ test }) => {
 
 suite('planting', ({ test, after }) => {
   const root = mkdtempSync(join(tmpdir(), 'gokeydb-plant-test-'))
-  after(() => { rmSync(root, { recursive: true, force: true }) })
+  after(() => {
+    rmSync(root, { recursive: true, force: true })
+  })
   const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     writeFileSync(join(root, path), text)
   }
   const compiled = join(root, 'out')
-  const leftovers = (): string[] => readdirSync(tmpdir()).filter((name) => name.startsWith('gokeydb-mutant-') && existsSync(join(tmpdir(), name, 'dist/src/base/limit.js')))
+  const leftovers = (): string[] =>
+    readdirSync(tmpdir()).filter(
+      (name) => name.startsWith('gokeydb-mutant-') && existsSync(join(tmpdir(), name, 'dist/src/base/limit.js'))
+    )
 
   test('compiles only the edited file, and does not change the compiled program', async () => {
     write('package.json', '{"type":"module"}')
-    write('src/base/limit.ts', "import type { X } from './nowhere.js'\nexport const limit = (x: X | number): boolean => x as number > 1\n")
+    write(
+      'src/base/limit.ts',
+      "import type { X } from './nowhere.js'\nexport const limit = (x: X | number): boolean => x as number > 1\n"
+    )
     write('out/src/base/limit.js', 'export const limit = (x) => x > 1\n')
     write('out/src/base/other.js', 'export const other = 1\n')
     write('out/src/base/other.d.ts', 'export declare const other = 1\n')
@@ -117,30 +155,68 @@ suite('planting', ({ test, after }) => {
 
 suite('the output of a simulator run', ({ test }) => {
   test('is a pass only with exit code 0 and a trace hash', () => {
-    expect.equal(readVerdict('20 seeds, 0 failed\ntrace hash 0123456789abcdef\n', 0), { kind: 'passed', traceHash: '0123456789abcdef' })
+    expect.equal(readVerdict('20 seeds, 0 failed\ntrace hash 0123456789abcdef\n', 0), {
+      kind: 'passed',
+      traceHash: '0123456789abcdef'
+    })
     expect.is(readVerdict('20 seeds, 0 failed\n', 0).kind, 'unfinished')
   })
 
   test('is a failure with the first seed and the first invariant', () => {
-    const output = 'seed 7 failed: 2 violations\n  violated vote-once: at 3 ms on node1: x: y\n  last linearizability: …\n1 seeds\nfirst failure seed 7 after 3 seeds\ntrace hash 00\n'
-    expect.equal(readVerdict(output, 1), { kind: 'failed', seed: 7, after: 3, invariant: 'vote-once', text: 'at 3 ms on node1: x: y' })
+    const output =
+      'seed 7 failed: 2 violations\n  violated vote-once: at 3 ms on node1: x: y\n  last linearizability: …\n1 seeds\nfirst failure seed 7 after 3 seeds\ntrace hash 00\n'
+    expect.equal(readVerdict(output, 1), {
+      kind: 'failed',
+      seed: 7,
+      after: 3,
+      invariant: 'vote-once',
+      text: 'at 3 ms on node1: x: y'
+    })
   })
 
   test('proves nothing if the process crashed', () => {
-    for (const verdict of [readVerdict('Error: out of memory', 134), readVerdict('SyntaxError', 1), readVerdict('', null)]) expect.is(verdict.kind, 'unfinished')
+    for (const verdict of [
+      readVerdict('Error: out of memory', 134),
+      readVerdict('SyntaxError', 1),
+      readVerdict('', null)
+    ])
+      expect.is(verdict.kind, 'unfinished')
   })
 })
 
 suite('the table', ({ test }) => {
-  const mutant = (id: string): Mutant => ({ ...MUTANTS[0] as Mutant, id, area: 'log' })
-  const killed = (id: string, by: string): Outcome => ({ mutant: mutant(id), result: { kind: 'killed', by, invariant: 'log-matching', text: '' }, seconds: 1.6 })
+  const mutant = (id: string): Mutant => ({ ...(MUTANTS[0] as Mutant), id, area: 'log' })
+  const killed = (id: string, by: string): Outcome => ({
+    mutant: mutant(id),
+    result: { kind: 'killed', by, invariant: 'log-matching', text: '' },
+    seconds: 1.6
+  })
   const document = 'before\n<!-- mutants: written by npm run sim:mutants -->\n<!-- /mutants -->\nafter\n'
 
   test('replaces the rows of the tested mutants and keeps the others, in the order of the list', () => {
-    const first = withRows(document, [killed('b-b', '3'), killed('a-a', '1')], ['a-a', 'b-b'], '| *unmodified* | | 0 alarms in 9 | | 5 |') ?? ''
-    const second = withRows(first, [{ mutant: mutant('b-b'), result: { kind: 'survived', seeds: 40 }, seconds: 70 }], ['a-a', 'b-b'], undefined) ?? ''
-    const rows = second.split('\n').filter((line) => line.startsWith('|')).slice(2)
-    expect.equal(rows, ['| `a-a` | log | 1 | log-matching | 2 |', '| `b-b` | log | **survives 40** |  | 70 |', '| *unmodified* | | 0 alarms in 9 | | 5 |'])
+    const first =
+      withRows(
+        document,
+        [killed('b-b', '3'), killed('a-a', '1')],
+        ['a-a', 'b-b'],
+        '| *unmodified* | | 0 alarms in 9 | | 5 |'
+      ) ?? ''
+    const second =
+      withRows(
+        first,
+        [{ mutant: mutant('b-b'), result: { kind: 'survived', seeds: 40 }, seconds: 70 }],
+        ['a-a', 'b-b'],
+        undefined
+      ) ?? ''
+    const rows = second
+      .split('\n')
+      .filter((line) => line.startsWith('|'))
+      .slice(2)
+    expect.equal(rows, [
+      '| `a-a` | log | 1 | log-matching | 2 |',
+      '| `b-b` | log | **survives 40** |  | 70 |',
+      '| *unmodified* | | 0 alarms in 9 | | 5 |'
+    ])
     expect.ok(second.startsWith('before\n') && second.endsWith('after\n'))
     expect.is(withRows(second, [], ['a-a', 'b-b'], undefined), second)
   })
@@ -157,14 +233,29 @@ suite('the table', ({ test }) => {
 
 suite('the arguments of the mutation table', ({ test }) => {
   test('have defaults', () => {
-    expect.equal(parseArguments([]), { only: undefined, seedsMax: Infinity, control: 100, jobs: 1, check: false, isDry: false })
+    expect.equal(parseArguments([]), {
+      only: undefined,
+      seedsMax: Infinity,
+      control: 100,
+      jobs: 1,
+      check: false,
+      isDry: false
+    })
   })
 
   test('select mutants with `--only`, which leaves out the control run', () => {
-    expect.equal(parseArguments(['--only', 'a,b', '--seeds=30', '--jobs', '2', '--dry']), { only: ['a', 'b'], seedsMax: 30, control: 0, jobs: 2, check: false, isDry: true })
+    expect.equal(parseArguments(['--only', 'a,b', '--seeds=30', '--jobs', '2', '--dry']), {
+      only: ['a', 'b'],
+      seedsMax: 30,
+      control: 0,
+      jobs: 2,
+      check: false,
+      isDry: true
+    })
   })
 
   test('are refused if they are invalid', () => {
-    for (const args of [['--seeds', '0'], ['--jobs', '3'], ['--only'], ['--fast', '1'], ['--seeds', 'many']]) expect.ok('problem' in parseArguments(args), args.join(' '))
+    for (const args of [['--seeds', '0'], ['--jobs', '3'], ['--only'], ['--fast', '1'], ['--seeds', 'many']])
+      expect.ok('problem' in parseArguments(args), args.join(' '))
   })
 })

@@ -22,30 +22,34 @@ export class Host {
   readonly transport: VirtualTransport
   readonly #events: EventQueue
 
-  constructor (bench: Bench, name: string, identity = name) {
+  constructor(bench: Bench, name: string, identity = name) {
     this.#events = bench.events
-    this.transport = new VirtualTransport(bench.network, peerOf(identity), addressOf(name), (input) => { this.told.push({ atUs: this.#events.nowUs, input }) })
+    this.transport = new VirtualTransport(bench.network, peerOf(identity), addressOf(name), (input) => {
+      this.told.push({ atUs: this.#events.nowUs, input })
+    })
   }
 
   /** Texts of the received frames. */
-  get texts (): string[] {
+  get texts(): string[] {
     return this.frames.map(({ text }) => text)
   }
 
-  get frames (): Array<{ readonly atUs: number, readonly text: string }> {
-    return this.told.flatMap(({ atUs, input }) => input.kind === 'frame' ? [{ atUs, text: Buffer.from(input.payload).toString('latin1') }] : [])
+  get frames(): Array<{ readonly atUs: number; readonly text: string }> {
+    return this.told.flatMap(({ atUs, input }) =>
+      input.kind === 'frame' ? [{ atUs, text: Buffer.from(input.payload).toString('latin1') }] : []
+    )
   }
 
   /** The kinds of all inputs except frames. */
-  get news (): string[] {
-    return this.told.flatMap(({ input }) => input.kind === 'frame' ? [] : [input.kind])
+  get news(): string[] {
+    return this.told.flatMap(({ input }) => (input.kind === 'frame' ? [] : [input.kind]))
   }
 
-  first (kind: TransportInput['kind']): Told | undefined {
+  first(kind: TransportInput['kind']): Told | undefined {
     return this.told.find(({ input }) => input.kind === kind)
   }
 
-  send (to: string, text: string, channel: ChannelName = 'kv'): void {
+  send(to: string, text: string, channel: ChannelName = 'kv'): void {
     this.transport.send(peerOf(to), channel, Buffer.from(text, 'latin1'))
   }
 }
@@ -56,31 +60,33 @@ export class Bench {
   readonly network: VirtualNetwork
   readonly hosts = new Map<string, Host>()
 
-  constructor (options: Partial<LinkOptions> = {}, seed = 'network', limits: ChannelLimits = channelLimits) {
+  constructor(options: Partial<LinkOptions> = {}, seed = 'network', limits: ChannelLimits = channelLimits) {
     this.network = new VirtualNetwork(this.events, seed, { ...calmLink, ...options }, limits)
   }
 
   /** Starts a host at the address of `name`. If a host already runs there, it is killed first. */
-  host (name: string, identity = name): Host {
+  host(name: string, identity = name): Host {
     this.hosts.get(name)?.transport.kill()
     const host = new Host(this, name, identity)
     this.hosts.set(name, host)
     return host
   }
 
-  run (forUs: number): void {
+  run(forUs: number): void {
     const endUs = this.events.nowUs + forUs
     while (this.events.step(endUs));
   }
 
   /** Like `run`, but lets pending promises settle before each event, as the simulator's `World` does. */
-  async runSettling (forUs: number): Promise<number> {
+  async runSettling(forUs: number): Promise<number> {
     const endUs = this.events.nowUs + forUs
     let yields = 0
     for (;;) {
       while (this.network.unsettledCount > 0) {
         yields++
-        await new Promise((resolve) => { setImmediate(resolve) })
+        await new Promise((resolve) => {
+          setImmediate(resolve)
+        })
       }
       if (!this.events.step(endUs)) return yields
     }
@@ -88,7 +94,11 @@ export class Bench {
 }
 
 /** Two connected hosts. The inputs that they received while connecting are already cleared from `told`. */
-export function pair (options: Partial<LinkOptions> = {}, seed = 'network', limits: ChannelLimits = channelLimits): { bench: Bench, a: Host, b: Host } {
+export function pair(
+  options: Partial<LinkOptions> = {},
+  seed = 'network',
+  limits: ChannelLimits = channelLimits
+): { bench: Bench; a: Host; b: Host } {
   const bench = new Bench(options, seed, limits)
   const a = bench.host('a')
   const b = bench.host('b')
@@ -96,10 +106,13 @@ export function pair (options: Partial<LinkOptions> = {}, seed = 'network', limi
   return { bench, a, b }
 }
 
-export function connect (bench: Bench, a: Host, b: Host): void {
+export function connect(bench: Bench, a: Host, b: Host): void {
   a.transport.dial(`${b.transport.address}/p2p/${b.transport.self}` as Multiaddr)
   bench.run(10_000_000)
-  expect.ok(a.transport.isConnected(b.transport.self) && b.transport.isConnected(a.transport.self), 'both are connected')
+  expect.ok(
+    a.transport.isConnected(b.transport.self) && b.transport.isConnected(a.transport.self),
+    'both are connected'
+  )
   a.transport.trust(b.transport.self)
   b.transport.trust(a.transport.self)
   a.told.length = 0

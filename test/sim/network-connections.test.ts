@@ -13,7 +13,10 @@ suite('connections of the virtual network', ({ test }) => {
     for (const text of numbered(3)) a.send('b', text)
     expect.not(a.transport.isConnected(peerOf('b')))
     bench.run(1_000_000)
-    expect.equal(b.told.map(({ input }) => input.kind), ['peer-connected', 'frame', 'frame', 'frame'])
+    expect.equal(
+      b.told.map(({ input }) => input.kind),
+      ['peer-connected', 'frame', 'frame', 'frame']
+    )
     expect.equal(a.news, ['peer-connected'])
     expect.ok(a.transport.isConnected(peerOf('b')))
   })
@@ -39,18 +42,57 @@ suite('connections of the virtual network', ({ test }) => {
       a.told.length = 0
       begin()
       bench.run(5_000_000)
-      return a.told.map(({ input }) => input.kind === 'dial-failed' ? `${input.reason} ${input.refused}` : input.kind).join()
+      return a.told
+        .map(({ input }) => (input.kind === 'dial-failed' ? `${input.reason} ${input.refused}` : input.kind))
+        .join()
     }
-    expect.is(failure(() => { a.transport.dial(B) }), `nothing listens at ${B} true`)
+    expect.is(
+      failure(() => {
+        a.transport.dial(B)
+      }),
+      `nothing listens at ${B} true`
+    )
     bench.network.cut(A, B)
-    expect.is(failure(() => { a.transport.dial(B) }), 'no answer within 2000 ms false', 'a cut hides that the process has ended')
+    expect.is(
+      failure(() => {
+        a.transport.dial(B)
+      }),
+      'no answer within 2000 ms false',
+      'a cut hides that the process has ended'
+    )
     bench.network.heal()
     bench.host('b', 'another')
-    expect.is(failure(() => { a.transport.dial(`${B}/p2p/${peerOf('b')}` as Multiaddr) }), 'another node answers at this address false')
-    expect.is(failure(() => { a.send('c', 'x') }), 'no address of this peer is known false')
-    expect.is(failure(() => { a.transport.dial(A) }), 'self false')
-    expect.is(failure(() => { a.transport.dial(B) }), 'peer-connected')
-    expect.is(failure(() => { a.transport.dial(B) }), 'peer-connected', 'a repeated dial is answered again')
+    expect.is(
+      failure(() => {
+        a.transport.dial(`${B}/p2p/${peerOf('b')}` as Multiaddr)
+      }),
+      'another node answers at this address false'
+    )
+    expect.is(
+      failure(() => {
+        a.send('c', 'x')
+      }),
+      'no address of this peer is known false'
+    )
+    expect.is(
+      failure(() => {
+        a.transport.dial(A)
+      }),
+      'self false'
+    )
+    expect.is(
+      failure(() => {
+        a.transport.dial(B)
+      }),
+      'peer-connected'
+    )
+    expect.is(
+      failure(() => {
+        a.transport.dial(B)
+      }),
+      'peer-connected',
+      'a repeated dial is answered again'
+    )
   })
 
   test('frames that a process sent before it died still arrive, followed by the end of the connection', () => {
@@ -88,7 +130,12 @@ suite('connections of the virtual network', ({ test }) => {
     connect(bench, a, c)
     a.send('b', 'under way')
     bench.run(500)
-    for (const [from, to] of [[A, B], [B, A], [A, addressOf('c')]] as const) bench.network.cut(from, to)
+    for (const [from, to] of [
+      [A, B],
+      [B, A],
+      [A, addressOf('c')]
+    ] as const)
+      bench.network.cut(from, to)
     a.send('b', 'sent')
     bench.run(100_000)
     expect.equal(b.texts, [])
@@ -174,7 +221,10 @@ suite('connections of the virtual network', ({ test }) => {
     bench.run(10_000)
     b.send('a', 'new', 'kv')
     bench.run(10_000)
-    expect.equal(a.frames.map(({ text }) => text), ['new'])
+    expect.equal(
+      a.frames.map(({ text }) => text),
+      ['new']
+    )
     bench.run(1_000_000)
     expect.equal(a.texts, ['new', 'old'], 'on the other channel the old stream is still the newest')
     expect.equal(a.news, [], 'there was always a connection')
@@ -227,7 +277,12 @@ suite('connections of the virtual network', ({ test }) => {
     bench.network.garble(A, B, 'cluster', new Prng('garble'))
     bench.run(10_000)
     const [got] = b.told
-    expect.ok(got?.input.kind === 'frame' && got.input.channel === 'cluster' && got.input.peer === peerOf('a') && got.input.payload.length > 0)
+    expect.ok(
+      got?.input.kind === 'frame' &&
+        got.input.channel === 'cluster' &&
+        got.input.peer === peerOf('a') &&
+        got.input.payload.length > 0
+    )
     bench.network.reset(A, B)
     bench.run(10_000)
     b.told.length = 0
@@ -239,8 +294,16 @@ suite('connections of the virtual network', ({ test }) => {
   test('hooks see every frame that is sent and every one that arrives', () => {
     const { bench, a, b } = pair()
     const seen: string[] = []
-    bench.network.onSent = (from, to, channel, payload) => { seen.push(`${from === a.transport ? 'a' : 'b'} sends ${to === peerOf('b') ? 'b' : 'a'} ${channel} ${String(payload)}`) }
-    bench.network.onDelivered = (to, from, channel, payload) => { seen.push(`${to === b.transport ? 'b' : 'a'} gets from ${from === peerOf('a') ? 'a' : 'b'} ${channel} ${String(payload)}`) }
+    bench.network.onSent = (from, to, channel, payload) => {
+      seen.push(
+        `${from === a.transport ? 'a' : 'b'} sends ${to === peerOf('b') ? 'b' : 'a'} ${channel} ${String(payload)}`
+      )
+    }
+    bench.network.onDelivered = (to, from, channel, payload) => {
+      seen.push(
+        `${to === b.transport ? 'b' : 'a'} gets from ${from === peerOf('a') ? 'a' : 'b'} ${channel} ${String(payload)}`
+      )
+    }
     let lost = 0
     bench.network.isLost = () => lost++ === 0
     a.send('b', '1')
@@ -254,7 +317,10 @@ suite('connections of the virtual network', ({ test }) => {
     a.transport.findAddresses(peerOf('b'))
     a.transport.findAddresses(peerOf('c'))
     bench.run(100_000)
-    expect.equal(a.told.map(({ input }) => input), [{ kind: 'peer-found', peer: peerOf('b'), multiaddrs: b.transport.multiaddrs() }])
+    expect.equal(
+      a.told.map(({ input }) => input),
+      [{ kind: 'peer-found', peer: peerOf('b'), multiaddrs: b.transport.multiaddrs() }]
+    )
     bench.network.forgetFlows(A, B)
     a.transport.findAddresses(peerOf('b'))
     bench.run(100_000)
@@ -262,7 +328,7 @@ suite('connections of the virtual network', ({ test }) => {
   })
 })
 
-function connectLater (bench: Bench, a: Host): void {
+function connectLater(bench: Bench, a: Host): void {
   a.transport.dial(B)
   bench.run(10_000)
 }

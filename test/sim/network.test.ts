@@ -10,7 +10,9 @@ suite('links of the virtual network', ({ test }) => {
     const payload = Buffer.from('first')
     const begunUs = bench.events.nowUs
     let arrived: Uint8Array | undefined
-    bench.network.onDelivered = (_to, _from, _channel, bytes) => { arrived ??= bytes }
+    bench.network.onDelivered = (_to, _from, _channel, bytes) => {
+      arrived ??= bytes
+    }
     a.transport.send(peerOf('b'), 'kv', payload)
     for (const text of numbered(200)) a.send('b', text)
     bench.run(1_000_000)
@@ -55,8 +57,15 @@ suite('links of the virtual network', ({ test }) => {
 
   test('the seed determines everything: the same seed gives the same run, another one a different run', () => {
     const history = (seed: string): string => {
-      const { bench, a, b } = pair({ jitterUs: 3000, dropOneIn: 20, duplicateOneIn: 10, reorderOneIn: 10, tailOneIn: 20, tailUs: 50_000 }, seed)
-      for (const text of numbered(100)) { a.send('b', text); b.send('a', text); bench.run(1000) }
+      const { bench, a, b } = pair(
+        { jitterUs: 3000, dropOneIn: 20, duplicateOneIn: 10, reorderOneIn: 10, tailOneIn: 20, tailUs: 50_000 },
+        seed
+      )
+      for (const text of numbered(100)) {
+        a.send('b', text)
+        b.send('a', text)
+        bench.run(1000)
+      }
       bench.run(1_000_000)
       return JSON.stringify([a.frames, b.frames])
     }
@@ -94,8 +103,14 @@ suite('links of the virtual network', ({ test }) => {
     for (const size of [968, 9968, 68]) a.send('b', 'x'.repeat(size))
     b.send('a', 'x'.repeat(60_000))
     bench.run(1_000_000)
-    expect.equal(b.frames.map(({ atUs }) => atUs - begunUs), [1000, 11_000, 11_100])
-    expect.equal(a.frames.map(({ atUs }) => atUs - begunUs), [0])
+    expect.equal(
+      b.frames.map(({ atUs }) => atUs - begunUs),
+      [1000, 11_000, 11_100]
+    )
+    expect.equal(
+      a.frames.map(({ atUs }) => atUs - begunUs),
+      [0]
+    )
   })
 
   test('dropping a frame affects no other frame', () => {
@@ -103,7 +118,10 @@ suite('links of the virtual network', ({ test }) => {
     for (const text of numbered(1000)) a.send('b', text)
     bench.run(1_000_000)
     expect.ok(b.texts.length > 850 && b.texts.length < 950, `${b.texts.length}`)
-    expect.equal(b.texts, [...b.texts].sort((x, y) => Number(x) - Number(y)))
+    expect.equal(
+      b.texts,
+      [...b.texts].sort((x, y) => Number(x) - Number(y))
+    )
     expect.equal(b.news, [])
   })
 
@@ -117,10 +135,16 @@ suite('links of the virtual network', ({ test }) => {
 
   test('without reordering all frames arrive in order; with it some do not, but none is missing', () => {
     const { bench, a, b } = pair({ reorderOneIn: 10 })
-    for (const text of numbered(300)) { a.send('b', text, 'replication'); bench.run(500) }
+    for (const text of numbered(300)) {
+      a.send('b', text, 'replication')
+      bench.run(500)
+    }
     bench.run(2_000_000)
     expect.is.not(b.texts.join(), numbered(300).join())
-    expect.equal([...b.texts].sort((x, y) => Number(x) - Number(y)), numbered(300))
+    expect.equal(
+      [...b.texts].sort((x, y) => Number(x) - Number(y)),
+      numbered(300)
+    )
   })
 
   test('after a lost frame no others arrive, and both sides lose the connection', () => {
@@ -160,10 +184,20 @@ suite('links of the virtual network', ({ test }) => {
   })
 
   test('a full queue behaves as its channel requires: it drops the oldest frame, or refuses the newest, or refuses all', () => {
-    const small = { frameBytesMax: 1000, queueBytesMax: 400, queueFramesMax: 100, waitingBytesMax: 500, waitingFramesMax: 4, keeps: () => false }
+    const small = {
+      frameBytesMax: 1000,
+      queueBytesMax: 400,
+      queueFramesMax: 100,
+      waitingBytesMax: 500,
+      waitingFramesMax: 4,
+      keeps: () => false
+    }
     const limits: ChannelLimits = {
-      cluster: { ...small, overflow: 'drop-newest' }, membership: { ...small, overflow: 'drop-oldest' },
-      replication: { ...small, overflow: 'restart' }, urgent: { ...small, overflow: 'drop-oldest' }, kv: { ...small, overflow: 'drop-newest' },
+      cluster: { ...small, overflow: 'drop-newest' },
+      membership: { ...small, overflow: 'drop-oldest' },
+      replication: { ...small, overflow: 'restart' },
+      urgent: { ...small, overflow: 'drop-oldest' },
+      kv: { ...small, overflow: 'drop-newest' },
       values: { ...small, overflow: 'drop-newest' }
     }
     const arrivals = (channel: ChannelName): string => {

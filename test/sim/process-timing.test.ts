@@ -9,8 +9,13 @@ suite('the timing of a simulated process', ({ test }) => {
     const events = new EventQueue()
     const turns: number[] = []
     const machine = { clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }), slowness: 1, pausedUntilUs: 0 }
-    new ProcessTiming(events, machine, 20, (nowMs) => { turns.push(nowMs) }).wakeAt(deadlineMs)
+    new ProcessTiming(events, machine, 20, (nowMs) => {
+      turns.push(nowMs)
+    }).wakeAt(deadlineMs)
     for (let count = 0; count < 10; count++) events.step(3_000_000)
-    expect.equal(turns.map((nowMs) => nowMs >= deadlineMs), [true])
+    expect.equal(
+      turns.map((nowMs) => nowMs >= deadlineMs),
+      [true]
+    )
   })
 })

@@ -15,12 +15,17 @@ const NAMES = ['a', 'b', 'c']
 const NOBODY: ReadonlySet<string> = new Set()
 
 /** Starts a, b and c, and waits until they are ready. Any other nodes in `named` are configured but not started. */
-async function three (seed: string, named: readonly string[] = NAMES): Promise<World> {
+async function three(seed: string, named: readonly string[] = NAMES): Promise<World> {
   const world = new World({ seed })
   const origin = namedOrigin(named, { partitions: 1, groups: [named], replicas: 3 })
   for (const name of named) world.add(name, origin)
   for (const name of NAMES) world.start(name)
-  expect.ok(await world.until(() => world.running().length === 3 && world.running().every((node) => node.driver?.readiness().ready === true), 30_000))
+  expect.ok(
+    await world.until(
+      () => world.running().length === 3 && world.running().every((node) => node.driver?.readiness().ready === true),
+      30_000
+    )
+  )
   await world.run(3000)
   return world
 }
@@ -48,18 +53,30 @@ suite('what the membership layer must achieve after everything is healed', ({ te
     expect.is(await findReunionProblem({ world, lost: NOBODY }), undefined)
   })
 
-  test('a run that ends with an unreachable node violates an invariant that is in the list', async () => {
-    const world = await three('verified')
-    world.partition(['a', 'b'], ['c'])
-    const read = readScenario('nodes: 3', 'three.yaml')
-    if ('problems' in read) throw new Error(JSON.stringify(read.problems))
-    const broken: string[] = []
-    await verify({
-      world, scenario: read.scenario, clients: new Clients(world, 'verified', { acknowledged () {}, broken () {} }), observer: new Observer({ onViolation () {} }), commands: new Commands(world, 'verified'), lost: NOBODY, masterChanges: 0,
-      violate: (invariant) => { broken.push(invariant) }
-    })
-    expect.ok(broken.includes('membership' satisfies keyof typeof RUN_PROMISES), broken.join(' '))
-  }, { limitMs: 60_000 })
+  test(
+    'a run that ends with an unreachable node violates an invariant that is in the list',
+    async () => {
+      const world = await three('verified')
+      world.partition(['a', 'b'], ['c'])
+      const read = readScenario('nodes: 3', 'three.yaml')
+      if ('problems' in read) throw new Error(JSON.stringify(read.problems))
+      const broken: string[] = []
+      await verify({
+        world,
+        scenario: read.scenario,
+        clients: new Clients(world, 'verified', { acknowledged() {}, broken() {} }),
+        observer: new Observer({ onViolation() {} }),
+        commands: new Commands(world, 'verified'),
+        lost: NOBODY,
+        masterChanges: 0,
+        violate: (invariant) => {
+          broken.push(invariant)
+        }
+      })
+      expect.ok(broken.includes('membership' satisfies keyof typeof RUN_PROMISES), broken.join(' '))
+    },
+    { limitMs: 60_000 }
+  )
 })
 
 suite('whether all nodes have the newest map', ({ test }) => {
@@ -77,7 +94,10 @@ suite('whether all nodes have the newest map', ({ test }) => {
     world.partition(['a', 'b', 'd'], ['c'])
     world.start('d')
     expect.ok(await world.until(() => world.node('d').driver?.status().admitted === true, 20_000))
-    expect.ok(await world.until(() => lag(world, SYSTEM_PARTITION)?.includes('c has the map of epoch 1') === true, 5000), lag(world, SYSTEM_PARTITION))
+    expect.ok(
+      await world.until(() => lag(world, SYSTEM_PARTITION)?.includes('c has the map of epoch 1') === true, 5000),
+      lag(world, SYSTEM_PARTITION)
+    )
     world.network.heal()
     expect.ok(await world.until(() => lag(world, SYSTEM_PARTITION) === undefined, 60_000))
   })

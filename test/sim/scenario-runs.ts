@@ -9,26 +9,35 @@ const SHARES = 4
 
 const root = process.cwd()
 
-export function filesOf (directory: string): string[] {
-  return readdirSync(join(root, 'sim', directory)).filter((name) => name.endsWith('.yaml')).sort()
+export function filesOf(directory: string): string[] {
+  return readdirSync(join(root, 'sim', directory))
+    .filter((name) => name.endsWith('.yaml'))
+    .sort()
 }
 
-export function load (directory: string, name: string) {
+export function load(directory: string, name: string) {
   const path = join(root, 'sim', directory, name)
   const read = readScenario(readFileSync(path, 'utf8'), path)
-  if (!('scenario' in read)) throw new Error(read.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`).join('\n'))
+  if (!('scenario' in read))
+    throw new Error(
+      read.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`).join('\n')
+    )
   return read.scenario
 }
 
 /** Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARES`, and is also the seed of each run. */
-export function directedScenarios (share: number): void {
+export function directedScenarios(share: number): void {
   suite(`directed scenarios, share ${share} of ${SHARES}`, ({ test }) => {
     for (const name of filesOf('scenarios').filter((_, i) => i % SHARES === share - 1)) {
-      test(`${name} has the expected result`, async () => {
-        const seed = String(share)
-        const result = await runScenario(load('scenarios', name), { seed })
-        expect.equal(result.violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
-      }, { limitMs: 60_000 })
+      test(
+        `${name} has the expected result`,
+        async () => {
+          const seed = String(share)
+          const result = await runScenario(load('scenarios', name), { seed })
+          expect.equal(result.violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
+        },
+        { limitMs: 60_000 }
+      )
     }
   })
 }

@@ -25,32 +25,59 @@ steps:
     crash-all: {loses: tail, restart: 10ms}
 `
 
-function read (text: string): Scenario {
+function read(text: string): Scenario {
   const found = readScenario(text, 'segments.yaml')
   if ('problems' in found) throw new Error(JSON.stringify(found.problems))
   return found.scenario
 }
 
-function jobsFor (args: string): ReturnType<typeof jobsOf> {
+function jobsFor(args: string): ReturnType<typeof jobsOf> {
   const parsed = parseArguments(args.split(' '))
   return 'problem' in parsed ? { problems: [parsed.problem] } : jobsOf(parsed)
 }
 
 suite('simulated clusters on the real log', ({ test }) => {
-  test('send a snapshot, recycle files and lose power, twice in the same way', async () => {
-    const [first, second] = [await runScenario(read(SCENARIO), { seed: '1' }), await runScenario(read(SCENARIO), { seed: '1' })]
-    expect.equal(first.violations, [])
-    expect.equal(['snapshots', 'files recycled', 'heads of values read'].filter((thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0), [])
-    expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
-  }, { limitMs: 60_000 })
+  test(
+    'send a snapshot, recycle files and lose power, twice in the same way',
+    async () => {
+      const [first, second] = [
+        await runScenario(read(SCENARIO), { seed: '1' }),
+        await runScenario(read(SCENARIO), { seed: '1' })
+      ]
+      expect.equal(first.violations, [])
+      expect.equal(
+        ['snapshots', 'files recycled', 'heads of values read'].filter(
+          (thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0
+        ),
+        []
+      )
+      expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
+    },
+    { limitMs: 60_000 }
+  )
 
   test('notice memory that is changed after it was given to the disk', () => {
-    const [events, key, value, broken] = [new EventQueue(), Buffer.from('key'), Buffer.alloc(LARGE_VALUE_BYTES, 1), [] as string[]]
+    const [events, key, value, broken] = [
+      new EventQueue(),
+      Buffer.from('key'),
+      Buffer.alloc(LARGE_VALUE_BYTES, 1),
+      [] as string[]
+    ]
     const disk = new SegmentDisk({
-      setup: read(SCENARIO).segments!, events, random: new Prng('1'), defer: (step) => { events.after(1, step) }, broken: (text) => { broken.push(text) }
+      setup: read(SCENARIO).segments!,
+      events,
+      random: new Prng('1'),
+      defer: (step) => {
+        events.after(1, step)
+      },
+      broken: (text) => {
+        broken.push(text)
+      }
     })
     const open = disk.open()
-    open.write([{ kind: 'put', key: logKey(toPartitionId(1), toLogIndex(1)), value }], () => { open.write([{ kind: 'put', key, value: value.fill(0) }], () => {}) })
+    open.write([{ kind: 'put', key: logKey(toPartitionId(1), toLogIndex(1)), value }], () => {
+      open.write([{ kind: 'put', key, value: value.fill(0) }], () => {})
+    })
     while (events.step(1_000_000));
     expect.throws(() => open.get(key), /is damaged/)
     disk.crash()
@@ -59,7 +86,10 @@ suite('simulated clusters on the real log', ({ test }) => {
 
   test('take padding off only if it is intact', () => {
     const long = padded('v1', 1)
-    expect.equal([long.length >= 200, unpadded(long, 1), unpadded(long.slice(0, -1), 1), padded('v1', 0)], [true, 'v1', long.slice(0, -1), 'v1'])
+    expect.equal(
+      [long.length >= 200, unpadded(long, 1), unpadded(long.slice(0, -1), 1), padded('v1', 0)],
+      [true, 'v1', long.slice(0, -1), 'v1']
+    )
   })
 
   test('are asked for with --segments beside a family, which a repeated or kept run remembers', () => {
@@ -71,6 +101,8 @@ suite('simulated clusters on the real log', ({ test }) => {
   })
 
   test('refuse faults that they do not simulate', () => {
-    expect.equal(jobsFor('--segments --scenario sim/scenarios/lying-disk.yaml'), { problems: ['--segments: the disk fault "lies" is not simulated with segments'] })
+    expect.equal(jobsFor('--segments --scenario sim/scenarios/lying-disk.yaml'), {
+      problems: ['--segments: the disk fault "lies" is not simulated with segments']
+    })
   })
 })

@@ -9,44 +9,72 @@ const OPTIONS = { durationUs: 3_000_000, nodes: 3, operationsPerSecond: 100 }
 
 /** Each of these must happen in the test's seeds, or a workload is idle. */
 const MUST_HAPPEN = [
-  'writes: committed', 'writes: conflict', 'writes: invalid', 'writes: repeated with an idempotency key', 'reads: linearizable', 'reads: counts', 'expiry: keys ended',
-  'expiry: keys removed by masters', 'scans: keys that stood throughout', 'watches: changes', 'watches: resumes', 'counters: increments', 'locks: writes',
+  'writes: committed',
+  'writes: conflict',
+  'writes: invalid',
+  'writes: repeated with an idempotency key',
+  'reads: linearizable',
+  'reads: counts',
+  'expiry: keys ended',
+  'expiry: keys removed by masters',
+  'scans: keys that stood throughout',
+  'watches: changes',
+  'watches: resumes',
+  'counters: increments',
+  'locks: writes',
   'disks: replicas compared with the model'
 ]
 
 suite('seeds of the store', ({ test }) => {
-  test('break no promise, and keep every workload busy', async () => {
-    const totals = new Totals()
-    for (const seed of ['1', '2']) {
-      const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
-      expect.equal(result.violations, [], `npm run sim -- --store --seed ${seed} --time 3s --nodes 3 --ops 100`)
-      totals.addAll(result.totals)
-    }
-    expect.equal(MUST_HAPPEN.filter((name) => (totals.counts[name] ?? 0) === 0), [])
-  }, { limitMs: 120_000 })
+  test(
+    'break no promise, and keep every workload busy',
+    async () => {
+      const totals = new Totals()
+      for (const seed of ['1', '2']) {
+        const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
+        expect.equal(result.violations, [], `npm run sim -- --store --seed ${seed} --time 3s --nodes 3 --ops 100`)
+        totals.addAll(result.totals)
+      }
+      expect.equal(
+        MUST_HAPPEN.filter((name) => (totals.counts[name] ?? 0) === 0),
+        []
+      )
+    },
+    { limitMs: 120_000 }
+  )
 
   test('can be written to a file and read again', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const drawn = storeScenario(String(seed), OPTIONS, undefined)
       const read = readScenario(writeScenario(drawn), 'kept.yaml')
-      expect.equal('scenario' in read ? [read.scenario.store, read.scenario.steps] : read.problems, [drawn.store, drawn.steps])
+      expect.equal('scenario' in read ? [read.scenario.store, read.scenario.steps] : read.problems, [
+        drawn.store,
+        drawn.steps
+      ])
     }
   })
 
-  test('run the same from a kept file', async () => {
-    const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
-    const read = readScenario(writeScenario(drawn), 'kept.yaml')
-    if (!('scenario' in read)) throw new Error(JSON.stringify(read.problems))
-    const [first, second] = [await runScenario(drawn, { seed: '1' }), await runScenario(read.scenario, { seed: '1' })]
-    expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
-  }, { limitMs: 60_000 })
+  test(
+    'run the same from a kept file',
+    async () => {
+      const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
+      const read = readScenario(writeScenario(drawn), 'kept.yaml')
+      if (!('scenario' in read)) throw new Error(JSON.stringify(read.problems))
+      const [first, second] = [await runScenario(drawn, { seed: '1' }), await runScenario(read.scenario, { seed: '1' })]
+      expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
+    },
+    { limitMs: 60_000 }
+  )
 
   test('are asked for with --store, with or without a kind', () => {
     const kindOf = (...args: string[]): string => {
       const parsed = parseArguments(args)
       return 'problem' in parsed ? parsed.problem : parsed.scenarioKind
     }
-    expect.equal([kindOf('--store'), kindOf('--store', '--seeds', '3'), kindOf('--store', 'locks'), kindOf('--store=scans')], ['store', 'store', 'store=locks', 'store=scans'])
+    expect.equal(
+      [kindOf('--store'), kindOf('--store', '--seeds', '3'), kindOf('--store', 'locks'), kindOf('--store=scans')],
+      ['store', 'store', 'store=locks', 'store=scans']
+    )
     expect.ok(kindOf('--store', 'lock').startsWith('--store: there is no kind lock;'))
   })
 })

@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 
 const FIVE = ['1', '2', '3', '4', '5']
 /** For each address, the other addresses that it can send to, joined into one string. */
-function sees (addresses: readonly string[], cuts: readonly DirectedCut[]): string[] {
+function sees(addresses: readonly string[], cuts: readonly DirectedCut[]): string[] {
   expect.is(new Set(cuts.map(String)).size, cuts.length, 'no cut is named twice')
   const isCut = new Set(cuts.map(([from, to]) => `${from}>${to}`))
   return addresses.map((from) => addresses.filter((to) => to !== from && !isCut.has(`${from}>${to}`)).join(''))
@@ -12,7 +12,16 @@ function sees (addresses: readonly string[], cuts: readonly DirectedCut[]): stri
 
 suite('cuts for each topology', ({ test }) => {
   test('groups cannot reach each other; a node in no group reaches all', () => {
-    expect.equal(sees(FIVE, split([['1', '2'], ['3', '4']])), ['25', '15', '45', '35', '1234'])
+    expect.equal(
+      sees(
+        FIVE,
+        split([
+          ['1', '2'],
+          ['3', '4']
+        ])
+      ),
+      ['25', '15', '45', '35', '1234']
+    )
     expect.equal(sees(FIVE, split([['1'], ['2', '3'], ['4', '5']])), ['', '3', '2', '5', '4'])
     expect.equal(split([['1'], ['1']]), [], 'no node is cut off from itself')
   })

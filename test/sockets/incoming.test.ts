@@ -12,9 +12,9 @@ suite('data from sockets', ({ test, before, after }) => {
   const sockets: Socket[] = []
 
   /** Both ends of a connection: the client's and the server's. */
-  async function pair (): Promise<{ client: Socket, accepted: Socket }> {
+  async function pair(): Promise<{ client: Socket; accepted: Socket }> {
     const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
-    const [accepted] = await once(server, 'connection') as [Socket]
+    const [accepted] = (await once(server, 'connection')) as [Socket]
     sockets.push(client, accepted)
     return { client, accepted }
   }
@@ -35,12 +35,20 @@ suite('data from sockets', ({ test, before, after }) => {
       const { client, accepted } = await pair()
       const own: Buffer[] = []
       taken.push(own)
-      expect.ok(new Incoming(accepted, (bytes) => { own.push(bytes) }).isShared, `Node.js ${process.version} has changed inside: reads cost a tenth more`)
+      expect.ok(
+        new Incoming(accepted, (bytes) => {
+          own.push(bytes)
+        }).isShared,
+        `Node.js ${process.version} has changed inside: reads cost a tenth more`
+      )
       expect.is(accepted.listenerCount('data'), 0)
       client.write(String(at).repeat(100_000))
     }
     await eventually('everything has arrived', () => taken.every((own) => Buffer.concat(own).length === 100_000))
-    expect.equal(taken.map((own) => Buffer.concat(own).toString()), [0, 1, 2].map((at) => String(at).repeat(100_000)))
+    expect.equal(
+      taken.map((own) => Buffer.concat(own).toString()),
+      [0, 1, 2].map((at) => String(at).repeat(100_000))
+    )
   })
 
   test('stop while a socket is paused, and the rest follows when it is resumed', async () => {
@@ -53,7 +61,9 @@ suite('data from sockets', ({ test, before, after }) => {
     expect.ok(incoming.isShared)
     client.write('a'.repeat(1_000_000))
     await eventually('the first is there', () => size > 0)
-    await new Promise((resolve) => { setImmediate(resolve) })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
     const first = size
     expect.ok(first <= 64 * 1024, `${first} bytes`)
     await eventually('the rest is there', () => {
@@ -76,14 +86,19 @@ suite('data from sockets', ({ test, before, after }) => {
       client.write(sent)
       await eventually('everything has arrived', () => size === sent.length)
       expect.ok(Buffer.concat(pieces).equals(sent))
-      expect.is(pieces.some(({ length }) => length > 64 * 1024), isEnlarged)
+      expect.is(
+        pieces.some(({ length }) => length > 64 * 1024),
+        isEnlarged
+      )
     })
   }
 
   test('can be read as from any other stream, to the end, after the socket is released', async () => {
     const { client, accepted } = await pair()
     const taken: Buffer[] = []
-    const incoming = new Incoming(accepted, (bytes) => { taken.push(bytes) })
+    const incoming = new Incoming(accepted, (bytes) => {
+      taken.push(bytes)
+    })
     client.write('first')
     await eventually('the first is taken', () => taken.length === 1)
     incoming.release()
@@ -96,7 +111,9 @@ suite('data from sockets', ({ test, before, after }) => {
   test('are read through events if the stream has no socket internals', async () => {
     const stream = new PassThrough()
     const taken: Buffer[] = []
-    const incoming = new Incoming(stream as unknown as Socket, (bytes) => { taken.push(bytes) })
+    const incoming = new Incoming(stream as unknown as Socket, (bytes) => {
+      taken.push(bytes)
+    })
     expect.not(incoming.isShared)
     stream.write('first')
     await eventually('it is taken', () => taken.length === 1)

@@ -10,8 +10,11 @@ import { eventually } from '../process/processes.js'
 import { put, write } from './conformance.js'
 
 /** Whether the backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache and 1,000-byte write buffers. */
-function isLarge (memoryBytes: number, firstTableCount: number): boolean {
-  const properties: Record<string, number> = { 'leveldb.approximate-memory-usage': memoryBytes, 'leveldb.num-files-at-level0': firstTableCount }
+function isLarge(memoryBytes: number, firstTableCount: number): boolean {
+  const properties: Record<string, number> = {
+    'leveldb.approximate-memory-usage': memoryBytes,
+    'leveldb.num-files-at-level0': firstTableCount
+  }
   const database = { status: 'open', getProperty: (name: string) => String(properties[name]) } as Database
   const backlog = new Backlog(database, { cacheBytes: 10, writeBufferBytes: 1000 })
   backlog.wrote(100, 1)
@@ -28,7 +31,10 @@ suite('The backlog of a database', ({ test }) => {
     const disk = await openLevelDisk(directory, { writeBufferBytes: 64 * 1024, cacheBytes: 1024 })
     try {
       for (let batch = 0; batch < 10; batch++) {
-        await write(disk, ...Array.from({ length: 2000 }, (_, at) => put(`${at} ${batch}`, randomBytes(batch % 2 === 0 ? 1 : 500))))
+        await write(
+          disk,
+          ...Array.from({ length: 2000 }, (_, at) => put(`${at} ${batch}`, randomBytes(batch % 2 === 0 ? 1 : 500)))
+        )
         await eventually(`the backlog of batch ${batch} ends`, () => !disk.isBehind)
       }
     } finally {

@@ -12,7 +12,13 @@ suite('the ballast', ({ test }) => {
   test('keeps a part while the database is opened, for the case that a compaction fills the disk and the database must be opened again', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'gokeydb-ballast-'))
     const kept: number[] = []
-    for (const [availableBytes, neededBytes] of [[0, 1], [10, 5], [0, 3], [0, 4], [0, 9]] as const) {
+    for (const [availableBytes, neededBytes] of [
+      [0, 1],
+      [10, 5],
+      [0, 3],
+      [0, 4],
+      [0, 9]
+    ] as const) {
       const ballast = await Ballast.find(directory, FULL_BYTES)
       await ballast.growTo(FULL_BYTES)
       await ballast.makeRoom(availableBytes * MEBIBYTE, neededBytes * MEBIBYTE)

@@ -8,15 +8,21 @@ import { openLevelDisk } from '../../src/storage/index.js'
 /** Number of keys in each batch. A batch is complete if all these keys exist and each value contains the batch's number. */
 export const KEYS_PER_BATCH = 8
 
-const say = (line: string): void => { writeSync(1, `${line}\n`) }
+const say = (line: string): void => {
+  writeSync(1, `${line}\n`)
+}
 
-function batch (number: number): DiskOperation[] {
+function batch(number: number): DiskOperation[] {
   const value = Buffer.alloc(2000, String(number))
-  return Array.from({ length: KEYS_PER_BATCH }, (_, index) => ({ kind: 'put', key: Buffer.from(`${number}/${index}`), value }))
+  return Array.from({ length: KEYS_PER_BATCH }, (_, index) => ({
+    kind: 'put',
+    key: Buffer.from(`${number}/${index}`),
+    value
+  }))
 }
 
 /** Writes without end, with two batches in flight at any time. Reports every result, and ends the process at the fourth failure. */
-function writeOn (disk: Disk): void {
+function writeOn(disk: Disk): void {
   let failures = 0
   const next = (number: number): void => {
     disk.write(batch(number), (error) => {
@@ -30,7 +36,7 @@ function writeOn (disk: Disk): void {
   next(2)
 }
 
-async function main (): Promise<void> {
+async function main(): Promise<void> {
   const [, , mode, directory = ''] = process.argv
   try {
     const disk = await openLevelDisk(directory)

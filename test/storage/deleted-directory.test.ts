@@ -14,10 +14,14 @@ suite('a data directory that is deleted while its database is open', ({ test }) 
     await write(disk, put('key', 'before'))
     rmSync(directory, { recursive: true })
     let error: unknown
-    await eventually('a write fails', async () => {
-      error = await write(disk, put('key', 'after')).catch((thrown: unknown) => thrown)
-      return error !== undefined
-    }, 10_000)
+    await eventually(
+      'a write fails',
+      async () => {
+        error = await write(disk, put('key', 'after')).catch((thrown: unknown) => thrown)
+        return error !== undefined
+      },
+      10_000
+    )
     await disk.close()
     expect.ok(error instanceof DiskError)
     expect.match(error.message, /was deleted or moved while this node was running/)

@@ -1,6 +1,17 @@
 import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -13,12 +24,26 @@ import { expect, skipped, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { mount, unmount } from '../process/small-disks.js'
 import { KEYS_PER_BATCH } from './child.js'
-import { ALL, clear, collect, conformsToDisk, outcome, part, put, readRanges, range, readOn, text, thrown, write } from './conformance.js'
+import {
+  ALL,
+  clear,
+  collect,
+  conformsToDisk,
+  outcome,
+  part,
+  put,
+  readRanges,
+  range,
+  readOn,
+  text,
+  thrown,
+  write
+} from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
 
 const makeDirectory = (): string => mkdtempSync(join(tmpdir(), 'gokeydb-disk-'))
 
-async function openUnderTest (directory: string): Promise<DiskUnderTest> {
+async function openUnderTest(directory: string): Promise<DiskUnderTest> {
   const disk = await openLevelDisk(directory)
   return {
     disk,
@@ -45,7 +70,7 @@ class Child {
   readonly ended: Promise<void>
   #changed: () => void = () => {}
 
-  constructor (command: string, parameters: readonly string[]) {
+  constructor(command: string, parameters: readonly string[]) {
     this.process = spawn(command, parameters, { stdio: ['ignore', 'pipe', 'inherit'] })
     let rest = ''
     this.process.stdout?.setEncoding('utf8').on('data', (data: string) => {
@@ -54,24 +79,32 @@ class Child {
       this.lines.push(...lines)
       this.#changed()
     })
-    this.ended = new Promise((resolve) => { this.process.once('close', () => { resolve(); this.#changed() }) })
+    this.ended = new Promise((resolve) => {
+      this.process.once('close', () => {
+        resolve()
+        this.#changed()
+      })
+    })
   }
 
-  static node (mode: string, directory: string): Child {
+  static node(mode: string, directory: string): Child {
     return new Child(process.execPath, [childFile, mode, directory])
   }
 
-  async until (pattern: RegExp, count = 1): Promise<string> {
+  async until(pattern: RegExp, count = 1): Promise<string> {
     for (;;) {
       const found = this.lines.filter((line) => pattern.test(line))
       const line = found[count - 1]
       if (line !== undefined) return line
       if (this.process.exitCode !== null || this.process.signalCode !== null) {
         await this.ended
-        if (this.lines.filter((each) => pattern.test(each)).length < count) throw new Error(`the child ended: ${this.lines.slice(-5).join(' | ')}`)
+        if (this.lines.filter((each) => pattern.test(each)).length < count)
+          throw new Error(`the child ended: ${this.lines.slice(-5).join(' | ')}`)
         continue
       }
-      await new Promise<void>((resolve) => { this.#changed = resolve })
+      await new Promise<void>((resolve) => {
+        this.#changed = resolve
+      })
     }
   }
 }
@@ -80,9 +113,13 @@ class Child {
  * Runs `action` and returns the options of every batch that the `level` package got. They show whether fsync was requested. Killing a process
  * does not show this, because written data survive the end of a process even without fsync.
  */
-async function batchOptions (action: () => Promise<void>): Promise<unknown[]> {
+async function batchOptions(action: () => Promise<void>): Promise<unknown[]> {
   const options: unknown[] = []
-  const watched = (target: object, name: string, note: (parameters: unknown[], result: unknown) => void): (() => void) => {
+  const watched = (
+    target: object,
+    name: string,
+    note: (parameters: unknown[], result: unknown) => void
+  ): (() => void) => {
     const original: unknown = Reflect.get(target, name)
     if (typeof original !== 'function') throw new Error(`no function ${name}`)
     Reflect.set(target, name, function (this: unknown, ...parameters: unknown[]): unknown {
@@ -90,11 +127,16 @@ async function batchOptions (action: () => Promise<void>): Promise<unknown[]> {
       note(parameters, result)
       return result
     })
-    return () => { Reflect.set(target, name, original) }
+    return () => {
+      Reflect.set(target, name, original)
+    }
   }
   const restore = watched(ClassicLevel.prototype, 'batch', (parameters, result) => {
     if (parameters.length > 0) options.push(parameters[1])
-    else if (typeof result === 'object' && result !== null) watched(result, '_write', ([each]) => { options.push(each) })
+    else if (typeof result === 'object' && result !== null)
+      watched(result, '_write', ([each]) => {
+        options.push(each)
+      })
   })
   try {
     await action()
@@ -105,7 +147,7 @@ async function batchOptions (action: () => Promise<void>): Promise<unknown[]> {
 }
 
 /** Makes the next large batch fail as if the disk were full. */
-function failOnce (): void {
+function failOnce(): void {
   const original: unknown = Reflect.get(ClassicLevel.prototype, '_batch')
   Reflect.set(ClassicLevel.prototype, '_batch', () => {
     Reflect.set(ClassicLevel.prototype, '_batch', original)
@@ -114,13 +156,18 @@ function failOnce (): void {
 }
 
 const refusal = async (directory: string): Promise<DiskError> => {
-  const failure = await openLevelDisk(directory).then(async (disk) => { await disk.close() }, (error: unknown) => error)
+  const failure = await openLevelDisk(directory).then(
+    async (disk) => {
+      await disk.close()
+    },
+    (error: unknown) => error
+  )
   if (failure instanceof DiskError) return failure
   throw new Error(`not refused: ${String(failure)}`)
 }
 
 /** The sequence numbers of the batches that a child process left on the disk, in order. Fails if a batch is torn. */
-async function batchesOf (disk: LevelDisk): Promise<number[]> {
+async function batchesOf(disk: LevelDisk): Promise<number[]> {
   const counts = new Map<number, number>()
   for (const { key, value } of await disk.scan(ALL)) {
     const number = Number(text(key)?.split('/')[0])
@@ -156,7 +203,9 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   const tables = (): string[] => readdirSync(database()).filter((file) => file.endsWith('.ldb'))
   const manifest = (): string => database(readdirSync(database()).find((file) => file.startsWith('MANIFEST')) ?? '')
 
-  beforeEach(() => { directory = makeDirectory() })
+  beforeEach(() => {
+    directory = makeDirectory()
+  })
   afterEach(async () => {
     for (const disk of open.splice(0)) await disk.close()
     rmSync(directory, { recursive: true })
@@ -221,7 +270,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     if (mounted === undefined) return skipped('this user may not mount file systems')
     try {
       expect.is(spawnSync('mount', ['-o', 'remount,ro', mounted]).status, 0)
-      expect.match((await refusal(join(mounted, 'data'))).message, /data cannot be created: its file system is read-only, or this user has no permission/)
+      expect.match(
+        (await refusal(join(mounted, 'data'))).message,
+        /data cannot be created: its file system is read-only, or this user has no permission/
+      )
       expect.match((await refusal(mounted)).message, /cannot be written to: its file system is read-only/)
     } finally {
       unmount(mounted)
@@ -230,7 +282,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
 
   test('a directory under /proc is refused at once', async () => {
     if (process.platform !== 'linux') return skipped('only Linux has /proc')
-    expect.match((await refusal('/proc/d/e')).message, /\/proc\/d\/e cannot be created: .* choose another one with --data/)
+    expect.match(
+      (await refusal('/proc/d/e')).message,
+      /\/proc\/d\/e cannot be created: .* choose another one with --data/
+    )
   })
 
   test('a path that is not a directory is refused without a crash', async () => {
@@ -286,9 +341,19 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await write(await opened(), put('a', '1'))
     await open.splice(0)[0]?.close()
     const [format, before] = [join(directory, 'format.json'), readdirSync(database())]
-    for (const change of [() => { rmSync(format) }, () => { writeFileSync(format, '{ "format": 2 }\n') }]) {
+    for (const change of [
+      () => {
+        rmSync(format)
+      },
+      () => {
+        writeFileSync(format, '{ "format": 2 }\n')
+      }
+    ]) {
       change()
-      expect.match((await refusal(directory)).message, /another version of GoKeyDB wrote it.*gokeydb backup.*gokeydb restore/)
+      expect.match(
+        (await refusal(directory)).message,
+        /another version of GoKeyDB wrote it.*gokeydb backup.*gokeydb restore/
+      )
     }
     expect.equal(readdirSync(database()), before)
   })
@@ -308,10 +373,30 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   })
 
   for (const [damage, apply] of [
-    ['a damaged MANIFEST', () => { truncateSync(manifest(), 10) }],
-    ['a missing MANIFEST', () => { rmSync(manifest()) }],
-    ['a missing table', () => { rmSync(database(tables()[0] ?? '')) }],
-    ['a damaged CURRENT', () => { writeFileSync(database('CURRENT'), 'nonsense') }]
+    [
+      'a damaged MANIFEST',
+      () => {
+        truncateSync(manifest(), 10)
+      }
+    ],
+    [
+      'a missing MANIFEST',
+      () => {
+        rmSync(manifest())
+      }
+    ],
+    [
+      'a missing table',
+      () => {
+        rmSync(database(tables()[0] ?? ''))
+      }
+    ],
+    [
+      'a damaged CURRENT',
+      () => {
+        writeFileSync(database('CURRENT'), 'nonsense')
+      }
+    ]
   ] as const) {
     test(`${damage} is corruption, with advice`, async () => {
       await makeTable()
@@ -328,7 +413,8 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       writeFileSync(database(table), Buffer.alloc(readFileSync(database(table)).length))
     }
     const disk = await opened().catch((error: unknown) => error)
-    if (disk instanceof DiskError) { // opening the disk reads the first entry, so it has already found the damage
+    if (disk instanceof DiskError) {
+      // opening the disk reads the first entry, so it has already found the damage
       expect.is(disk.code, 'corrupt')
       return
     }
@@ -356,7 +442,12 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const threads = `/proc/${child.process.pid}/task`
     const read = (thread: string, file: string): string => readFileSync(`${threads}/${thread}/${file}`, 'utf8')
     // proc(5): the nice value is field 19 of `stat`, the 17th after the command name in parentheses
-    const niceness = (thread: string): number => Number(read(thread, 'stat').replace(/^.*\) /s, '').split(' ')[16])
+    const niceness = (thread: string): number =>
+      Number(
+        read(thread, 'stat')
+          .replace(/^.*\) /s, '')
+          .split(' ')[16]
+      )
     const main = niceness(String(child.process.pid))
     if (main >= COMPACTION_NICENESS) {
       child.process.kill('SIGKILL')
@@ -369,7 +460,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const before = writtenBytes(giveWay[0] as string)
     await eventually('it writes a table', () => writtenBytes(giveWay[0] as string) > before, 110_000)
     const all = readdirSync(threads).reduce((sum, thread) => sum + writtenBytes(thread), 0)
-    expect.ok(writtenBytes(giveWay[0] as string) < all / 8, 'tables of such values are small, and four others write the batches')
+    expect.ok(
+      writtenBytes(giveWay[0] as string) < all / 8,
+      'tables of such values are small, and four others write the batches'
+    )
     child.process.kill('SIGKILL')
     await child.ended
   })
@@ -389,7 +483,14 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   test('after a real write error nothing more is written, and acknowledged batches are there', async () => {
     if (process.platform === 'win32') return
     // `ulimit` limits each file to 512 KiB or 1 MiB, depending on the shell. LevelDB's log then fails with EFBIG, in the middle of a record.
-    const child = new Child('/bin/sh', ['-c', 'ulimit -f 1024 && exec "$0" "$@"', process.execPath, childFile, 'write', directory])
+    const child = new Child('/bin/sh', [
+      '-c',
+      'ulimit -f 1024 && exec "$0" "$@"',
+      process.execPath,
+      childFile,
+      'write',
+      directory
+    ])
     await child.ended
     const failures = child.lines.filter((line) => line.startsWith('failed'))
     expect.is(failures.length, 4, child.lines.slice(-6).join(' | '))
@@ -420,7 +521,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await write(other, put('c', large))
     await cleared
     expect.equal(away, [true, false])
-    expect.equal((await other.scan(ALL)).map(({ key }) => text(key)), ['b', 'c'])
+    expect.equal(
+      (await other.scan(ALL)).map(({ key }) => text(key)),
+      ['b', 'c']
+    )
   })
 
   test('every batch is synced: small ones, large ones and those of a clear', async () => {
@@ -444,7 +548,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   test('close waits for earlier calls, and refuses later ones', async () => {
     const disk = await opened()
     const told: number[] = []
-    for (let index = 0; index < 20; index++) disk.write([put(String(index), Buffer.alloc(50_000))], () => { told.push(index) })
+    for (let index = 0; index < 20; index++)
+      disk.write([put(String(index), Buffer.alloc(50_000))], () => {
+        told.push(index)
+      })
     const closed = disk.close()
     expect.is((await outcome(disk, [put('late', '1')]))?.code, 'write_failed')
     await closed
@@ -482,8 +589,13 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   })
 
   test('options that contradict each other are a bug', async () => {
-    await openLevelDisk(directory, { reserveBytes: 1024 }).then(() => { throw new Error('opened') }, (error: unknown) => {
-      expect.match(String(error), /must hold eight write buffers/)
-    })
+    await openLevelDisk(directory, { reserveBytes: 1024 }).then(
+      () => {
+        throw new Error('opened')
+      },
+      (error: unknown) => {
+        expect.match(String(error), /must hold eight write buffers/)
+      }
+    )
   })
 })

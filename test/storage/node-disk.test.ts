@@ -16,9 +16,14 @@ const MIB = 1024 * 1024
 
 const open = (directory: string): Promise<NodeDisk> => openNodeDisk(directory, { segmentBytes: 512 * 1024 })
 
-async function underTest (directory: string): Promise<DiskUnderTest> {
+async function underTest(directory: string): Promise<DiskUnderTest> {
   const disk = await open(directory)
-  return { disk, scan: (of) => disk.scan(of), reopen: () => disk.close().then(() => underTest(directory)), close: () => disk.close() }
+  return {
+    disk,
+    scan: (of) => disk.scan(of),
+    reopen: () => disk.close().then(() => underTest(directory)),
+    close: () => disk.close()
+  }
 }
 
 conformsToDisk('NodeDisk', () => underTest(temporaryDirectory()))
@@ -28,11 +33,11 @@ const firstSegment = (directory: string): string => join(directory, 'log', '0000
 const lettersOf = async (disk: Pick<NodeDisk, 'scan' | 'close'>): Promise<string[]> => {
   const entries = await disk.scan(ALL)
   await disk.close()
-  return entries.map(({ key, value }) => text(value) === large(text(key) ?? '') ? text(key) ?? '' : '?')
+  return entries.map(({ key, value }) => (text(value) === large(text(key) ?? '') ? (text(key) ?? '') : '?'))
 }
 
 /** A directory with the values a, b and c in a batch each. If `isKilled`, the database has none of them. */
-async function written (isKilled: boolean): Promise<string> {
+async function written(isKilled: boolean): Promise<string> {
   const [directory, copy] = [temporaryDirectory(), temporaryDirectory()]
   const disk = await open(directory)
   disk.tick = () => {}
@@ -42,13 +47,17 @@ async function written (isKilled: boolean): Promise<string> {
   return isKilled ? copy : directory
 }
 
-function damage (directory: string, letter: string): void {
+function damage(directory: string, letter: string): void {
   const bytes = readFileSync(firstSegment(directory))
   bytes[bytes.indexOf(large(letter)) + 100] = 0
   writeFileSync(firstSegment(directory), bytes)
 }
 
-const refusal = (opening: Promise<unknown>): Promise<string> => opening.then(() => 'it opens', (error: unknown) => error instanceof DiskError ? `${error.code}: ${error.message}` : String(error))
+const refusal = (opening: Promise<unknown>): Promise<string> =>
+  opening.then(
+    () => 'it opens',
+    (error: unknown) => (error instanceof DiskError ? `${error.code}: ${error.message}` : String(error))
+  )
 
 suite('the log in real files', ({ test }) => {
   test('what the database lacks is applied again, and a torn tail is cut', async () => {
@@ -64,7 +73,10 @@ suite('the log in real files', ({ test }) => {
   test('damage before the tail, and a missing file, are refused by name', async () => {
     const directory = await written(true)
     damage(directory, 'b')
-    expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/)
+    expect.match(
+      await refusal(open(directory)),
+      /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/
+    )
     rmSync(join(directory, 'log'), { recursive: true })
     expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
   })
@@ -73,16 +85,31 @@ suite('the log in real files', ({ test }) => {
     const directory = temporaryDirectory()
     const before = await openNodeDisk(directory, { segmentBytes: 64 * 1024 })
     let count = 0
-    await eventually('there are six files', async () => {
-      await write(before, put(String(count++), large('x')))
-      return readdirSync(join(directory, 'log')).length >= 6
-    }, undefined, 0)
+    await eventually(
+      'there are six files',
+      async () => {
+        await write(before, put(String(count++), large('x')))
+        return readdirSync(join(directory, 'log')).length >= 6
+      },
+      undefined,
+      0
+    )
     await before.close()
     for (const segment of [1, 3]) rmSync(join(directory, 'log', `000000000${segment}.segment`))
     const files: unknown[] = []
-    const disk = await openNodeDisk(directory, { log: { ...silentLogger, error: (_, fields) => { files.push(fields?.['file']) } } })
+    const disk = await openNodeDisk(directory, {
+      log: {
+        ...silentLogger,
+        error: (_, fields) => {
+          files.push(fields?.['file'])
+        }
+      }
+    })
     await write(disk, ...Array.from({ length: count }, (_, key) => remove(String(key + 2))))
-    const report = (): Promise<void> => new Promise((resolve) => { disk.reportMissingFiles(resolve) })
+    const report = (): Promise<void> =>
+      new Promise((resolve) => {
+        disk.reportMissingFiles(resolve)
+      })
     await report()
     expect.equal(files, [firstSegment(directory)])
     await Promise.all([report(), disk.close()])
@@ -92,7 +119,10 @@ suite('the log in real files', ({ test }) => {
     const directory = await written(false)
     damage(directory, 'b')
     const disk = await open(directory)
-    expect.match(thrown(() => disk.get(Buffer.from('b'))).message, /0000000001\.segment is damaged in the 50000 bytes from \d+ on/)
+    expect.match(
+      thrown(() => disk.get(Buffer.from('b'))).message,
+      /0000000001\.segment is damaged in the 50000 bytes from \d+ on/
+    )
     expect.equal(await lettersOf(disk), ['a', '?', 'c'])
   })
 
@@ -102,7 +132,9 @@ suite('the log in real files', ({ test }) => {
     const disk = await open(directory)
     await write(disk, put('a', '1'))
     const { ino, size } = statSync(firstSegment(directory))
-    const descriptor = readdirSync('/proc/self/fd').find((name) => statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false })?.ino === ino)
+    const descriptor = readdirSync('/proc/self/fd').find(
+      (name) => statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false })?.ino === ino
+    )
     expect.match(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'), /flags:\s+\d*1\d{4}\n/) // O_DSYNC is 010000
     await write(disk, put('b', '2'))
     expect.is(statSync(firstSegment(directory)).size, size)
@@ -137,15 +169,23 @@ suite('the log in real files', ({ test }) => {
     if (directory === undefined) return skipped('this user may not mount file systems')
     const disk = await open(directory)
     try {
-      disk.reopenWhenFull(() => { rmSync(join(directory, 'other'), { force: true }) }) // or the append would race with the next compaction
+      disk.reopenWhenFull(() => {
+        rmSync(join(directory, 'other'), { force: true })
+      }) // or the append would race with the next compaction
       disk.tick = () => {}
       await write(disk, put('a', '1'))
       // Six tables that overlap. The write after them makes the last one, which starts a compaction of five.
-      for (let table = 0; table < 6; table++) await write(disk.database, put('a', '1'), put(`m${table}`, randomBytes(MIB)), put('z', '1'))
-      await eventually('five tables are written', () => readdirSync(join(directory, 'db')).filter((name) => name.endsWith('.log')).length === 1)
+      for (let table = 0; table < 6; table++)
+        await write(disk.database, put('a', '1'), put(`m${table}`, randomBytes(MIB)), put('z', '1'))
+      await eventually(
+        'five tables are written',
+        () => readdirSync(join(directory, 'db')).filter((name) => name.endsWith('.log')).length === 1
+      )
       takeSpace(directory, 2 * MIB)
       await write(disk.database, put('a', '1'))
-      await eventually('the compaction fails', () => readFileSync(join(directory, 'db', 'LOG'), 'utf8').includes('Compaction error'))
+      await eventually('the compaction fails', () =>
+        readFileSync(join(directory, 'db', 'LOG'), 'utf8').includes('Compaction error')
+      )
       await write(disk, put('b', Buffer.alloc(MIB / 4)))
     } finally {
       await disk.close()
@@ -156,13 +196,14 @@ suite('the log in real files', ({ test }) => {
 
 suite('the permissions of a data directory', ({ test }) => {
   /** What other users may use once a value is stored, except for LevelDB's files, which their folder hides. */
-  const openAfterWriting = (root: string, below: string): Promise<string[]> => withoutUmask(async () => {
-    const disk = await open(join(root, below))
-    await write(disk, put('a', large('a')))
-    const found = openPathsIn(root)
-    await disk.close()
-    return [...found, ...openPathsIn(root)].filter((path) => !path.startsWith(join(below, 'db/')))
-  })
+  const openAfterWriting = (root: string, below: string): Promise<string[]> =>
+    withoutUmask(async () => {
+      const disk = await open(join(root, below))
+      await write(disk, put('a', large('a')))
+      const found = openPathsIn(root)
+      await disk.close()
+      return [...found, ...openPathsIn(root)].filter((path) => !path.startsWith(join(below, 'db/')))
+    })
 
   test('are for its owner alone, also those of its new parents', async () => {
     expect.equal(await openAfterWriting(temporaryDirectory(), 'data/node1'), [])

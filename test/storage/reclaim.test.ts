@@ -14,20 +14,31 @@ import { ALL, clear, put, write } from './conformance.js'
 
 const MEBIBYTE = 1024 * 1024
 
-const use = (from: string, to: string, neededBytes: number): DiskUse => ({ from: Buffer.from(from), to: Buffer.from(to), neededBytes })
-const show = ({ from, to }: { readonly from: Uint8Array, readonly to: Uint8Array }): string =>
+const use = (from: string, to: string, neededBytes: number): DiskUse => ({
+  from: Buffer.from(from),
+  to: Buffer.from(to),
+  neededBytes
+})
+const show = ({ from, to }: { readonly from: Uint8Array; readonly to: Uint8Array }): string =>
   `${Buffer.from(from).toString('latin1')}-${Buffer.from(to).toString('latin1').replaceAll('\xff', '')}`
 
 suite('Garbage in a database', ({ test }) => {
   test('is everything between the used ranges, and overlapping ranges count once', () => {
     const all = withGaps([use('m', 'p', 5), use('b', 'd', 7), use('b', 'c', Infinity), use('c', 'e', 9)])
-    expect.equal(all.map((each) => `${show(each)} ${each.neededBytes}`), ['-b 0', 'b-c Infinity', 'c-d 7', 'd-e 9', 'e-m 0', 'm-p 5', 'p- 0'])
+    expect.equal(
+      all.map((each) => `${show(each)} ${each.neededBytes}`),
+      ['-b 0', 'b-c Infinity', 'c-d 7', 'd-e 9', 'e-m 0', 'm-p 5', 'p- 0']
+    )
   })
 
   test('is compacted together with its neighbours, and only if it is a quarter of the data', () => {
     const stretches = [
-      { ...use('a', 'b', 0), takenBytes: 10 }, { ...use('b', 'c', 70), takenBytes: 100 }, { ...use('c', 'd', 80), takenBytes: 100 },
-      { ...use('d', 'e', Infinity), takenBytes: 100 }, { ...use('e', 'f', 200), takenBytes: 100 }, { ...use('f', 'g', 0), takenBytes: 5 }
+      { ...use('a', 'b', 0), takenBytes: 10 },
+      { ...use('b', 'c', 70), takenBytes: 100 },
+      { ...use('c', 'd', 80), takenBytes: 100 },
+      { ...use('d', 'e', Infinity), takenBytes: 100 },
+      { ...use('e', 'f', 200), takenBytes: 100 },
+      { ...use('f', 'g', 0), takenBytes: 5 }
     ]
     expect.equal(worthCompacting(stretches, 45).map(show), ['a-c', 'f-g'])
     expect.equal(worthCompacting(stretches, 46), [], 'so little is not compacted')
@@ -35,14 +46,18 @@ suite('Garbage in a database', ({ test }) => {
 
   test('is searched for less often while the node only tests its disk', async () => {
     const { setTimeout: real } = globalThis
-    const timers: Array<{ readonly search: () => void, readonly ms: number }> = []
+    const timers: Array<{ readonly search: () => void; readonly ms: number }> = []
     globalThis.setTimeout = ((search: () => void, ms: number) => {
       timers.push({ search, ms })
       return { unref: () => {} }
     }) as never
     try {
       const free = { spentBytes: 0, isShort: false }
-      void new Reclaimer({ database: { approximateSize: async () => 0 }, free, reclaimIntervalMs: 10_000 } as never, () => [], async () => {})
+      void new Reclaimer(
+        { database: { approximateSize: async () => 0 }, free, reclaimIntervalMs: 10_000 } as never,
+        () => [],
+        async () => {}
+      )
       for (const writtenBytes of [50_000, 400, 0, 50_000]) {
         free.spentBytes += writtenBytes
         timers.at(-1)?.search()
@@ -51,14 +66,21 @@ suite('Garbage in a database', ({ test }) => {
     } finally {
       globalThis.setTimeout = real
     }
-    expect.equal(timers.map(({ ms }) => ms / 1000), [10, 10, 60, 60, 10])
+    expect.equal(
+      timers.map(({ ms }) => ms / 1000),
+      [10, 10, 60, 60, 10]
+    )
   })
 })
 
 suite('The space of deleted data', ({ test, beforeEach, afterEach }) => {
   let directory = ''
   let disk: LevelDisk
-  const takenBytes = (): number => readdirSync(join(directory, 'db')).reduce((sum, file) => sum + (statSync(join(directory, 'db', file), { throwIfNoEntry: false })?.size ?? 0), 0)
+  const takenBytes = (): number =>
+    readdirSync(join(directory, 'db')).reduce(
+      (sum, file) => sum + (statSync(join(directory, 'db', file), { throwIfNoEntry: false })?.size ?? 0),
+      0
+    )
   const fill = async (prefix: string, count: number): Promise<void> => {
     for (let index = 0; index < count; index++) await write(disk, put(`${prefix}${index}`, randomBytes(MEBIBYTE)))
   }

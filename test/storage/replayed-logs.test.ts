@@ -19,20 +19,28 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
     await disk.close()
   })
 
-  after(() => { rmSync(home, { recursive: true }) })
+  after(() => {
+    rmSync(home, { recursive: true })
+  })
 
   /** A directory as the killed process left it, with its log changed by `harm`. */
-  function harmed (name: string, harm: (log: Buffer) => Buffer): string {
+  function harmed(name: string, harm: (log: Buffer) => Buffer): string {
     const directory = join(home, name)
     cpSync(killed, directory, { recursive: true })
-    const log = join(directory, 'db', readdirSync(join(directory, 'db')).find((file) => file.endsWith('.log')) as string)
+    const log = join(
+      directory,
+      'db',
+      readdirSync(join(directory, 'db')).find((file) => file.endsWith('.log')) as string
+    )
     writeFileSync(log, harm(readFileSync(log)))
     return directory
   }
 
-  async function keyCount (directory: string): Promise<number> {
+  async function keyCount(directory: string): Promise<number> {
     const disk = await openLevelDisk(directory)
-    const count = Array.from({ length: BATCHES }, (_none, index) => disk.get(Buffer.from(`k${index}`))).filter((value) => value !== undefined).length
+    const count = Array.from({ length: BATCHES }, (_none, index) => disk.get(Buffer.from(`k${index}`))).filter(
+      (value) => value !== undefined
+    ).length
     await disk.close()
     return count
   }
@@ -40,7 +48,10 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
   test('may end in the middle of a batch that was never acknowledged', async () => {
     expect.is(await keyCount(harmed('whole', (log) => log)), BATCHES)
     expect.is(await keyCount(harmed('cut', (log) => log.subarray(0, -100))), BATCHES - 1)
-    expect.is(await keyCount(harmed('unwritten', (log) => Buffer.concat([log.subarray(0, -3000), Buffer.alloc(3000)]))), BATCHES - 1)
+    expect.is(
+      await keyCount(harmed('unwritten', (log) => Buffer.concat([log.subarray(0, -3000), Buffer.alloc(3000)]))),
+      BATCHES - 1
+    )
   })
 
   test('is never replayed with a gap, however often the node is started', async () => {
@@ -49,7 +60,14 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
       return log
     })
     for (let start = 0; start < 2; start++) {
-      await keyCount(directory).then(() => { throw new Error('opened') }, (error: unknown) => { expect.match(String(error), /is damaged .* is missing batches/) })
+      await keyCount(directory).then(
+        () => {
+          throw new Error('opened')
+        },
+        (error: unknown) => {
+          expect.match(String(error), /is damaged .* is missing batches/)
+        }
+      )
     }
   })
 

@@ -11,18 +11,23 @@ class NotingDatabase extends EventEmitter {
   readonly #reused = new ReusedBatch(this as unknown as Database)
   #batchCount = 0
 
-  batch (): object {
+  batch(): object {
     const number = ++this.#batchCount
     let keys = ''
     return {
-      _put: (key: Uint8Array) => { keys += text(key)! },
-      _clear: () => { keys = '' },
-      _write: () => keys === 'fails' ? Promise.reject(new Error('failed')) : Promise.resolve(this.notes.push(`${number} ${keys}`)),
+      _put: (key: Uint8Array) => {
+        keys += text(key)!
+      },
+      _clear: () => {
+        keys = ''
+      },
+      _write: () =>
+        keys === 'fails' ? Promise.reject(new Error('failed')) : Promise.resolve(this.notes.push(`${number} ${keys}`)),
       close: () => Promise.resolve(this.notes.push(`${number} closed`))
     }
   }
 
-  write (key: string, sizeBytes = 1): Promise<void> {
+  write(key: string, sizeBytes = 1): Promise<void> {
     return this.#reused.write([put(key, '')], sizeBytes)
   }
 }

@@ -37,6 +37,9 @@ suite('an uncached read of LevelDB', ({ test, beforeEach, afterEach }) => {
 
   test('never reports a failure as a missing key, whose value the cleaner would give up', async () => {
     await disk.close()
-    expect.throws(() => disk.getUncached(KEY), (error: unknown) => error instanceof DiskError)
+    expect.throws(
+      () => disk.getUncached(KEY),
+      (error: unknown) => error instanceof DiskError
+    )
   })
 })

@@ -5,7 +5,7 @@ import { expect, suite } from '../harness.js'
 import { ALL, collect, conformsToDisk, outcome, put, range, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
 
-function underTest (disk: VirtualDisk): DiskUnderTest {
+function underTest(disk: VirtualDisk): DiskUnderTest {
   return {
     disk,
     scan: (of) => Promise.resolve(disk.entries(of)),
@@ -13,12 +13,24 @@ function underTest (disk: VirtualDisk): DiskUnderTest {
       disk.crash()
       return Promise.resolve(underTest(disk))
     },
-    failNextWrite: (error) => { disk.failNextWrite(error) },
+    failNextWrite: (error) => {
+      disk.failNextWrite(error)
+    },
     close: () => Promise.resolve()
   }
 }
 
-conformsToDisk('VirtualDisk', () => Promise.resolve(underTest(new VirtualDisk({ defer: (step) => { setImmediate(step) } }))))
+conformsToDisk('VirtualDisk', () =>
+  Promise.resolve(
+    underTest(
+      new VirtualDisk({
+        defer: (step) => {
+          setImmediate(step)
+        }
+      })
+    )
+  )
+)
 
 const value = (disk: VirtualDisk, key: string): string | undefined => text(disk.get(Buffer.from(key)))
 const ignore = (): void => {}
@@ -27,7 +39,9 @@ suite('VirtualDisk', ({ test }) => {
   test('a batch is visible and durable only after its flush, and is then acknowledged', () => {
     const disk = new VirtualDisk()
     let told = false
-    disk.write([put('a', '1')], () => { told = true })
+    disk.write([put('a', '1')], () => {
+      told = true
+    })
     disk.write([put('b', '1')], ignore)
     expect.is(value(disk, 'a'), undefined)
     expect.ok(disk.flushNext())
@@ -45,14 +59,21 @@ suite('VirtualDisk', ({ test }) => {
   test('a crash loses unflushed data, keeps flushed data, and calls no callback', () => {
     const disk = new VirtualDisk()
     let told = 0
-    disk.write([put('flushed', '1')], () => { told++ })
-    disk.write([put('pending', '1')], () => { told++ })
+    disk.write([put('flushed', '1')], () => {
+      told++
+    })
+    disk.write([put('pending', '1')], () => {
+      told++
+    })
     disk.flushNext()
     disk.crash()
     expect.is(disk.pendingCount, 0)
     expect.is(disk.completeNext(), false)
     expect.is(told, 0)
-    expect.equal(disk.entries(ALL).map(({ key }) => text(key)), ['flushed'])
+    expect.equal(
+      disk.entries(ALL).map(({ key }) => text(key)),
+      ['flushed']
+    )
   })
 
   test('a crash that loses the tail can leave every prefix of the pending batches, and only prefixes', () => {
@@ -61,7 +82,12 @@ suite('VirtualDisk', ({ test }) => {
       const disk = new VirtualDisk()
       for (const key of ['a', 'b', 'c']) disk.write([put(key, '1')], ignore)
       disk.crash('tail', new Prng(seed))
-      seen.add(disk.entries(ALL).map(({ key }) => text(key)).join(''))
+      seen.add(
+        disk
+          .entries(ALL)
+          .map(({ key }) => text(key))
+          .join('')
+      )
     }
     expect.equal([...seen].sort(), ['', 'a', 'ab', 'abc'])
   })
@@ -70,45 +96,77 @@ suite('VirtualDisk', ({ test }) => {
     const left = new Set<number>()
     for (let seed = 0; seed < 200; seed++) {
       const disk = new VirtualDisk({ clearKeysMax: 2 })
-      disk.write(['a', 'b', 'c', 'd'].map((key) => put(key, '1')), ignore)
+      disk.write(
+        ['a', 'b', 'c', 'd'].map((key) => put(key, '1')),
+        ignore
+      )
       disk.completeNext()
       disk.clear(ALL, ignore)
       disk.crash('tail', new Prng(seed))
       left.add(disk.size)
     }
-    expect.equal([...left].sort((a, b) => a - b), [0, 2, 4])
+    expect.equal(
+      [...left].sort((a, b) => a - b),
+      [0, 2, 4]
+    )
   })
 
   test('steps deferred before a crash do nothing after it', () => {
     const steps: Array<() => void> = []
-    const disk = new VirtualDisk({ defer: (step) => { steps.push(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        steps.push(step)
+      }
+    })
     let told = 0
-    disk.write([put('old', '1')], () => { told++ })
+    disk.write([put('old', '1')], () => {
+      told++
+    })
     disk.crash()
-    disk.write([put('new', '1')], () => { told++ })
+    disk.write([put('new', '1')], () => {
+      told++
+    })
     expect.is(steps.length, 2)
     steps[0]?.()
     expect.is(disk.size, 0)
     steps[1]?.()
-    expect.equal(disk.entries(ALL).map(({ key }) => text(key)), ['new'])
+    expect.equal(
+      disk.entries(ALL).map(({ key }) => text(key)),
+      ['new']
+    )
     expect.is(told, 0)
     steps[2]?.()
     expect.is(told, 1)
   })
 
   test('each batch takes one flush and one callback, whatever else is waiting', () => {
-    const steps: Array<{ readonly step: () => void, readonly kind: string }> = []
-    const disk = new VirtualDisk({ defer: (step, kind) => { steps.push({ step, kind }) } })
-    disk.write([put('a', '1')], () => { disk.write([put('c', '1')], ignore) })
+    const steps: Array<{ readonly step: () => void; readonly kind: string }> = []
+    const disk = new VirtualDisk({
+      defer: (step, kind) => {
+        steps.push({ step, kind })
+      }
+    })
+    disk.write([put('a', '1')], () => {
+      disk.write([put('c', '1')], ignore)
+    })
     disk.write([put('b', '1')], ignore)
     for (let index = 0; index < steps.length; index++) steps[index]?.step()
-    expect.equal(steps.map(({ kind }) => kind), ['flush', 'notify', 'flush', 'notify', 'flush', 'notify'])
+    expect.equal(
+      steps.map(({ kind }) => kind),
+      ['flush', 'notify', 'flush', 'notify', 'flush', 'notify']
+    )
     expect.is(disk.size, 3)
   })
 
   test('a `defer` that runs its step at once is a bug in the simulation', () => {
-    const disk = new VirtualDisk({ defer: (step) => { step() } })
-    expect.throws(() => { disk.write([put('a', '1')], ignore) }, /later than the call/)
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        step()
+      }
+    })
+    expect.throws(() => {
+      disk.write([put('a', '1')], ignore)
+    }, /later than the call/)
   })
 
   test('a batch that failed but still reached the disk is visible only after the crash', () => {
@@ -116,7 +174,9 @@ suite('VirtualDisk', ({ test }) => {
     const failure = new DiskError('write_failed', 'fsync')
     disk.failNextWrite(failure, { reachesDisk: true })
     let told: DiskError | undefined
-    disk.write([put('a', '1')], (error) => { told = error })
+    disk.write([put('a', '1')], (error) => {
+      told = error
+    })
     disk.completeNext()
     expect.is(told, failure)
     expect.is(value(disk, 'a'), undefined)
@@ -125,7 +185,11 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('all reads fail while `failReads` is set, including those of snapshots and scans', async () => {
-    const disk = new VirtualDisk({ defer: (step) => { setImmediate(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        setImmediate(step)
+      }
+    })
     await write(disk, put('a', '1'))
     const snapshot = disk.snapshot()
     disk.failReads(new DiskError('read_failed', 'planted'))
@@ -138,7 +202,11 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('a snapshot ends with the process that took it', async () => {
-    const disk = new VirtualDisk({ defer: (step) => { setImmediate(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        setImmediate(step)
+      }
+    })
     await write(disk, put('a', '1'))
     const snapshot = disk.snapshot()
     disk.crash()
@@ -146,18 +214,26 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('corruption flips one bit of the stored value and of nothing else', async () => {
-    const disk = new VirtualDisk({ defer: (step) => { setImmediate(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        setImmediate(step)
+      }
+    })
     const handed = Buffer.from([0, 0])
     await write(disk, put('a', ''), { kind: 'put', key: Buffer.from('b'), value: handed })
     expect.ok(disk.corrupt(Buffer.from('b'), 9))
-    expect.equal([...disk.get(Buffer.from('b')) ?? []], [0, 2])
+    expect.equal([...(disk.get(Buffer.from('b')) ?? [])], [0, 2])
     expect.equal([...handed], [0, 0])
     expect.is(disk.corrupt(Buffer.from('a')), false)
     expect.is(disk.corrupt(Buffer.from('missing')), false)
   })
 
   test('a wiped disk is empty and an image brings an old state back', async () => {
-    const disk = new VirtualDisk({ defer: (step) => { setImmediate(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        setImmediate(step)
+      }
+    })
     await write(disk, put('a', 'old'))
     const image = disk.image()
     await write(disk, put('a', 'new'), put('b', 'new'))
@@ -179,14 +255,21 @@ suite('VirtualDisk', ({ test }) => {
         if (random.chance(1, 2)) disk.completeNext()
         if (random.chance(1, 20)) disk.crash('tail', random)
       }
-      return disk.entries(ALL).map((entry) => `${text(entry.key)}=${text(entry.value)}`).join()
+      return disk
+        .entries(ALL)
+        .map((entry) => `${text(entry.key)}=${text(entry.value)}`)
+        .join()
     }
     expect.is(run(7), run(7))
     expect.is.not(run(7), run(8))
   })
 
   test('the disk is full if the simulation says so', async () => {
-    const disk = new VirtualDisk({ defer: (step) => { setImmediate(step) } })
+    const disk = new VirtualDisk({
+      defer: (step) => {
+        setImmediate(step)
+      }
+    })
     disk.availableBytes = 0
     expect.is(disk.freeBytes(), 0)
     disk.failNextWrite(new DiskError('full', 'planted'))

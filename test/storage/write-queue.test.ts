@@ -13,11 +13,11 @@ class FlakyTarget implements WriteTarget {
   runningMax = 0
   #count = 0
 
-  constructor (failing: number) {
+  constructor(failing: number) {
     this.#failing = failing
   }
 
-  async write (operations: readonly DiskOperation[]): Promise<void> {
+  async write(operations: readonly DiskOperation[]): Promise<void> {
     this.runningMax = Math.max(this.runningMax, ++this.running)
     await Promise.resolve()
     this.running--
@@ -25,19 +25,25 @@ class FlakyTarget implements WriteTarget {
     this.written.push(operations.map(({ kind, key }) => `${kind} ${Buffer.from(key).toString()}`).join())
   }
 
-  nextKeys (_range: unknown, after: Uint8Array | undefined): Promise<Uint8Array[]> {
+  nextKeys(_range: unknown, after: Uint8Array | undefined): Promise<Uint8Array[]> {
     const next = after === undefined ? ['k1'] : Buffer.from(after).toString() === 'k1' ? ['k2'] : []
     return Promise.resolve(next.map((key) => Buffer.from(key)))
   }
 }
 
 suite('WriteQueue', ({ test }) => {
-  const tellInto = (told: string[], name: string) => (error: DiskError | undefined): void => { told.push(`${name} ${error?.code ?? 'durable'}`) }
+  const tellInto =
+    (told: string[], name: string) =>
+    (error: DiskError | undefined): void => {
+      told.push(`${name} ${error?.code ?? 'durable'}`)
+    }
   const call = (queue: WriteQueue, told: string[], ...names: string[]): void => {
     for (const name of names) queue.write([put(name, '')], tellInto(told, name))
   }
   const idle = async (queue: WriteQueue): Promise<void> => {
-    await new Promise((resolve) => { setImmediate(resolve) })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
     await queue.close(new DiskError('write_failed', 'closed'))
   }
 
@@ -56,7 +62,9 @@ suite('WriteQueue', ({ test }) => {
     const told: string[] = []
     call(queue, told, 'a', 'b', 'c')
     queue.clear(range('k', 'l'), tellInto(told, 'clear'))
-    await new Promise((resolve) => { setImmediate(resolve) })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
     call(queue, told, 'd')
     expect.equal(told, ['a durable', 'b full', 'c full', 'clear full'], 'no callback is called during the call')
     await idle(queue)
@@ -95,13 +103,15 @@ suite('WriteQueue', ({ test }) => {
       await idle(queue)
       expect.equal(target.written, ['delete k1', 'delete k2', `put ${name}`, 'put z'])
       expect.equal(told, ['clear durable', `${name} durable`, 'z durable'])
-      }
+    }
   })
 
   class SlowTarget extends FlakyTarget {
-    override async write (operations: readonly DiskOperation[]): Promise<void> {
+    override async write(operations: readonly DiskOperation[]): Promise<void> {
       // After each step, a clear (the deletion of a key range) pauses for eight times this delay, so three writes fit into one pause.
-      await new Promise((resolve) => { setTimeout(resolve, 20) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, 20)
+      })
       await super.write(operations)
     }
   }
@@ -110,7 +120,12 @@ suite('WriteQueue', ({ test }) => {
     const target = new SlowTarget(0)
     const queue = new WriteQueue(target, Infinity)
     const told: string[] = []
-    const write = (name: string): Promise<void> => new Promise((resolve) => { queue.write([put(name, '')], () => { resolve() }) })
+    const write = (name: string): Promise<void> =>
+      new Promise((resolve) => {
+        queue.write([put(name, '')], () => {
+          resolve()
+        })
+      })
     queue.clear(range('k', 'l'), tellInto(told, 'clear'))
     for (const name of ['a', 'b', 'c']) await write(name)
     expect.equal(target.written, ['delete k1', 'put a', 'put b', 'put c'])
@@ -123,7 +138,12 @@ suite('WriteQueue', ({ test }) => {
     const target = new SlowTarget(0)
     const queue = new WriteQueue(target, Infinity)
     const told: string[] = []
-    const write = (name: string): Promise<void> => new Promise((resolve) => { queue.write([put(name, '')], () => { resolve() }) })
+    const write = (name: string): Promise<void> =>
+      new Promise((resolve) => {
+        queue.write([put(name, '')], () => {
+          resolve()
+        })
+      })
     queue.clear(range('k', 'l'), tellInto(told, 'clear'), () => true)
     for (const name of ['a', 'b', 'c']) await write(name)
     expect.equal(target.written, ['delete k1', 'put a', 'delete k2', 'put b', 'put c'])
@@ -134,7 +154,15 @@ suite('WriteQueue', ({ test }) => {
     const queue = new WriteQueue(new SlowTarget(0), Infinity)
     const told: string[] = []
     queue.clear(range('k', 'l'), tellInto(told, 'background'))
-    await new Promise<void>((resolve) => { queue.clear(range('x', 'y'), () => { resolve() }, () => true) })
+    await new Promise<void>((resolve) => {
+      queue.clear(
+        range('x', 'y'),
+        () => {
+          resolve()
+        },
+        () => true
+      )
+    })
     expect.equal(told, [])
     await idle(queue)
   })
@@ -147,27 +175,37 @@ suite('WriteQueue', ({ test }) => {
     queue.clear(range('m', 'n'), tellInto(told, 'second'))
     call(queue, told, 'a', 'm5', 'b')
     await idle(queue)
-    expect.equal(told, ['a durable', 'second durable', 'm5 durable', 'b durable', 'first write_failed'], 'a write waits only for the clear that it affects')
+    expect.equal(
+      told,
+      ['a durable', 'second durable', 'm5 durable', 'b durable', 'first write_failed'],
+      'a write waits only for the clear that it affects'
+    )
   })
 
   test('an empty clear does not wait for one that is pausing', async () => {
     const target = new (class extends SlowTarget {
-      override nextKeys ({ from }: KeyRange, after: Uint8Array | undefined): Promise<Uint8Array[]> {
+      override nextKeys({ from }: KeyRange, after: Uint8Array | undefined): Promise<Uint8Array[]> {
         return from[0] === 'k'.charCodeAt(0) ? super.nextKeys(from, after) : Promise.resolve([])
       }
     })(0)
     const queue = new WriteQueue(target, Infinity)
     const told: string[] = []
     queue.clear(range('k', 'l'), tellInto(told, 'large'))
-    await new Promise<void>((resolve) => { queue.clear(range('x', 'y'), () => { resolve() }) })
+    await new Promise<void>((resolve) => {
+      queue.clear(range('x', 'y'), () => {
+        resolve()
+      })
+    })
     expect.equal(told, [])
     await idle(queue)
   })
 
   test('closing gives up a clear, which may take minutes, but completes the writes, also one that waits for a clear', async () => {
     const target = new (class extends FlakyTarget {
-      override nextKeys ({ from }: KeyRange, after: Uint8Array | undefined): Promise<Uint8Array[]> {
-        return from[0] === 'k'.charCodeAt(0) ? super.nextKeys(from, after) : Promise.resolve(this.written.length < 100 ? [Buffer.from('x1')] : [])
+      override nextKeys({ from }: KeyRange, after: Uint8Array | undefined): Promise<Uint8Array[]> {
+        return from[0] === 'k'.charCodeAt(0)
+          ? super.nextKeys(from, after)
+          : Promise.resolve(this.written.length < 100 ? [Buffer.from('x1')] : [])
       }
     })(0)
     const queue = new WriteQueue(target)

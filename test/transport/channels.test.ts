@@ -7,7 +7,9 @@ import { bytes, connect, framesOf, startTestNode, stopTestNodes, until } from '.
 const channels: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv']
 
 suite('transport channels', ({ test, afterEach }) => {
-  afterEach(async () => { await stopTestNodes() })
+  afterEach(async () => {
+    await stopTestNodes()
+  })
 
   test('three nodes exchange frames on every channel in every direction', async () => {
     const nodes = await Promise.all([startTestNode(), startTestNode(), startTestNode()])
@@ -24,9 +26,12 @@ suite('transport channels', ({ test, afterEach }) => {
     }
     await until('8 frames each', () => nodes.every((node) => node.of('frame').length === 8))
     for (const node of nodes) {
-      const expected = nodes.filter((other) => other !== node).flatMap(({ peer }) => channels.map((channel) => `${channel} of ${peer}`))
+      const expected = nodes
+        .filter((other) => other !== node)
+        .flatMap(({ peer }) => channels.map((channel) => `${channel} of ${peer}`))
       expect.equal(framesOf(node).sort(), expected.sort())
-      for (const frame of node.of('frame')) expect.is(Buffer.from(frame.payload).toString(), `${frame.channel} of ${frame.peer}`)
+      for (const frame of node.of('frame'))
+        expect.is(Buffer.from(frame.payload).toString(), `${frame.channel} of ${frame.peer}`)
     }
   })
 
@@ -34,7 +39,8 @@ suite('transport channels', ({ test, afterEach }) => {
     const [a, b] = await Promise.all([startTestNode(), startTestNode()])
     a.transport.setAddresses(b.peer, b.transport.multiaddrs())
     b.transport.setAddresses(a.peer, a.transport.multiaddrs())
-    for (let i = 0; i < 10; i++) { // both dial at the same time
+    for (let i = 0; i < 10; i++) {
+      // both dial at the same time
       a.transport.send(b.peer, 'membership', bytes(`a${i}`))
       b.transport.send(a.peer, 'membership', bytes(`b${i}`))
     }
@@ -53,7 +59,9 @@ suite('transport channels', ({ test, afterEach }) => {
     const frames = sizes.map((size, i) => Buffer.alloc(size, i + 1))
     for (const frame of frames) a.transport.send(b.peer, 'kv', frame)
     await until('all frames', () => b.of('frame').length === frames.length)
-    b.of('frame').forEach(({ payload }, i) => { expect.ok(frames[i]?.equals(payload), `frame ${i} of ${sizes[i]} bytes differs`) })
+    b.of('frame').forEach(({ payload }, i) => {
+      expect.ok(frames[i]?.equals(payload), `frame ${i} of ${sizes[i]} bytes differs`)
+    })
   })
 
   test('50,000 frames reach a slow consumer in order and complete, in bounded memory', async () => {
@@ -83,7 +91,9 @@ suite('transport channels', ({ test, afterEach }) => {
   test('a frame that is longer than its channel allows is a bug in the caller, and is refused at once', async () => {
     const [a, b] = await Promise.all([startTestNode(), startTestNode()])
     const long = Buffer.alloc(channelTable.membership.frameBytesMax + 1)
-    expect.throws(() => { a.transport.send(b.peer, 'membership', long) }, /at most \d+ are allowed/)
+    expect.throws(() => {
+      a.transport.send(b.peer, 'membership', long)
+    }, /at most \d+ are allowed/)
   })
 
   test('while a peer is being dialled, the membership channel keeps the newest frames, and the cluster channel the oldest', async () => {
@@ -93,7 +103,10 @@ suite('transport channels', ({ test, afterEach }) => {
       a.transport.send(b.peer, 'membership', bytes(String(i)))
       a.transport.send(b.peer, 'cluster', bytes(String(i)))
     }
-    await until('the queued frames arrive', () => b.of('frame').length === channelTable.membership.waitingFramesMax + channelTable.cluster.waitingFramesMax)
+    await until(
+      'the queued frames arrive',
+      () => b.of('frame').length === channelTable.membership.waitingFramesMax + channelTable.cluster.waitingFramesMax
+    )
     expect.is(framesOf(b, 'membership').at(0), '92')
     expect.is(framesOf(b, 'membership').at(-1), '99')
     expect.is(framesOf(b, 'cluster').at(0), '0')

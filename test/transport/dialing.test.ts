@@ -7,13 +7,26 @@ import { decodeClusterFrame, encodeClusterFrame } from '../../protocols/cluster/
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { addressOf, bare, bytes, connect, framesOf, pause, startTestNode, stopTestNodes, trustEachOther, until } from './transport-helpers.js'
+import {
+  addressOf,
+  bare,
+  bytes,
+  connect,
+  framesOf,
+  pause,
+  startTestNode,
+  stopTestNodes,
+  trustEachOther,
+  until
+} from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
 const NOWHERE = '/ip4/127.0.0.1/tcp/1' as Multiaddr
 
 suite('transport dialling', ({ test, afterEach }) => {
-  afterEach(async () => { await stopTestNodes() })
+  afterEach(async () => {
+    await stopTestNodes()
+  })
 
   test('a node that restarts on a new port is reached as soon as its address is known', async () => {
     const { privateKey } = await createIdentity()
@@ -24,22 +37,35 @@ suite('transport dialling', ({ test, afterEach }) => {
     await stopTestNodes(b)
     await until('a is notified', () => a.of('peer-disconnected').length === 1)
     // libp2p redials a lost peer by itself. A dial that began while b was still stopping can fail in another way.
-    await until(() => `a dial is refused: ${a.of('dial-failed').map(({ reason }) => reason).join('; ')}`, () => {
-      if (a.of('dial-failed').at(-1)?.refused === true) return true
-      a.transport.send(b.peer, 'kv', bytes('lost'))
-      return false
-    })
+    await until(
+      () =>
+        `a dial is refused: ${a
+          .of('dial-failed')
+          .map(({ reason }) => reason)
+          .join('; ')}`,
+      () => {
+        if (a.of('dial-failed').at(-1)?.refused === true) return true
+        a.transport.send(b.peer, 'kv', bytes('lost'))
+        return false
+      }
+    )
     expect.match(a.of('dial-failed').at(-1)?.reason ?? '', /^nothing listens at 127\.0\.0\.1:\d+$/)
     expect.is(a.of('dial-failed').at(-1)?.target, b.peer)
     const again = await startTestNode({ privateKey })
     a.transport.setAddresses(again.peer, again.transport.multiaddrs())
     a.transport.send(again.peer, 'kv', bytes('two'))
     await until('the second frame', () => framesOf(again).includes('two'), 4000 * slowness())
-    expect.equal(a.inputs.map(({ kind }) => kind).filter((kind) => kind !== 'dial-failed'), ['peer-connected', 'peer-disconnected', 'peer-connected'])
+    expect.equal(
+      a.inputs.map(({ kind }) => kind).filter((kind) => kind !== 'dial-failed'),
+      ['peer-connected', 'peer-disconnected', 'peer-connected']
+    )
   })
 
   test('a new address is dialled at once, however often the old one failed', async () => {
-    const [a, b] = await Promise.all([startTestNode({ limits: { backoffMsMin: 60_000, backoffMsMax: 60_000 } }), startTestNode()])
+    const [a, b] = await Promise.all([
+      startTestNode({ limits: { backoffMsMin: 60_000, backoffMsMax: 60_000 } }),
+      startTestNode()
+    ])
     a.transport.setAddresses(b.peer, [NOWHERE])
     a.transport.send(b.peer, 'kv', bytes('lost'))
     await until('the dial fails', () => a.of('dial-failed').length === 1)
@@ -51,7 +77,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('the frame', () => framesOf(b).includes('waiting'))
   })
 
-  test('addresses that do not answer delay no working one, whether it is the same peer\'s or another\'s', async () => {
+  test("addresses that do not answer delay no working one, whether it is the same peer's or another's", async () => {
     const { server, port } = await listen()
     try {
       const silent = `/ip4/127.0.0.1/tcp/${port}` as Multiaddr
@@ -104,7 +130,9 @@ suite('transport dialling', ({ test, afterEach }) => {
     a.transport.send(peer, 'kv', bytes('?'))
     expect.is(a.inputs.length, 0, 'the answer never comes during the call')
     await until('an answer', () => a.of('dial-failed').length === 1)
-    expect.equal(a.of('dial-failed'), [{ kind: 'dial-failed', target: peer, reason: 'no address of this peer is known', refused: false }])
+    expect.equal(a.of('dial-failed'), [
+      { kind: 'dial-failed', target: peer, reason: 'no address of this peer is known', refused: false }
+    ])
     expect.is(a.transport.counters().framesDropped, 1)
   })
 
@@ -113,7 +141,13 @@ suite('transport dialling', ({ test, afterEach }) => {
     a.transport.dial(bare(addressOf(b)))
     a.transport.dial(addressOf(c))
     await until('both', () => a.of('peer-connected').length === 2)
-    expect.equal(a.of('peer-connected').map(({ peer }) => peer).sort(), [b.peer, c.peer].sort())
+    expect.equal(
+      a
+        .of('peer-connected')
+        .map(({ peer }) => peer)
+        .sort(),
+      [b.peer, c.peer].sort()
+    )
     expect.is(a.of('peer-connected').find(({ peer }) => peer === b.peer)?.remote, addressOf(b))
     a.transport.dial(addressOf(b))
     await until('a third answer', () => a.of('peer-connected').length === 3)
@@ -131,7 +165,10 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('the first answer', () => a.of('dial-failed').length === 1)
     a.transport.dial(bare(addressOf(a)))
     await until('the second answer', () => a.of('dial-failed').length === 2)
-    expect.equal(a.of('dial-failed').map(({ reason }) => reason), ['self', 'self'])
+    expect.equal(
+      a.of('dial-failed').map(({ reason }) => reason),
+      ['self', 'self']
+    )
     expect.is(a.of('peer-connected').length, 0)
     a.transport.setAddresses(a.peer, a.transport.multiaddrs())
     a.transport.send(a.peer, 'kv', bytes('?'))
@@ -145,7 +182,10 @@ suite('transport dialling', ({ test, afterEach }) => {
     a.transport.dial('localhost:9080' as Multiaddr)
     a.transport.dial(`${bare(addressOf(b))}/p2p/${peer}` as Multiaddr)
     await until('both answers', () => a.of('dial-failed').length === 2)
-    const reasons = a.of('dial-failed').map(({ reason }) => reason).join(' | ')
+    const reasons = a
+      .of('dial-failed')
+      .map(({ reason }) => reason)
+      .join(' | ')
     expect.match(reasons, /localhost:9080 is not a multiaddr/)
     expect.match(reasons, /another node answers at this address/)
   })
@@ -155,16 +195,27 @@ suite('transport dialling', ({ test, afterEach }) => {
     a.transport.setAddresses(b.peer, b.transport.multiaddrs())
     await connect(a, b)
     b.transport.hangUp(a.peer)
-    await until('both sides are notified', () => a.of('peer-disconnected').length === 1 && b.of('peer-disconnected').length === 1)
+    await until(
+      'both sides are notified',
+      () => a.of('peer-disconnected').length === 1 && b.of('peer-disconnected').length === 1
+    )
     expect.match(a.of('peer-disconnected')[0]?.reason ?? '', /closed by the other side|lost/)
     expect.is(a.transport.isConnected(b.peer), false)
     a.transport.send(b.peer, 'membership', bytes('again'))
     await until('the frame', () => framesOf(b).includes('again'))
-    expect.equal(b.inputs.map(({ kind }) => kind), ['peer-connected', 'peer-disconnected', 'peer-connected', 'frame'])
+    expect.equal(
+      b.inputs.map(({ kind }) => kind),
+      ['peer-connected', 'peer-disconnected', 'peer-connected', 'frame']
+    )
   })
 
   test('twenty nodes can connect to one node at the same moment', async () => {
-    const limits = { dialTimeoutMs: 60_000, addressDialTimeoutMs: 60_000, handshakeTimeoutMs: 60_000, streamOpenTimeoutMs: 60_000 } // 21 nodes share one thread here
+    const limits = {
+      dialTimeoutMs: 60_000,
+      addressDialTimeoutMs: 60_000,
+      handshakeTimeoutMs: 60_000,
+      streamOpenTimeoutMs: 60_000
+    } // 21 nodes share one thread here
     const seed = await startTestNode({ limits })
     const joiners = await Promise.all(Array.from({ length: 20 }, async () => await startTestNode({ limits })))
     for (const joiner of joiners) {
@@ -175,7 +226,10 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('a frame of each', () => seed.of('frame').length === 20)
     expect.is(joiners.flatMap((joiner) => joiner.of('dial-failed')).length, 0)
     expect.is(seed.of('peer-connected').length, 20)
-    expect.ok(joiners.every(({ transport }) => transport.counters().dials === 1), 'the dial and the frame used the same connection')
+    expect.ok(
+      joiners.every(({ transport }) => transport.counters().dials === 1),
+      'the dial and the frame used the same connection'
+    )
     expect.equal(framesOf(seed).sort(), joiners.map(({ peer }) => String(peer)).sort())
   })
 
@@ -237,8 +291,17 @@ suite('transport dialling', ({ test, afterEach }) => {
     const multiaddrs = a.transport.multiaddrs().map(bare)
     expect.is(new Set(multiaddrs).size, 16)
     const hello = {
-      kind: 'hello', version: 1, clusterName: '', clusterId: undefined, name: toNodeName('a'), generation: toGeneration(1), multiaddrs, http: '', epoch: toEpoch(0),
-      durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0)
+      kind: 'hello',
+      version: 1,
+      clusterName: '',
+      clusterId: undefined,
+      name: toNodeName('a'),
+      generation: toGeneration(1),
+      multiaddrs,
+      http: '',
+      epoch: toEpoch(0),
+      durableBatch: toBatchNumber(1),
+      heardBatch: toBatchNumber(0)
     } as const
     expect.equal(decodeClusterFrame(encodeClusterFrame([hello])), [hello])
   })
@@ -253,17 +316,26 @@ suite('transport dialling', ({ test, afterEach }) => {
 })
 
 suite('transport secret', ({ test, afterEach }) => {
-  afterEach(async () => { await stopTestNodes() })
+  afterEach(async () => {
+    await stopTestNodes()
+  })
 
-  async function refused (from: TestNode, to: TestNode): Promise<void> {
+  async function refused(from: TestNode, to: TestNode): Promise<void> {
     from.transport.dial(bare(addressOf(to)))
     await until('an answer', () => from.of('dial-failed').length > 0)
-    expect.equal(from.of('dial-failed').map((input) => input.reason), [WRONG_SECRET])
+    expect.equal(
+      from.of('dial-failed').map((input) => input.reason),
+      [WRONG_SECRET]
+    )
     expect.is(from.of('peer-connected').length + to.of('peer-connected').length, 0)
   }
 
   test('a node with another secret is refused and gets the reason, whichever of the two has the secret', async () => {
-    const [open, secret, other] = await Promise.all([startTestNode(), startTestNode({ secret: 'one' }), startTestNode({ secret: 'two' })])
+    const [open, secret, other] = await Promise.all([
+      startTestNode(),
+      startTestNode({ secret: 'one' }),
+      startTestNode({ secret: 'two' })
+    ])
     await refused(open, secret)
     await refused(other, secret)
     await refused(secret, open)
@@ -277,9 +349,18 @@ suite('transport secret', ({ test, afterEach }) => {
     expect.is(a.of('dial-failed')[0]?.reason, WRONG_SECRET)
   })
 
-  for (const [before, after] of [[undefined, 'new'], ['old', 'new'], ['old', undefined]] as const) {
+  for (const [before, after] of [
+    [undefined, 'new'],
+    ['old', 'new'],
+    ['old', undefined]
+  ] as const) {
     test(`while the secret changes from ${before ?? 'none'} to ${after ?? 'none'}, nodes of successive rounds connect, whichever of them dials`, async () => {
-      const rounds = [{ secret: before }, { secret: before, fallback: { secret: after } }, { secret: after, fallback: { secret: before } }, { secret: after }]
+      const rounds = [
+        { secret: before },
+        { secret: before, fallback: { secret: after } },
+        { secret: after, fallback: { secret: before } },
+        { secret: after }
+      ]
       const dialling = await Promise.all(rounds.map(startTestNode))
       const answering = await Promise.all(rounds.map(startTestNode))
       for (const [round, from] of dialling.entries()) {
@@ -290,14 +371,21 @@ suite('transport secret', ({ test, afterEach }) => {
   }
 
   test('a node with a fallback secret neither accepts nor connects to a peer that has neither secret', async () => {
-    const [changing, open, other] = await Promise.all([startTestNode({ secret: 'new', fallback: { secret: 'old' } }), startTestNode(), startTestNode({ secret: 'other' })])
+    const [changing, open, other] = await Promise.all([
+      startTestNode({ secret: 'new', fallback: { secret: 'old' } }),
+      startTestNode(),
+      startTestNode({ secret: 'other' })
+    ])
     await refused(open, changing)
     await refused(other, changing)
     await refused(changing, open)
   })
 
   test('a node goes back to its own secret when the node at an address has changed to it', async () => {
-    const [changing, old] = await Promise.all([startTestNode({ secret: 'new', fallback: { secret: 'old' } }), startTestNode({ secret: 'old' })])
+    const [changing, old] = await Promise.all([
+      startTestNode({ secret: 'new', fallback: { secret: 'old' } }),
+      startTestNode({ secret: 'old' })
+    ])
     const address = bare(addressOf(old))
     changing.transport.dial(address)
     await trustEachOther(changing, old)
@@ -317,14 +405,16 @@ suite('transport secret', ({ test, afterEach }) => {
   })
 })
 
-async function listen (): Promise<{ server: Server, port: number }> {
+async function listen(): Promise<{ server: Server; port: number }> {
   const server = createServer()
-  await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve)
+  })
   const address = server.address() as AddressInfo
   return { server, port: address.port }
 }
 
-async function failureOf (work: Promise<unknown>): Promise<unknown> {
+async function failureOf(work: Promise<unknown>): Promise<unknown> {
   try {
     await work
   } catch (error) {

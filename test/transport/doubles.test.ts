@@ -14,7 +14,11 @@ suite('two processes with one identity', ({ test, afterEach }) => {
 
   test('the connected process stays: the other one is reported, gets one frame, and has no further effect', async () => {
     const { privateKey } = await createIdentity()
-    const [member, original, copy] = await Promise.all([startTestNode(), startTestNode({ privateKey }), startTestNode({ privateKey })])
+    const [member, original, copy] = await Promise.all([
+      startTestNode(),
+      startTestNode({ privateKey }),
+      startTestNode({ privateKey })
+    ])
     await connect(original, member)
     original.transport.send(member.peer, 'kv', bytes('before'))
     await until('a frame arrives from it', () => framesOf(member).includes('before'))
@@ -29,7 +33,10 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     await until('the copy is disconnected', () => copy.of('peer-disconnected').length === 1)
     original.transport.send(member.peer, 'kv', bytes('after'))
     member.transport.send(original.peer, 'kv', bytes('answer'))
-    await until('frames of both sides arrive', () => framesOf(member).includes('after') && framesOf(original).includes('answer'))
+    await until(
+      'frames of both sides arrive',
+      () => framesOf(member).includes('after') && framesOf(original).includes('answer')
+    )
     expect.not(framesOf(member).includes('by the copy'))
     expect.not(framesOf(copy).includes('answer'))
     expect.is(member.of('peer-disconnected').length, 0)
@@ -46,18 +53,28 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     other.transport.hangUp(member.peer)
     await until('one side reports the connection as closed', () => other.of('peer-disconnected').length === 1)
     other.transport.dial(addressOf(member))
-    await until('a frame of the member arrives again', () => {
-      member.transport.send(other.peer, 'kv', bytes('after'))
-      return framesOf(other).includes('after')
-    }, 20_000)
+    await until(
+      'a frame of the member arrives again',
+      () => {
+        member.transport.send(other.peer, 'kv', bytes('after'))
+        return framesOf(other).includes('after')
+      },
+      20_000
+    )
   })
 
   test('two broken connections are both replaced by a new one', async () => {
     const [member, other] = await Promise.all([startTestNode(), startTestNode()])
-    const [there, back] = await Promise.all([Link.make({ to: portOf(addressOf(member)) }), Link.make({ to: portOf(addressOf(other)) })])
+    const [there, back] = await Promise.all([
+      Link.make({ to: portOf(addressOf(member)) }),
+      Link.make({ to: portOf(addressOf(other)) })
+    ])
     other.transport.dial(`/ip4/127.0.0.1/tcp/${there.port}` as Multiaddr) // both dial at the same time, and both connections stay open
     member.transport.dial(`/ip4/127.0.0.1/tcp/${back.port}` as Multiaddr)
-    await until('they are connected', () => member.of('peer-connected').length > 0 && other.of('peer-connected').length > 0)
+    await until(
+      'they are connected',
+      () => member.of('peer-connected').length > 0 && other.of('peer-connected').length > 0
+    )
     await pause(1000)
     member.transport.send(other.peer, 'kv', bytes('before'))
     await until('a frame arrives from it', () => framesOf(other).includes('before'))
@@ -65,10 +82,14 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     other.transport.hangUp(member.peer)
     await until('one side reports the connections as closed', () => other.of('peer-disconnected').length === 1)
     other.transport.dial(addressOf(member))
-    await until('a frame of the member arrives again', () => {
-      member.transport.send(other.peer, 'kv', bytes('after'))
-      return framesOf(other).includes('after')
-    }, 20_000)
+    await until(
+      'a frame of the member arrives again',
+      () => {
+        member.transport.send(other.peer, 'kv', bytes('after'))
+        return framesOf(other).includes('after')
+      },
+      20_000
+    )
   })
 
   test('a restarted node soon replaces a connection of its previous process that still seems open', async () => {
@@ -84,6 +105,9 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     await until('a frame of the new process arrives', () => framesOf(member).includes('back'), 10_000)
     member.transport.send(after.peer, 'kv', bytes('welcome back'))
     await until('a frame to the new process arrives', () => framesOf(after).includes('welcome back'))
-    expect.equal(member.inputs.map(({ kind }) => kind).filter((kind) => kind !== 'frame'), ['peer-connected', 'peer-disconnected', 'peer-connected'])
+    expect.equal(
+      member.inputs.map(({ kind }) => kind).filter((kind) => kind !== 'frame'),
+      ['peer-connected', 'peer-disconnected', 'peer-connected']
+    )
   })
 })

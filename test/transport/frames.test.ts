@@ -9,10 +9,13 @@ const framed = (payload: Uint8Array): Buffer => {
   return Buffer.concat([length, payload])
 }
 
-function decode (chunks: Iterable<Uint8Array>, frameBytesMax = 1 << 20): Uint8Array[] {
+function decode(chunks: Iterable<Uint8Array>, frameBytesMax = 1 << 20): Uint8Array[] {
   const decoder = new FrameDecoder(frameBytesMax)
   const frames: Uint8Array[] = []
-  for (const chunk of chunks) decoder.push(chunk, (payload) => { frames.push(payload) })
+  for (const chunk of chunks)
+    decoder.push(chunk, (payload) => {
+      frames.push(payload)
+    })
   expect.ok(decoder.atBoundary, 'bytes are left over')
   return frames
 }
@@ -21,7 +24,9 @@ suite('transport frames', ({ test }) => {
   test('the decoded frames do not depend on how the stream is divided into chunks', () => {
     for (let seed = 0; seed < 100; seed++) {
       const prng = new Prng(`frames-${seed}`)
-      const frames = Array.from({ length: prng.between(1, 20) }, () => Buffer.alloc(prng.chance(1, 10) ? prng.below(200_000) : prng.below(50), prng.below(256)))
+      const frames = Array.from({ length: prng.between(1, 20) }, () =>
+        Buffer.alloc(prng.chance(1, 10) ? prng.below(200_000) : prng.below(50), prng.below(256))
+      )
       const stream = Buffer.concat(frames.map(framed))
       const chunks: Buffer[] = []
       for (let at = 0; at < stream.length;) {
@@ -31,7 +36,9 @@ suite('transport frames', ({ test }) => {
       }
       const decoded = decode(chunks)
       expect.is(decoded.length, frames.length, `seed ${seed}`)
-      frames.forEach((frame, i) => { expect.ok(frame.equals(decoded[i] ?? Buffer.alloc(0)), `seed ${seed}, frame ${i}`) })
+      frames.forEach((frame, i) => {
+        expect.ok(frame.equals(decoded[i] ?? Buffer.alloc(0)), `seed ${seed}, frame ${i}`)
+      })
     }
   })
 
@@ -41,8 +48,17 @@ suite('transport frames', ({ test }) => {
     for (let first = 0; first <= stream.length; first++) {
       for (let second = first; second <= stream.length; second++) {
         for (let third = second; third <= stream.length; third++) {
-          const chunks = [stream.subarray(0, first), stream.subarray(first, second), stream.subarray(second, third), stream.subarray(third)]
-          expect.equal(decode(chunks).map((frame) => Buffer.from(frame)), frames, `cut at ${first}, ${second} and ${third}`)
+          const chunks = [
+            stream.subarray(0, first),
+            stream.subarray(first, second),
+            stream.subarray(second, third),
+            stream.subarray(third)
+          ]
+          expect.equal(
+            decode(chunks).map((frame) => Buffer.from(frame)),
+            frames,
+            `cut at ${first}, ${second} and ${third}`
+          )
         }
       }
     }
@@ -68,9 +84,21 @@ suite('transport frames', ({ test }) => {
     let isTrusted = false
     const frames: string[] = []
     const decoder = new FrameDecoder(1 << 20, () => isTrusted)
-    const push = (bytes: Buffer): void => { for (let at = 0; at < bytes.length; at += 50_000) decoder.push(bytes.subarray(at, at + 50_000), (payload) => { frames.push(payload.toString().slice(0, 5)) }) }
+    const push = (bytes: Buffer): void => {
+      for (let at = 0; at < bytes.length; at += 50_000)
+        decoder.push(bytes.subarray(at, at + 50_000), (payload) => {
+          frames.push(payload.toString().slice(0, 5))
+        })
+    }
     const long = framed(Buffer.alloc(200_000, 'long'))
-    push(Buffer.concat([framed(Buffer.alloc(60_000, 'short')), long, framed(Buffer.from('next')), long.subarray(0, 100_000)]))
+    push(
+      Buffer.concat([
+        framed(Buffer.alloc(60_000, 'short')),
+        long,
+        framed(Buffer.from('next')),
+        long.subarray(0, 100_000)
+      ])
+    )
     isTrusted = true
     push(Buffer.concat([long.subarray(100_000), long]))
     expect.equal(frames, ['short', 'next', 'longl'])
@@ -95,13 +123,18 @@ suite('transport frames', ({ test }) => {
     const decoder = new FrameDecoder(1 << 20, () => false)
     const long = framed(Buffer.alloc(100_000, 'long'))
     decoder.push(long.subarray(0, 10), () => {})
-    decoder.push(Buffer.concat([long.subarray(10), framed(Buffer.alloc(50_000, 'next'))]), (payload) => { frames.push(payload.toString().slice(0, 4)) })
+    decoder.push(Buffer.concat([long.subarray(10), framed(Buffer.alloc(50_000, 'next'))]), (payload) => {
+      frames.push(payload.toString().slice(0, 4))
+    })
     expect.equal(frames, ['next'])
   })
 
   test('the longest allowed frame is accepted, and one more byte is refused when the length is read', () => {
     expect.is(decode([framed(Buffer.alloc(100))], 100)[0]?.length, 100)
-    expect.throws(() => decode([framed(Buffer.alloc(101)).subarray(0, 4)], 100), (error: unknown) => error instanceof FrameTooLongError)
+    expect.throws(
+      () => decode([framed(Buffer.alloc(101)).subarray(0, 4)], 100),
+      (error: unknown) => error instanceof FrameTooLongError
+    )
     expect.throws(() => decode([Buffer.of(0xff, 0xff, 0xff, 0xff)]), /4294967295 bytes was announced/)
   })
 
@@ -117,13 +150,20 @@ suite('transport frames', ({ test }) => {
   test('a source that ends inside a frame is an error, one that ends between two frames is not', async () => {
     const read = async (chunks: Buffer[]): Promise<number> => {
       let count = 0
-      for await (const frame of decodeFrames(100)((async function * () { yield * chunks })())) count += frame.length
+      for await (const frame of decodeFrames(100)(
+        (async function* () {
+          yield* chunks
+        })()
+      ))
+        count += frame.length
       return count
     }
     expect.is(await read([framed(Buffer.alloc(7)), framed(Buffer.alloc(3))]), 10)
     for (const cut of [1, 4, 8]) {
       let message = ''
-      await read([framed(Buffer.alloc(7)).subarray(0, cut)]).catch((error: unknown) => { message = String(error) })
+      await read([framed(Buffer.alloc(7)).subarray(0, cut)]).catch((error: unknown) => {
+        message = String(error)
+      })
       expect.match(message, /inside a frame/, `cut at ${cut}`)
     }
   })
@@ -137,18 +177,34 @@ suite('transport frames', ({ test }) => {
       const bytesMax = prng.between(5, 200)
       for (let step = 0; step < 3000; step++) {
         if (prng.chance(1, 2)) {
-          const frame = Buffer.from(Array.from({ length: prng.below(prng.chance(1, 10) ? 1000 : 20) }, (_, at) => step + at))
+          const frame = Buffer.from(
+            Array.from({ length: prng.below(prng.chance(1, 10) ? 1000 : 20) }, (_, at) => step + at)
+          )
           pushed.push(frame)
           const cut = prng.below(frame.length + 1)
-          queue.push(prng.chance(1, 2) ? frame : { parts: [frame.subarray(0, cut >> 1), frame.subarray(cut >> 1, cut), frame.subarray(cut)], length: frame.length })
+          queue.push(
+            prng.chance(1, 2)
+              ? frame
+              : {
+                  parts: [frame.subarray(0, cut >> 1), frame.subarray(cut >> 1, cut), frame.subarray(cut)],
+                  length: frame.length
+                }
+          )
         } else if (queue.count > 0) {
           pieces.push(Buffer.concat(queue.take(bytesMax).parts))
         }
-        expect.is(queue.bytes, pushed.reduce((sum, { length }) => sum + 4 + length, 0) - pieces.reduce((sum, { length }) => sum + length, 0), `seed ${seed}`)
+        expect.is(
+          queue.bytes,
+          pushed.reduce((sum, { length }) => sum + 4 + length, 0) - pieces.reduce((sum, { length }) => sum + length, 0),
+          `seed ${seed}`
+        )
         if (step > 60 && prng.chance(1, 30)) break
       }
       while (queue.count > 0) pieces.push(Buffer.concat(queue.take(bytesMax).parts))
-      expect.ok(pieces.every(({ length }) => length > 0 && length <= bytesMax), `seed ${seed}`)
+      expect.ok(
+        pieces.every(({ length }) => length > 0 && length <= bytesMax),
+        `seed ${seed}`
+      )
       expect.ok(Buffer.concat(pieces).equals(Buffer.concat(pushed.map(framed))), `seed ${seed}`)
     }
   })
@@ -159,7 +215,10 @@ suite('transport frames', ({ test }) => {
     expect.is(queue.take(1000).length, 1000)
     expect.is(queue.count, 0)
     queue.push(Buffer.alloc(2500))
-    expect.equal([1, 2, 3].map(() => queue.take(1000).length), [1000, 1000, 504])
+    expect.equal(
+      [1, 2, 3].map(() => queue.take(1000).length),
+      [1000, 1000, 504]
+    )
   })
 
   test('the oldest frame that is not being sent is dropped first, and a half-sent frame can be restarted', () => {
@@ -169,7 +228,10 @@ suite('transport frames', ({ test }) => {
     expect.ok(queue.dropOldest())
     expect.is(queue.bytes, 54 + 304)
     queue.rewind()
-    expect.equal(decode([joinBytes(queue.take(1000))]).map(({ length }) => length), [100, 300])
+    expect.equal(
+      decode([joinBytes(queue.take(1000))]).map(({ length }) => length),
+      [100, 300]
+    )
     expect.is(queue.dropOldest(), false)
     queue.push(Buffer.alloc(8))
     expect.is(queue.clear(), 1)

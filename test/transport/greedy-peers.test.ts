@@ -5,14 +5,16 @@ import { startHostileNode, stopHostileNodes } from './hostile-node.js'
 import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
-function frameOf (payloadBytes: number): Buffer {
+function frameOf(payloadBytes: number): Buffer {
   const frame = Buffer.alloc(4 + payloadBytes)
   frame.writeUInt32BE(payloadBytes)
   return frame
 }
 
-suite('a peer that tries to fill a node\'s memory', ({ test, afterEach }) => {
-  afterEach(async () => { await Promise.all([stopTestNodes(), stopHostileNodes()]) })
+suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
+  afterEach(async () => {
+    await Promise.all([stopTestNodes(), stopHostileNodes()])
+  })
 
   test('loses a stream of the DHT on which it sends more than a request', async () => {
     const node = await startTestNode()

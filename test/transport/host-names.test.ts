@@ -6,7 +6,11 @@ import { addressOf, pause, startTestNode, stopTestNodes, until } from './transpo
 suite('a host name', ({ test, after }) => {
   const { lookup } = dns
   let ip = '127.0.0.2'
-  Object.assign(dns, { lookup: (name: string, ...rest: unknown[]) => { Reflect.apply(lookup, dns, [name === 'peer.test' ? ip : name, ...rest]) } })
+  Object.assign(dns, {
+    lookup: (name: string, ...rest: unknown[]) => {
+      Reflect.apply(lookup, dns, [name === 'peer.test' ? ip : name, ...rest])
+    }
+  })
   after(async () => {
     Object.assign(dns, { lookup })
     await stopTestNodes()
@@ -28,6 +32,9 @@ suite('a host name', ({ test, after }) => {
     expect.is(node.transport.counters().dials, 1, 'the name has not changed')
     ip = '127.0.0.3'
     await dial()
-    expect.equal([first, second].map(({ peer }) => node.transport.isConnected(peer)), [true, true])
+    expect.equal(
+      [first, second].map(({ peer }) => node.transport.isConnected(peer)),
+      [true, true]
+    )
   })
 })

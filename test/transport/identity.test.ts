@@ -7,7 +7,7 @@ import { silentLogger } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
 /** Loads or creates an identity and moves it to its final file, as a node does once it has stored its first record. */
-async function permanentIdentity (file: string): Promise<Identity> {
+async function permanentIdentity(file: string): Promise<Identity> {
   const identity = await loadOrCreateIdentity(file)
   await identity.makePermanent()
   return identity
@@ -18,9 +18,15 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
   let file = ''
   let count = 0
 
-  before(async () => { root = await mkdtemp(join(tmpdir(), 'gokeydb-identity-')) })
-  after(async () => { await rm(root, { recursive: true }) })
-  beforeEach(() => { file = join(root, String(++count), 'identity') })
+  before(async () => {
+    root = await mkdtemp(join(tmpdir(), 'gokeydb-identity-'))
+  })
+  after(async () => {
+    await rm(root, { recursive: true })
+  })
+  beforeEach(() => {
+    file = join(root, String(++count), 'identity')
+  })
 
   test('if there is no file, a new identity is created, with 68 bytes that only the owner can read, and is kept', async () => {
     const created = await permanentIdentity(file)
@@ -64,7 +70,12 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
     const { peer } = await permanentIdentity(file)
     await chmod(file, 0o644)
     const warnings: string[] = []
-    const again = await loadOrCreateIdentity(file, { ...silentLogger, warn: (message) => { warnings.push(message) } })
+    const again = await loadOrCreateIdentity(file, {
+      ...silentLogger,
+      warn: (message) => {
+        warnings.push(message)
+      }
+    })
     expect.is(again.peer, peer)
     expect.is((await stat(file)).mode & 0o777, 0o600)
     expect.is(warnings.length, 1)
@@ -75,7 +86,13 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
     const good = await readFile(file)
     const flipped = Buffer.from(good)
     flipped[10] = (flipped[10] ?? 0) ^ 1
-    const broken = [Buffer.alloc(0), good.subarray(0, 67), Buffer.concat([good, Buffer.of(0)]), Buffer.alloc(68), flipped]
+    const broken = [
+      Buffer.alloc(0),
+      good.subarray(0, 67),
+      Buffer.concat([good, Buffer.of(0)]),
+      Buffer.alloc(68),
+      flipped
+    ]
     for (const content of broken) {
       await writeFile(file, content)
       let failure: unknown

@@ -6,31 +6,41 @@ class SlowLoop {
   #nowMs = 0
   #calls: Array<() => void> = []
 
-  nowMs (): number {
+  nowMs(): number {
     return this.#nowMs
   }
 
-  nextTurn (call: () => void): void {
+  nextTurn(call: () => void): void {
     this.#calls.push(call)
   }
 
   /** Whether a callback is waiting for the next turn. */
-  get isAwaited (): boolean {
+  get isAwaited(): boolean {
     return this.#calls.length > 0
   }
 
-  async turn (ms: number): Promise<void> {
+  async turn(ms: number): Promise<void> {
     this.#nowMs += ms
     for (const call of this.#calls.splice(0)) call()
-    await new Promise((resolve) => { setImmediate(resolve) })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
   }
 }
 
-function start (): { loop: SlowLoop, done: string[], wait: (name: string) => void } {
+function start(): { loop: SlowLoop; done: string[]; wait: (name: string) => void } {
   const loop = new SlowLoop()
   const idleTurns = new IdleTurns(loop)
   const done: string[] = []
-  return { loop, done, wait: (name) => { void idleTurns.wait().then(() => { done.push(name) }) } }
+  return {
+    loop,
+    done,
+    wait: (name) => {
+      void idleTurns.wait().then(() => {
+        done.push(name)
+      })
+    }
+  }
 }
 
 suite('background work', ({ test }) => {

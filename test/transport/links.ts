@@ -14,8 +14,12 @@ export interface LinkOptions {
 const links = new Set<Link>()
 
 /** Closes all links that were made. */
-export async function closeLinks (): Promise<void> {
-  await Promise.all([...links].map(async (link) => { await link.close() }))
+export async function closeLinks(): Promise<void> {
+  await Promise.all(
+    [...links].map(async (link) => {
+      await link.close()
+    })
+  )
 }
 
 /** A TCP proxy in front of a node on this machine. It simulates a network link that can be slow, drop everything silently, or be cut. */
@@ -28,61 +32,70 @@ export class Link {
   #port = 0
   #swallows = false
 
-  private constructor ({ to, rate = Infinity }: LinkOptions) {
+  private constructor({ to, rate = Infinity }: LinkOptions) {
     this.#to = to
     this.#rate = rate
     links.add(this)
   }
 
-  static async make (options: LinkOptions): Promise<Link> {
+  static async make(options: LinkOptions): Promise<Link> {
     const link = new Link(options)
     await link.listen()
     return link
   }
 
   /** The port through which the node is reached over this link. It never changes. */
-  get port (): number {
+  get port(): number {
     return this.#port
   }
 
   /** Starts accepting connections, or resumes after `refuse`. @param to the port to which new connections lead from now on */
-  async listen (to = this.#to): Promise<void> {
+  async listen(to = this.#to): Promise<void> {
     this.#to = to
-    const server = createServer((near) => { this.#accept(near) })
+    const server = createServer((near) => {
+      this.#accept(near)
+    })
     this.#server = server
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
-      server.listen(this.#port, '127.0.0.1', () => { resolve() })
+      server.listen(this.#port, '127.0.0.1', () => {
+        resolve()
+      })
     })
     this.#port = (server.address() as AddressInfo).port
   }
 
   /** Refuses new connections, like a machine on which the process has ended. Existing ones are not affected. */
-  refuse (): void {
+  refuse(): void {
     this.#server?.close()
     this.#server = undefined
   }
 
   /** Drops all data without notice: existing connections stay open, and new ones get no answer. */
-  swallow (): void {
+  swallow(): void {
     this.#swallows = true
     for (const pipe of this.#pipes) pipe.stop()
   }
 
   /** Closes all existing connections at both ends. */
-  cut (): void {
+  cut(): void {
     for (const socket of this.#sockets) socket.end()
   }
 
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     links.delete(this)
     this.swallow()
     for (const socket of this.#sockets) socket.destroy()
     const server = this.#server
-    if (server !== undefined) await new Promise<void>((resolve) => { server.close(() => { resolve() }) })
+    if (server !== undefined)
+      await new Promise<void>((resolve) => {
+        server.close(() => {
+          resolve()
+        })
+      })
   }
 
-  #accept (near: Socket): void {
+  #accept(near: Socket): void {
     this.#keep(near)
     if (this.#swallows) {
       near.pause()
@@ -90,17 +103,23 @@ export class Link {
     }
     const far = connect(this.#to, '127.0.0.1')
     this.#keep(far)
-    near.once('close', () => { if (!this.#swallows) far.destroySoon() })
-    far.once('close', () => { if (!this.#swallows) near.destroySoon() })
+    near.once('close', () => {
+      if (!this.#swallows) far.destroySoon()
+    })
+    far.once('close', () => {
+      if (!this.#swallows) near.destroySoon()
+    })
     this.#pipes.add(new Pipe(near, far, this.#rate))
     this.#pipes.add(new Pipe(far, near, this.#rate))
   }
 
-  #keep (socket: Socket): void {
+  #keep(socket: Socket): void {
     this.#sockets.add(socket)
     socket.setNoDelay(true)
     socket.on('error', () => {}) // a reset is handled like any other end
-    socket.once('close', () => { this.#sockets.delete(socket) })
+    socket.once('close', () => {
+      this.#sockets.delete(socket)
+    })
   }
 }
 
@@ -109,27 +128,29 @@ class Pipe {
   readonly #from: Socket
   readonly #to: Socket
   readonly #bytesPerMs: number
-  readonly #waiting: Array<{ readonly bytes: Buffer, readonly atMs: number }> = []
+  readonly #waiting: Array<{ readonly bytes: Buffer; readonly atMs: number }> = []
   #waitingBytes = 0
   /** The time at which the last accepted byte will have been transferred. */
   #freeAtMs = 0
   #timer: NodeJS.Timeout | undefined
   #stopped = false
 
-  constructor (from: Socket, to: Socket, rate: number) {
+  constructor(from: Socket, to: Socket, rate: number) {
     this.#from = from
     this.#to = to
     this.#bytesPerMs = rate / 1000
-    from.on('data', (bytes: Buffer) => { this.#take(bytes) })
+    from.on('data', (bytes: Buffer) => {
+      this.#take(bytes)
+    })
   }
 
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     clearTimeout(this.#timer)
     this.#from.pause()
   }
 
-  #take (bytes: Buffer): void {
+  #take(bytes: Buffer): void {
     if (this.#stopped) return
     this.#freeAtMs = Math.max(this.#freeAtMs, performance.now()) + bytes.length / this.#bytesPerMs
     this.#waiting.push({ bytes, atMs: this.#freeAtMs })
@@ -138,11 +159,13 @@ class Pipe {
     if (this.#waiting.length === 1) this.#deliver()
   }
 
-  #deliver (): void {
+  #deliver(): void {
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
       const waitMs = first.atMs - performance.now()
       if (waitMs > 0) {
-        this.#timer = setTimeout(() => { this.#deliver() }, waitMs)
+        this.#timer = setTimeout(() => {
+          this.#deliver()
+        }, waitMs)
         return
       }
       this.#waiting.shift()

@@ -16,12 +16,12 @@ class Outbound extends EventTarget {
   readonly direction = 'outbound'
   readonly remoteAddr: Libp2pMultiaddr
 
-  constructor (remoteAddr: Libp2pMultiaddr) {
+  constructor(remoteAddr: Libp2pMultiaddr) {
     super()
     this.remoteAddr = remoteAddr
   }
 
-  newStream (): Promise<never> {
+  newStream(): Promise<never> {
     return new Promise(() => {})
   }
 }
@@ -36,12 +36,21 @@ suite('a peer with several addresses', ({ test }) => {
     let connection: Outbound | undefined
     const dial = async (dialled: readonly Libp2pMultiaddr[]): Promise<void> => {
       dials.push(dialled.map((address) => address.toString().split('.')[2]).join(' '))
-      connection = new Outbound(dialled.find((address) => address.toString().startsWith(`/ip4/10.0.${reachable}.`)) as Libp2pMultiaddr)
+      connection = new Outbound(
+        dialled.find((address) => address.toString().startsWith(`/ip4/10.0.${reachable}.`)) as Libp2pMultiaddr
+      )
       link.add(connection as unknown as Connection)
     }
     const host = {
-      limits: { ...transportLimits, backoffMsMin: 1, backoffMsMax: 1 }, counters: createCounters(), log: silentLogger, dialer: { dial }, processes: undefined,
-      deliver () {}, storedAddresses: () => Promise.resolve([]), nextAnnouncement: () => 1, forget () {}
+      limits: { ...transportLimits, backoffMsMin: 1, backoffMsMax: 1 },
+      counters: createCounters(),
+      log: silentLogger,
+      dialer: { dial },
+      processes: undefined,
+      deliver() {},
+      storedAddresses: () => Promise.resolve([]),
+      nextAnnouncement: () => 1,
+      forget() {}
     }
     const link = new PeerLink(peer, host as unknown as LinkHost)
     link.setAddresses(addresses)

@@ -15,8 +15,14 @@ import { until } from './transport-helpers.js'
 /** A connection on which every ping is answered. */
 class Answering extends EventTarget {
   readonly status = 'open'
-  newStream (): Promise<EventTarget> {
-    const stream = Object.assign(new EventTarget(), { send: () => { queueMicrotask(() => { stream.dispatchEvent(new Event('message')) }) } })
+  newStream(): Promise<EventTarget> {
+    const stream = Object.assign(new EventTarget(), {
+      send: () => {
+        queueMicrotask(() => {
+          stream.dispatchEvent(new Event('message'))
+        })
+      }
+    })
     return Promise.resolve(stream)
   }
 }
@@ -24,7 +30,7 @@ class Answering extends EventTarget {
 const identified = (connection: Connection, agentVersion: string): Event =>
   Object.assign(new Event('peer:identify'), { detail: { connection, agentVersion, listenAddrs: [] } })
 
-suite('the process at the other end of a peer\'s second connection', ({ test }) => {
+suite("the process at the other end of a peer's second connection", ({ test }) => {
   const node = new EventTarget()
   const processes = new Processes(node as Node, { ...transportLimits, streamOpenTimeoutMs: 20 })
   const connected = (agentVersion?: string): Connection => {
@@ -34,7 +40,9 @@ suite('the process at the other end of a peer\'s second connection', ({ test }) 
   }
 
   for (const [first, second, relation] of [
-    ['one', 'one', 'same'], ['one', 'other', 'rival'], ['one', undefined, 'silent'],
+    ['one', 'one', 'same'],
+    ['one', 'other', 'rival'],
+    ['one', undefined, 'silent'],
     [undefined, 'one', 'silent'] // libp2p identifies a connection only once, and on a busy machine that may time out
   ] as const) {
     test(`${String(first)}, then ${String(second)}: ${relation}`, async () => {
@@ -58,12 +66,12 @@ class Closing extends EventTarget {
   readonly remoteAddr = multiaddr('/ip4/127.0.0.1/tcp/1')
   readonly process: string
 
-  constructor (process: string) {
+  constructor(process: string) {
     super()
     this.process = process
   }
 
-  abort (): void {
+  abort(): void {
     this.status = 'aborted'
     this.dispatchEvent(new Event('close'))
   }
@@ -81,15 +89,30 @@ suite('connections of two processes with one identity', ({ test }) => {
     }
     const told: string[] = []
     const host = {
-      limits: transportLimits, counters: createCounters(), log: silentLogger, dialer: undefined, processes,
-      deliver: ({ kind }: TransportInput) => { told.push(kind) }, storedAddresses: () => Promise.resolve([]), nextAnnouncement: () => 1, forget () {}
+      limits: transportLimits,
+      counters: createCounters(),
+      log: silentLogger,
+      dialer: undefined,
+      processes,
+      deliver: ({ kind }: TransportInput) => {
+        told.push(kind)
+      },
+      storedAddresses: () => Promise.resolve([]),
+      nextAnnouncement: () => 1,
+      forget() {}
     }
     const link = new PeerLink(peerOf(1), host as unknown as LinkHost)
     const [first, copy, second] = [new Closing('node'), new Closing('copy'), new Closing('node')]
     for (const connection of [first, copy, second]) link.add(connection as unknown as Connection)
     first.abort()
-    await until('the second connection is accepted or refused', () => told.includes('duplicate-connected') || link.connections.size > 1)
-    expect.equal([...link.connections].map((connection) => (connection as unknown as Closing).process), ['copy'])
+    await until(
+      'the second connection is accepted or refused',
+      () => told.includes('duplicate-connected') || link.connections.size > 1
+    )
+    expect.equal(
+      [...link.connections].map((connection) => (connection as unknown as Closing).process),
+      ['copy']
+    )
     expect.equal(told, ['peer-connected', 'peer-disconnected', 'peer-connected', 'duplicate-connected'])
   })
 })

@@ -11,7 +11,17 @@ import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
 import { heldMb } from '../memory.js'
 import { rawMuxer, startHostileNode, stopHostileNodes } from './hostile-node.js'
-import { addressOf, bytes, connect, framesOf, pause, startTestNode, stopTestNodes, text, until } from './transport-helpers.js'
+import {
+  addressOf,
+  bytes,
+  connect,
+  framesOf,
+  pause,
+  startTestNode,
+  stopTestNodes,
+  text,
+  until
+} from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
 const KV = channelTable.kv.protocol
@@ -28,19 +38,25 @@ const lengthOf = (count: number): Buffer => {
   return head
 }
 
-async function socketTo (node: TestNode): Promise<{ socket: Socket, closed: () => boolean }> {
+async function socketTo(node: TestNode): Promise<{ socket: Socket; closed: () => boolean }> {
   const port = Number(/tcp\/(\d+)/.exec(addressOf(node))?.[1])
   const socket = connectSocket(port, '127.0.0.1')
   let isClosed = false
-  socket.on('close', () => { isClosed = true })
+  socket.on('close', () => {
+    isClosed = true
+  })
   socket.on('error', () => {})
   socket.resume()
-  await new Promise<void>((resolve) => { socket.once('connect', () => { resolve() }) })
+  await new Promise<void>((resolve) => {
+    socket.once('connect', () => {
+      resolve()
+    })
+  })
   return { socket, closed: () => isClosed }
 }
 
 /** Checks that the node still works. */
-async function works (node: TestNode): Promise<void> {
+async function works(node: TestNode): Promise<void> {
   const other = await startTestNode()
   await connect(other, node)
   other.transport.send(node.peer, 'kv', bytes(`from ${other.peer}`))
@@ -74,11 +90,15 @@ suite('transport robustness', ({ test, afterEach }) => {
       slowestMs = Math.max(slowestMs, (user + system) / 1000)
       last = process.cpuUsage()
     }, 5)
-    const sockets = await Promise.all(kinds.flatMap((kind) => [kind, kind, kind]).map(async (kind) => {
-      const socket = await socketTo(node)
-      socket.socket.write(kind)
-      return socket
-    }))
+    const sockets = await Promise.all(
+      kinds
+        .flatMap((kind) => [kind, kind, kind])
+        .map(async (kind) => {
+          const socket = await socketTo(node)
+          socket.socket.write(kind)
+          return socket
+        })
+    )
     await until('all are closed', () => sockets.every(({ closed }) => closed()))
     clearInterval(clock)
     expect.ok(slowestMs < 1000 * slowness(), `one pass of the event loop took ${Math.round(slowestMs)} ms of CPU time`)
@@ -98,7 +118,14 @@ suite('transport robustness', ({ test, afterEach }) => {
 
   test('a hostile length resets its stream, but not the connection or other channels', async () => {
     const warnings: string[] = []
-    const node = await startTestNode({ logger: { ...silentLogger, warn: (message) => { warnings.push(message) } } })
+    const node = await startTestNode({
+      logger: {
+        ...silentLogger,
+        warn: (message) => {
+          warnings.push(message)
+        }
+      }
+    })
     const hostile = await startHostileNode()
     const connection = await hostile.connect(addressOf(node))
     for (let i = 1; i <= 3; i++) {
@@ -159,7 +186,11 @@ suite('transport robustness', ({ test, afterEach }) => {
           return
         }
         const decoder = new FrameDecoder(100_000)
-        stream.addEventListener('message', (event) => { decoder.push(event.data, (payload) => { later.push(payload.length) }) })
+        stream.addEventListener('message', (event) => {
+          decoder.push(event.data, (payload) => {
+            later.push(payload.length)
+          })
+        })
       }
     })
     await hostile.connect(addressOf(node))
@@ -167,7 +198,8 @@ suite('transport robustness', ({ test, afterEach }) => {
     const before = heldMb()
     const frame = Buffer.alloc(100_000)
     let framesSent = 0 // counts only the first stream; on a slow machine, that stream might be reset before the loop ends
-    for (let i = 0; i < 80; i++) { // 400 MB
+    for (let i = 0; i < 80; i++) {
+      // 400 MB
       for (let j = 0; j < 50; j++) node.transport.send(hostile.peer, 'kv', Buffer.from(frame))
       const counters = node.transport.counters()
       if (counters.streamsLost === 0) framesSent = counters.framesSent
@@ -177,8 +209,14 @@ suite('transport robustness', ({ test, afterEach }) => {
     const { framesDropped } = node.transport.counters()
     expect.ok(framesDropped > 700, `${framesDropped} frames were dropped`)
     expect.ok(framesSent < 100, `${framesSent} frames were sent`)
-    await until('the stream is reset, and the next one starts with a whole frame', () => node.transport.counters().streamsLost === 1 && later.length > 10)
-    expect.ok(later.every((size) => size === 100_000), later.join())
+    await until(
+      'the stream is reset, and the next one starts with a whole frame',
+      () => node.transport.counters().streamsLost === 1 && later.length > 10
+    )
+    expect.ok(
+      later.every((size) => size === 100_000),
+      later.join()
+    )
     expect.is(node.of('peer-disconnected').length, 0)
     await works(node)
   })
@@ -186,7 +224,9 @@ suite('transport robustness', ({ test, afterEach }) => {
   test('a peer that hangs up on every connection is not dialled in a tight loop', async () => {
     const node = await startTestNode()
     const hostile = await startHostileNode()
-    hostile.node.addEventListener('connection:open', ({ detail }) => { detail.abort(new Error('go away')) })
+    hostile.node.addEventListener('connection:open', ({ detail }) => {
+      detail.abort(new Error('go away'))
+    })
     const [address] = hostile.node.getMultiaddrs()
     node.transport.setAddresses(hostile.peer, [String(address) as Multiaddr])
     const end = Date.now() + 700
@@ -200,7 +240,13 @@ suite('transport robustness', ({ test, afterEach }) => {
 
   test('a peer that answers on a one-way stream loses it', async () => {
     const node = await startTestNode()
-    const hostile = await startHostileNode({ [KV]: (stream) => { stream.addEventListener('message', () => { stream.send(Buffer.alloc(1000)) }) } })
+    const hostile = await startHostileNode({
+      [KV]: (stream) => {
+        stream.addEventListener('message', () => {
+          stream.send(Buffer.alloc(1000))
+        })
+      }
+    })
     await hostile.connect(addressOf(node))
     await until('it is connected', () => node.transport.isConnected(hostile.peer))
     node.transport.send(hostile.peer, 'kv', bytes('hello'))
@@ -211,7 +257,12 @@ suite('transport robustness', ({ test, afterEach }) => {
   test('a yamux frame with an announced length of gigabytes ends the connection', async () => {
     let raw: MessageStream | undefined
     const node = await startTestNode()
-    const hostile = await startHostileNode({}, rawMuxer((connection) => { raw = connection }))
+    const hostile = await startHostileNode(
+      {},
+      rawMuxer((connection) => {
+        raw = connection
+      })
+    )
     await hostile.connect(addressOf(node))
     await until('it is connected', () => node.transport.isConnected(hostile.peer))
     const header = Buffer.alloc(12)
@@ -235,7 +286,9 @@ suite('transport robustness', ({ test, afterEach }) => {
     const connection = await hostile.connect(addressOf(node))
     await until('it is connected', () => node.transport.isConnected(hostile.peer))
     node.transport.trust(hostile.peer)
-    node.onInput = (input) => { if (input.kind === 'snapshot-opened' || input.kind === 'snapshot-frame') node.transport.snapshotNext(input.stream) }
+    node.onInput = (input) => {
+      if (input.kind === 'snapshot-opened' || input.kind === 'snapshot-frame') node.transport.snapshotNext(input.stream)
+    }
     const long = await connection.newStream(SNAPSHOT_PROTOCOL)
     long.send(framed('header'))
     long.send(lengthOf(100_000_000))
@@ -244,7 +297,10 @@ suite('transport robustness', ({ test, afterEach }) => {
     cut.send(framed('header').subarray(0, 7))
     await cut.close()
     await until('it is closed too', () => node.of('snapshot-closed').length === 2)
-    expect.equal(node.of('snapshot-frame').map(({ payload }) => text(payload)), ['header'])
+    expect.equal(
+      node.of('snapshot-frame').map(({ payload }) => text(payload)),
+      ['header']
+    )
     expect.match(node.of('snapshot-closed')[0]?.error ?? '', /at most 1572864/)
     expect.match(node.of('snapshot-closed')[1]?.error ?? '', /inside a frame/)
     expect.is(node.of('peer-disconnected').length, 0)

@@ -39,17 +39,27 @@ suite('signatures', ({ test }) => {
     const signatures = createSignatures(privateKey)
     const signature = signatures.sign(statement)
     const secp256k1 = toPeerId(peerIdFromPrivateKey(await generateKeyPair('secp256k1')).toString())
-    for (const other of [secp256k1, toPeerId('12D3KooWMemberaaaaab'), toPeerId('QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N')]) {
+    for (const other of [
+      secp256k1,
+      toPeerId('12D3KooWMemberaaaaab'),
+      toPeerId('QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N')
+    ]) {
       for (let i = 0; i < 2; i++) expect.not(signatures.verify(other, statement, signature), other)
     }
-    for (const wrong of [new Uint8Array(0), new Uint8Array(64), new Uint8Array(65), signature.subarray(0, 63)]) expect.not(signatures.verify(peer, statement, wrong))
+    for (const wrong of [new Uint8Array(0), new Uint8Array(64), new Uint8Array(65), signature.subarray(0, 63)])
+      expect.not(signatures.verify(peer, statement, wrong))
   })
 
   test('can be verified even if there are more peers than cached keys', async () => {
     const { privateKey, peer } = await createIdentity()
     const signatures = createSignatures(privateKey)
     const signature = signatures.sign(statement)
-    for (let number = 0; number < 1500; number++) signatures.verify(toPeerId(`12D3KooWMember${number.toString(2).replaceAll('0', 'z')}`.padEnd(30, 'x')), statement, signature)
+    for (let number = 0; number < 1500; number++)
+      signatures.verify(
+        toPeerId(`12D3KooWMember${number.toString(2).replaceAll('0', 'z')}`.padEnd(30, 'x')),
+        statement,
+        signature
+      )
     expect.ok(signatures.verify(peer, statement, signature))
   })
 })

@@ -5,9 +5,12 @@ import { bytes, connect, pause, startTestNode, stopTestNodes, text, until } from
 import type { Input, TestNode } from './transport-helpers.js'
 
 /** The result of a snapshot for its sender. `ok` is undefined while the snapshot is running. */
-interface Outcome { error?: string, ok?: boolean }
+interface Outcome {
+  error?: string
+  ok?: boolean
+}
 
-function send (from: TestNode, to: TestNode, frames: AsyncIterable<Uint8Array>): Outcome {
+function send(from: TestNode, to: TestNode, frames: AsyncIterable<Uint8Array>): Outcome {
   const outcome: Outcome = {}
   from.transport.sendSnapshot(to.peer, frames, (error) => {
     if (outcome.ok !== undefined) throw new Error('done was called twice')
@@ -18,7 +21,7 @@ function send (from: TestNode, to: TestNode, frames: AsyncIterable<Uint8Array>):
 }
 
 /** Frames with these texts. `onEnd` is called when the reader stops, early or not. */
-async function * sourceOf (texts: readonly string[], onEnd: () => void = () => {}): AsyncGenerator<Uint8Array> {
+async function* sourceOf(texts: readonly string[], onEnd: () => void = () => {}): AsyncGenerator<Uint8Array> {
   try {
     for (const each of texts) yield bytes(each)
   } finally {
@@ -26,13 +29,14 @@ async function * sourceOf (texts: readonly string[], onEnd: () => void = () => {
   }
 }
 
-async function opened (node: TestNode, count = 1): Promise<number> {
+async function opened(node: TestNode, count = 1): Promise<number> {
   await until('a snapshot is opened', () => node.of('snapshot-opened').length >= count)
   return node.of('snapshot-opened')[count - 1]?.stream ?? 0
 }
 
-async function nextInput (node: TestNode, stream: number): Promise<Input<'snapshot-frame'> | Input<'snapshot-closed'>> {
-  const mine = (): Array<Input<'snapshot-frame'> | Input<'snapshot-closed'>> => [...node.of('snapshot-frame'), ...node.of('snapshot-closed')].filter((input) => input.stream === stream)
+async function nextInput(node: TestNode, stream: number): Promise<Input<'snapshot-frame'> | Input<'snapshot-closed'>> {
+  const mine = (): Array<Input<'snapshot-frame'> | Input<'snapshot-closed'>> =>
+    [...node.of('snapshot-frame'), ...node.of('snapshot-closed')].filter((input) => input.stream === stream)
   const before = mine().length
   node.transport.snapshotNext(stream)
   expect.is(mine().length, before, 'the answer never comes during the call')
@@ -40,14 +44,16 @@ async function nextInput (node: TestNode, stream: number): Promise<Input<'snapsh
   return mine().at(-1) as Input<'snapshot-frame'> | Input<'snapshot-closed'>
 }
 
-async function pair (limits = {}): Promise<[TestNode, TestNode]> {
+async function pair(limits = {}): Promise<[TestNode, TestNode]> {
   const [a, b] = await Promise.all([startTestNode({ limits }), startTestNode({ limits })])
   await connect(a, b)
   return [a, b]
 }
 
 suite('transport snapshots', ({ test, afterEach }) => {
-  afterEach(async () => { await stopTestNodes() })
+  afterEach(async () => {
+    await stopTestNodes()
+  })
 
   test('a receiver stops reading while its disk is behind, and continues when the disk has caught up', async () => {
     let checkCount = 0
@@ -56,7 +62,10 @@ suite('transport snapshots', ({ test, afterEach }) => {
       checkCount++
       return isBehind
     }
-    const [a, b] = await Promise.all([startTestNode(), startTestNode({ isDiskBehind, limits: { snapshotStallMs: 3_600_000 } })])
+    const [a, b] = await Promise.all([
+      startTestNode(),
+      startTestNode({ isDiskBehind, limits: { snapshotStallMs: 3_600_000 } })
+    ])
     await connect(a, b)
     send(a, b, sourceOf(['v'.repeat(200_000), 'next']))
     const stream = await opened(b)
@@ -71,7 +80,13 @@ suite('transport snapshots', ({ test, afterEach }) => {
   test('frames are delivered one by one on request, and the end is confirmed to the sender', async () => {
     const [a, b] = await pair()
     let ended = false
-    const outcome = send(a, b, sourceOf(['header', 'records', '', 'end'], () => { ended = true }))
+    const outcome = send(
+      a,
+      b,
+      sourceOf(['header', 'records', '', 'end'], () => {
+        ended = true
+      })
+    )
     const stream = await opened(b)
     expect.is(b.of('snapshot-opened')[0]?.peer, a.peer)
     await pause(50)
@@ -110,12 +125,16 @@ suite('transport snapshots', ({ test, afterEach }) => {
     const chunk = 250_000
     const count = 200
     let produced = 0
-    const outcome = send(a, b, (async function * () {
-      for (let i = 0; i < count; i++) {
-        produced++
-        yield Buffer.alloc(chunk, i)
-      }
-    })())
+    const outcome = send(
+      a,
+      b,
+      (async function* () {
+        for (let i = 0; i < count; i++) {
+          produced++
+          yield Buffer.alloc(chunk, i)
+        }
+      })()
+    )
     const stream = await opened(b)
     await pause(300)
     expect.ok(produced * chunk < 4_000_000, `${produced * chunk} bytes were read ahead`)
@@ -140,13 +159,25 @@ suite('transport snapshots', ({ test, afterEach }) => {
 
   test('the longest allowed frame arrives, a longer one fails at the sender', async () => {
     const [a, b] = await pair()
-    const long = send(a, b, (async function * () { yield Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX, 1) })())
+    const long = send(
+      a,
+      b,
+      (async function* () {
+        yield Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX, 1)
+      })()
+    )
     const stream = await opened(b)
     const input = await nextInput(b, stream)
     expect.is(input.kind === 'snapshot-frame' ? input.payload.length : 0, SNAPSHOT_FRAME_SIZE_BYTES_MAX)
     b.transport.snapshotClose(stream, undefined)
     await until('the sender is notified', () => long.ok === true)
-    const tooLong = send(a, b, (async function * () { yield Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1) })())
+    const tooLong = send(
+      a,
+      b,
+      (async function* () {
+        yield Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1)
+      })()
+    )
     await until('the sender fails', () => tooLong.ok === false)
     expect.match(tooLong.error ?? '', /1572865 bytes was produced, at most 1572864/)
   })
@@ -154,7 +185,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
   test('if a receiver gives up, the sender gets the reason, and the source is closed', async () => {
     const [a, b] = await pair()
     let ended = false
-    const endless = (async function * () {
+    const endless = (async function* () {
       try {
         for (;;) yield Buffer.alloc(100_000)
       } finally {
@@ -174,11 +205,15 @@ suite('transport snapshots', ({ test, afterEach }) => {
 
   test('if the source fails, the receiver gets the reason', async () => {
     const [a, b] = await pair()
-    const outcome = send(a, b, (async function * () {
-      yield bytes('first')
-      await pause(50)
-      throw new Error('the checksum is wrong')
-    })())
+    const outcome = send(
+      a,
+      b,
+      (async function* () {
+        yield bytes('first')
+        await pause(50)
+        throw new Error('the checksum is wrong')
+      })()
+    )
     const stream = await opened(b)
     await until('the receiver is notified', () => b.of('snapshot-closed').length === 1)
     expect.is(b.of('snapshot-closed')[0]?.stream, stream)
@@ -201,7 +236,11 @@ suite('transport snapshots', ({ test, afterEach }) => {
     const [a, b] = await pair({ snapshotStallMs: 300 })
     const outcome = send(a, b, sourceOf(['never asked for']))
     await opened(b)
-    await until('both sides give up', () => outcome.ok === false && b.of('snapshot-closed').length === 1, 2000 * slowness())
+    await until(
+      'both sides give up',
+      () => outcome.ok === false && b.of('snapshot-closed').length === 1,
+      2000 * slowness()
+    )
     expect.match(b.of('snapshot-closed')[0]?.error ?? '', /no progress for 300 ms|reset/)
   })
 

@@ -7,7 +7,7 @@ import { addressOf, bytes, startTestNode, stopTestNodes, trustEachOther, until }
 const KIB = 1024
 
 /** For each delay in `tookMs`, sends as many bytes as the limit allows and confirms them after that delay. Returns each resulting limit, in KiB. */
-function limitsAfter (limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
+function limitsAfter(limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
   let nowMs = 0
   return tookMs.map((ms) => {
     const { roomBytes } = limit
@@ -27,11 +27,17 @@ suite('the bytes of a stream on the wire', ({ test, afterEach }) => {
   })
 
   test('follow what the link carries, between what a receiver must confirm and the window', () => {
-    expect.equal(limitsAfter(new WireLimit(256 * KIB), [1, 1, 1, 300, 300, 300, 300, 5000]), [128, 256, 256, 256, 256, 256, 128, 64])
+    expect.equal(
+      limitsAfter(new WireLimit(256 * KIB), [1, 1, 1, 300, 300, 300, 300, 5000]),
+      [128, 256, 256, 256, 256, 256, 128, 64]
+    )
   })
 
   test('are not lowered by a busy node that is slow now and then', () => {
-    expect.equal(limitsAfter(new WireLimit(256 * KIB), [1, 1, 400, 400, 100, 400, 400]), [128, 256, 256, 256, 256, 256, 256])
+    expect.equal(
+      limitsAfter(new WireLimit(256 * KIB), [1, 1, 400, 400, 100, 400, 400]),
+      [128, 256, 256, 256, 256, 256, 256]
+    )
   })
 
   test('fill the window over a long distance', () => {

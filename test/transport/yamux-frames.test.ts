@@ -4,7 +4,7 @@ import { FLAG, FrameParser, TYPE, WINDOW_BYTES } from '../../src/transport/yamux
 import { expect, suite } from '../harness.js'
 
 /** A yamux frame: type, flags, stream, length, and the content of a data frame. */
-function frame (type: number, flags: number, stream: number, length: number, body = ''): Buffer {
+function frame(type: number, flags: number, stream: number, length: number, body = ''): Buffer {
   const header = Buffer.alloc(12)
   header[1] = type
   header.writeUInt16BE(flags, 2)
@@ -21,9 +21,15 @@ class Connection {
   readonly errors: Error[] = []
   isFull = false
   readonly joiner: FrameJoiner = new FrameJoiner(this)
-  write = (parts: readonly Uint8Array[]): void => { this.sent.push(Buffer.concat(parts)) }
-  readonly abort = (error: Error): void => { this.errors.push(error) }
-  readonly sendData = (streamId: number, body: string): void => { this.joiner.send({ type: TYPE.data, flags: FLAG.none, streamId, length: body.length }, [Buffer.from(body)]) }
+  write = (parts: readonly Uint8Array[]): void => {
+    this.sent.push(Buffer.concat(parts))
+  }
+  readonly abort = (error: Error): void => {
+    this.errors.push(error)
+  }
+  readonly sendData = (streamId: number, body: string): void => {
+    this.joiner.send({ type: TYPE.data, flags: FLAG.none, streamId, length: body.length }, [Buffer.from(body)])
+  }
 }
 
 /** Await this to let the microtasks that are already queued run. */
@@ -80,7 +86,8 @@ suite('yamux frames', ({ test }) => {
     connection.isFull = true
     connection.joiner.grant(1, WINDOW_BYTES)
     expect.is(connection.errors.length, 0)
-    for (let bytes = WINDOW_BYTES; bytes < 2 ** 32 && connection.errors.length === 0; bytes += WINDOW_BYTES) connection.joiner.grant(1, WINDOW_BYTES)
+    for (let bytes = WINDOW_BYTES; bytes < 2 ** 32 && connection.errors.length === 0; bytes += WINDOW_BYTES)
+      connection.joiner.grant(1, WINDOW_BYTES)
     connection.joiner.flush()
     expect.is(connection.errors.length, 1)
   })
@@ -97,13 +104,18 @@ suite('yamux frames', ({ test }) => {
     for (let i = 0; i < 3; i++) sendData(1, 'x'.repeat(JOINED_BYTES_MAX / 2 - 12))
     expect.is(sent.length, 1)
     await tick()
-    expect.equal(sent.map(({ length }) => length), [JOINED_BYTES_MAX, JOINED_BYTES_MAX / 2])
+    expect.equal(
+      sent.map(({ length }) => length),
+      [JOINED_BYTES_MAX, JOINED_BYTES_MAX / 2]
+    )
   })
 
   test('a write that fails ends the connection, and throws no error', async () => {
     const refusal = new Error('the nonces are used up')
     const connection = new Connection()
-    connection.write = () => { throw refusal }
+    connection.write = () => {
+      throw refusal
+    }
     connection.sendData(1, 'one')
     await tick()
     expect.equal(connection.errors, [refusal])
@@ -113,7 +125,8 @@ suite('yamux frames', ({ test }) => {
     const connection = new Connection()
     connection.isFull = true
     const answerPings = (count: number): void => {
-      for (let length = 0; length < count; length++) connection.joiner.send({ type: TYPE.ping, flags: FLAG.ack, streamId: 0, length })
+      for (let length = 0; length < count; length++)
+        connection.joiner.send({ type: TYPE.ping, flags: FLAG.ack, streamId: 0, length })
     }
     answerPings(FRAMES_WHILE_FULL_MAX)
     connection.joiner.drained()
@@ -124,19 +137,34 @@ suite('yamux frames', ({ test }) => {
   })
 
   test('frames are recognised across chunks, and a long one is refused only if it carries data', () => {
-    const frames = [data(1, 'one'), update(1, 0xffffffff), frame(2, 1, 0, 7), data(3, ''), data(2, 'x'.repeat(WINDOW_BYTES)), update(2, 1)]
+    const frames = [
+      data(1, 'one'),
+      update(1, 0xffffffff),
+      frame(2, 1, 0, 7),
+      data(3, ''),
+      data(2, 'x'.repeat(WINDOW_BYTES)),
+      update(2, 1)
+    ]
     const stream = Buffer.concat(frames)
     for (const size of [1, 7, 12, 13, 4096, stream.length]) {
       const parsed: Buffer[] = []
       let body = ''
       const parser = new FrameParser({
-        begin: () => { body = '' },
-        data: (bytes) => { body += String(bytes) },
-        end: ({ type, flags, streamId, length }) => { parsed.push(frame(type, flags, streamId, length, body)) }
+        begin: () => {
+          body = ''
+        },
+        data: (bytes) => {
+          body += String(bytes)
+        },
+        end: ({ type, flags, streamId, length }) => {
+          parsed.push(frame(type, flags, streamId, length, body))
+        }
       })
       for (let at = 0; at < stream.length; at += size) parser.push(stream.subarray(at, at + size))
       expect.ok(Buffer.concat(parsed).equals(stream), `cut by ${size}`)
-      expect.throws(() => { parser.push(frame(0, 0, 1, WINDOW_BYTES + 1)) }, /was announced/)
+      expect.throws(() => {
+        parser.push(frame(0, 0, 1, WINDOW_BYTES + 1))
+      }, /was announced/)
     }
   })
 })

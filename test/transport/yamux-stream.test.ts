@@ -10,7 +10,7 @@ import { expect, suite } from '../harness.js'
 const ignore = (): void => {}
 const log: Logger = Object.assign(() => {}, { error: ignore, trace: ignore, enabled: false, newScope: () => log })
 
-function inboundStream (): YamuxStream {
+function inboundStream(): YamuxStream {
   const frames = new FrameJoiner({ isFull: false, write: ignore, abort: ignore })
   const stream = new YamuxStream({ frames, isFull: false, roundTripMs: 0, enlargeReads: ignore }, 1, 'inbound', log)
   stream.protocol = channelTable.kv.protocol
@@ -25,7 +25,7 @@ suite('a yamux stream', ({ test }) => {
     for (const byte of sent) stream.received(Uint8Array.of(byte))
     stream.onRemoteCloseWrite()
     const buffers: Uint8Array[] = []
-    for await (const chunks of source) buffers.push(...chunks instanceof Uint8Array ? [chunks] : chunks)
+    for await (const chunks of source) buffers.push(...(chunks instanceof Uint8Array ? [chunks] : chunks))
     expect.ok(Buffer.concat(buffers).equals(sent))
     expect.ok(buffers.length < 1000, `${buffers.length} buffers`)
   })
@@ -35,14 +35,18 @@ suite('a yamux stream', ({ test }) => {
     for (let i = 0; i < 16 && stream.receiveWindowBytes > 0; i++) stream.received(Buffer.alloc(WINDOW_BYTES / 4))
     expect.is(stream.status, 'open')
     let readBytes = 0
-    stream.readWith(({ length }) => { readBytes += length })
+    stream.readWith(({ length }) => {
+      readBytes += length
+    })
     expect.equal([readBytes, stream.receiveWindowBytes], [WINDOW_BYTES, WINDOW_BYTES])
   })
 
   test('ignores data that follow its end', () => {
     const stream = inboundStream()
     let read = ''
-    stream.readWith((bytes) => { read += String(bytes) })
+    stream.readWith((bytes) => {
+      read += String(bytes)
+    })
     stream.received(Buffer.from('before'))
     stream.onRemoteCloseWrite()
     stream.received(Buffer.from('after'))

@@ -15,20 +15,37 @@ import { addressOf, connect, startTestNode, stopTestNodes, until } from './trans
 import type { TestNode } from './transport-helpers.js'
 
 const KV = channelTable.kv.protocol
-const header = (type: number, flags: number, streamId: number, length = 0): Buffer => encodeHeader({ type, flags, streamId, length })
-const data = (flags: number, content: Buffer): Buffer => Buffer.concat([header(TYPE.data, flags, 1, content.length), content])
-const socketOf = (connection: MessageStream): Socket => (connection as unknown as { stream: { socket: Socket } }).stream.socket
+const header = (type: number, flags: number, streamId: number, length = 0): Buffer =>
+  encodeHeader({ type, flags, streamId, length })
+const data = (flags: number, content: Buffer): Buffer =>
+  Buffer.concat([header(TYPE.data, flags, 1, content.length), content])
+const socketOf = (connection: MessageStream): Socket =>
+  (connection as unknown as { stream: { socket: Socket } }).stream.socket
 
 /** Connects a trusted peer without a muxer. @returns its encrypted connection, and the headers that it receives */
-async function connectRaw (node: TestNode, first?: Buffer): Promise<{ raw: MessageStream, headers: Header[], isClosed: () => boolean }> {
+async function connectRaw(
+  node: TestNode,
+  first?: Buffer
+): Promise<{ raw: MessageStream; headers: Header[]; isClosed: () => boolean }> {
   let raw: MessageStream | undefined
   const headers: Header[] = []
-  const parser = new FrameParser({ begin: (each) => { headers.push(each) }, data: () => {}, end: () => {} })
-  const hostile = await startHostileNode({}, rawMuxer((connection) => {
-    raw = connection
-    if (first !== undefined) raw.send(first)
-    raw.addEventListener('message', (event) => { parser.push(event.data.subarray()) })
-  }))
+  const parser = new FrameParser({
+    begin: (each) => {
+      headers.push(each)
+    },
+    data: () => {},
+    end: () => {}
+  })
+  const hostile = await startHostileNode(
+    {},
+    rawMuxer((connection) => {
+      raw = connection
+      if (first !== undefined) raw.send(first)
+      raw.addEventListener('message', (event) => {
+        parser.push(event.data.subarray())
+      })
+    })
+  )
   await hostile.connect(addressOf(node))
   await until('it is connected', () => node.transport.isConnected(hostile.peer))
   node.transport.trust(hostile.peer)
@@ -43,7 +60,13 @@ suite('our yamux', ({ test, afterEach }) => {
 
   test("frames of all sizes travel to libp2p's own noise and yamux, and back", async () => {
     const node = await startTestNode()
-    const other = await startHostileNode({ [KV]: (stream) => { stream.addEventListener('message', (event) => { back.send(event.data) }) } })
+    const other = await startHostileNode({
+      [KV]: (stream) => {
+        stream.addEventListener('message', (event) => {
+          back.send(event.data)
+        })
+      }
+    })
     const back = await (await other.connect(addressOf(node))).newStream(KV)
     await until('it is connected', () => node.transport.isConnected(other.peer))
     node.transport.trust(other.peer)
@@ -59,7 +82,9 @@ suite('our yamux', ({ test, afterEach }) => {
     test(`long frames ${isMember ? 'of a member enlarge' : 'of another peer do not enlarge'} the reads of its connection`, async () => {
       const { enlargeReads } = NoiseSocket.prototype
       let isEnlarged = false
-      NoiseSocket.prototype.enlargeReads = () => { isEnlarged = true }
+      NoiseSocket.prototype.enlargeReads = () => {
+        isEnlarged = true
+      }
       try {
         const [a, b] = [await startTestNode(), await startTestNode()]
         await connect(a, b)
@@ -78,7 +103,10 @@ suite('our yamux', ({ test, afterEach }) => {
     const node = await startTestNode()
     for (const size of [0, 100_000]) {
       const { headers } = await connectRaw(node, Buffer.concat([ping(7), data(FLAG.none, Buffer.alloc(size)), ping(8)]))
-      await until('both pings are answered', () => headers.filter(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack).length === 2)
+      await until(
+        'both pings are answered',
+        () => headers.filter(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack).length === 2
+      )
     }
   })
 
@@ -110,7 +138,14 @@ suite('our yamux', ({ test, afterEach }) => {
   test('a peer that ignores the window of a paused stream loses its connection', async () => {
     const node = await startTestNode()
     const { raw, isClosed } = await connectRaw(node)
-    raw.send(data(FLAG.syn, Buffer.from(`\x13/multistream/1.0.0\n${String.fromCharCode(SNAPSHOT_PROTOCOL.length + 1)}${SNAPSHOT_PROTOCOL}\n`)))
+    raw.send(
+      data(
+        FLAG.syn,
+        Buffer.from(
+          `\x13/multistream/1.0.0\n${String.fromCharCode(SNAPSHOT_PROTOCOL.length + 1)}${SNAPSHOT_PROTOCOL}\n`
+        )
+      )
+    )
     await until('the stream is open', () => node.of('snapshot-opened').length === 1)
     const frame = Buffer.alloc(WINDOW_BYTES / 4)
     frame.writeUInt32BE(frame.length - 4)
@@ -121,8 +156,15 @@ suite('our yamux', ({ test, afterEach }) => {
   test('streams beyond the limit are refused until another one has ended', async () => {
     const { raw, headers } = await connectRaw(await startTestNode())
     const open = (index: number): Buffer => header(TYPE.windowUpdate, FLAG.syn, 2 * index + 1)
-    raw.send(Buffer.concat([...Array.from({ length: STREAMS_MAX + 1 }, (_, index) => open(index)), header(TYPE.windowUpdate, FLAG.reset, 1), open(STREAMS_MAX + 1)]))
-    const answerTo = (index: number): number | undefined => headers.find(({ streamId }) => streamId === 2 * index + 1)?.flags
+    raw.send(
+      Buffer.concat([
+        ...Array.from({ length: STREAMS_MAX + 1 }, (_, index) => open(index)),
+        header(TYPE.windowUpdate, FLAG.reset, 1),
+        open(STREAMS_MAX + 1)
+      ])
+    )
+    const answerTo = (index: number): number | undefined =>
+      headers.find(({ streamId }) => streamId === 2 * index + 1)?.flags
     await until('the last one is answered', () => answerTo(STREAMS_MAX + 1) !== undefined)
     expect.equal([STREAMS_MAX - 1, STREAMS_MAX, STREAMS_MAX + 1].map(answerTo), [FLAG.ack, FLAG.reset, FLAG.ack])
   })
@@ -138,7 +180,11 @@ suite('our yamux', ({ test, afterEach }) => {
 
   test('a peer that keeps opening streams and resetting them loses its connection', async () => {
     const { raw, isClosed } = await connectRaw(await startTestNode())
-    raw.send(Buffer.concat(Array.from({ length: 1000 }, (_, index) => header(TYPE.windowUpdate, FLAG.syn | FLAG.reset, 2 * index + 1))))
+    raw.send(
+      Buffer.concat(
+        Array.from({ length: 1000 }, (_, index) => header(TYPE.windowUpdate, FLAG.syn | FLAG.reset, 2 * index + 1))
+      )
+    )
     await until('it is closed', isClosed)
   })
 
@@ -147,12 +193,20 @@ suite('our yamux', ({ test, afterEach }) => {
     let raw: MessageStream | undefined
     let streamId = 0
     let receivedBytes = 0
-    const other = await startHostileNode({
-      [KV]: (stream) => {
-        streamId = Number(stream.id)
-        stream.addEventListener('message', (event) => { receivedBytes += event.data.byteLength })
-      }
-    }, () => ({ protocol: '/yamux/1.0.0', createStreamMuxer: (connection) => yamux()().createStreamMuxer(raw = connection) }))
+    const other = await startHostileNode(
+      {
+        [KV]: (stream) => {
+          streamId = Number(stream.id)
+          stream.addEventListener('message', (event) => {
+            receivedBytes += event.data.byteLength
+          })
+        }
+      },
+      () => ({
+        protocol: '/yamux/1.0.0',
+        createStreamMuxer: (connection) => yamux()().createStreamMuxer((raw = connection))
+      })
+    )
     await other.connect(addressOf(node))
     await until('it is connected', () => node.transport.isConnected(other.peer))
     node.transport.trust(other.peer)

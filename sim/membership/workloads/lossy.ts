@@ -28,23 +28,43 @@ export interface LossyCase {
 }
 
 /** One run with bad links between healthy and faulty members. */
-export function runLossy (lossy: LossyCase, request: WorkloadRequest): WorkloadReport {
+export function runLossy(lossy: LossyCase, request: WorkloadRequest): WorkloadReport {
   const mode = modeOf(request.mode ?? 'gokeydb', request)
   const seed = `${request.seed} ${lossy.id}`
   const beginUs = QUIET_MS * 1000
-  const links = new LossyLinks(seed, (from, to, atUs) => atUs < beginUs ? 0 : lossy.loss(from, to, atUs - beginUs))
+  const links = new LossyLinks(seed, (from, to, atUs) => (atUs < beginUs ? 0 : lossy.loss(from, to, atUs - beginUs)))
   const world = quietWorld({ seed, size: lossy.size, mode, links })
   const faulty = new Set(world.nodes.slice(0, lossy.faulty))
   const removals = watchRemovals(world, faulty)
   world.runFor(lossy.durationMs)
   const decimals = 0
   const rows: Row[] = [
-    row({ metric: 'healthy members removed', published: lossy.published, decimals, value: removals.healthyRemoved, target: { kind: 'exactly', value: 0 }, note: `${removals.healthyRemovedAtFaulty} times by faulty members` })
+    row({
+      metric: 'healthy members removed',
+      published: lossy.published,
+      decimals,
+      value: removals.healthyRemoved,
+      target: { kind: 'exactly', value: 0 },
+      note: `${removals.healthyRemovedAtFaulty} times by faulty members`
+    })
   ]
   if (lossy.owesRemoval) {
     rows.push(
-      row({ metric: 'faulty members removed everywhere', published: 'never all', decimals, value: removals.faultyRemoved, target: { kind: 'exactly', value: lossy.faulty } }),
-      row({ metric: 'of these considered alive again later', published: 'oscillates', decimals, value: removals.faultyReturned, target: { kind: 'exactly', value: 0 }, note: `${removals.returns} times, summed over all healthy members` })
+      row({
+        metric: 'faulty members removed everywhere',
+        published: 'never all',
+        decimals,
+        value: removals.faultyRemoved,
+        target: { kind: 'exactly', value: lossy.faulty }
+      }),
+      row({
+        metric: 'of these considered alive again later',
+        published: 'oscillates',
+        decimals,
+        value: removals.faultyReturned,
+        target: { kind: 'exactly', value: 0 },
+        note: `${removals.returns} times, summed over all healthy members`
+      })
     )
   }
   return { rows, virtualS: world.nowMs / 1000 }

@@ -8,13 +8,17 @@ const LOSS_PER_MILLE = 800
 export const w11: Workload = {
   id: 'W11',
   title: `${FAULTY} of ${RAPID_SIZE} lose 80 % of ingress and egress, ${DURATION_MS / 1000} s`,
-  run: (request) => runLossy({
-    id: 'W11',
-    size: RAPID_SIZE,
-    faulty: FAULTY,
-    durationMs: DURATION_MS,
-    loss: (from, to) => to < FAULTY || from < FAULTY ? LOSS_PER_MILLE : 0,
-    published: 'memberlist: views disagree',
-    owesRemoval: true
-  }, request)
+  run: (request) =>
+    runLossy(
+      {
+        id: 'W11',
+        size: RAPID_SIZE,
+        faulty: FAULTY,
+        durationMs: DURATION_MS,
+        loss: (from, to) => (to < FAULTY || from < FAULTY ? LOSS_PER_MILLE : 0),
+        published: 'memberlist: views disagree',
+        owesRemoval: true
+      },
+      request
+    )
 }

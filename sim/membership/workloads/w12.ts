@@ -8,13 +8,17 @@ const DURATION_MS = 300_000
 export const w12: Workload = {
   id: 'W12',
   title: `one link of ${SIZE} members is a black hole, ${DURATION_MS / 1000} s`,
-  run: (request) => runLossy({
-    id: 'W12',
-    size: SIZE,
-    faulty: 0,
-    durationMs: DURATION_MS,
-    loss: (from, to) => from + to === 1 ? 1000 : 0,
-    published: 'gossip: repeated failovers; Rapid: 0',
-    owesRemoval: false
-  }, request)
+  run: (request) =>
+    runLossy(
+      {
+        id: 'W12',
+        size: SIZE,
+        faulty: 0,
+        durationMs: DURATION_MS,
+        loss: (from, to) => (from + to === 1 ? 1000 : 0),
+        published: 'gossip: repeated failovers; Rapid: 0',
+        owesRemoval: false
+      },
+      request
+    )
 }

@@ -17,7 +17,7 @@ const OFF_MS = 800
 const SLOW_TARGET_MAX = 16
 
 /** Makes a member alternate between running and being blocked, for random durations, until the simulation ends. */
-function slowDown (world: MembershipWorld, node: MemberNode, random: Prng): void {
+function slowDown(world: MembershipWorld, node: MemberNode, random: Prng): void {
   const run = (): void => {
     world.release(node)
     world.after(1 + exponential(ON_MS, random.uint32()), block)
@@ -52,7 +52,13 @@ export const w3: Workload = {
         world.runFor(DURATION_MS)
         virtualS += world.nowMs / 1000
       }
-      return row({ metric: `${mode.name}: S = ${slow}: healthy members considered dead`, decimals: 0, value: total, target: slow <= SLOW_TARGET_MAX ? { kind: 'at most', value: 0 } : { kind: 'nothing' }, note: `${atHealthy} of them at healthy members` })
+      return row({
+        metric: `${mode.name}: S = ${slow}: healthy members considered dead`,
+        decimals: 0,
+        value: total,
+        target: slow <= SLOW_TARGET_MAX ? { kind: 'at most', value: 0 } : { kind: 'nothing' },
+        note: `${atHealthy} of them at healthy members`
+      })
     })
     return { rows, virtualS }
   }

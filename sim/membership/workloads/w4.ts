@@ -24,7 +24,13 @@ export const w4: Workload = {
       world.runFor(PERIODS * mode.options.probeIntervalMs)
       virtualS += world.nowMs / 1000
       const perMember = size * PERIODS
-      return row({ metric: `N = ${size}: sent per member and period`, published: '2.0', value: probing / perMember, target: { kind: 'within', value: 2, tolerance: 0.01 }, note: `${(all / perMember).toFixed(2)} with anti-entropy` })
+      return row({
+        metric: `N = ${size}: sent per member and period`,
+        published: '2.0',
+        value: probing / perMember,
+        target: { kind: 'within', value: 2, tolerance: 0.01 },
+        note: `${(all / perMember).toFixed(2)} with anti-entropy`
+      })
     })
     return { rows, virtualS }
   }

@@ -13,7 +13,7 @@ const SIZES = [8, 40, 128, 512]
  */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
 /** Likewise for result (b): the time from the crash until that probe begins, in probe periods. */
-const WAITS = [0.89, 0.97, 0.98, 1.00]
+const WAITS = [0.89, 0.97, 0.98, 1.0]
 /** Crashes per size, each at its own random time. */
 const CRASHES = 4000
 const CRASHES_FULL = 20_000
@@ -32,7 +32,12 @@ const HINTED_GAP_MS = 30_000
  * really has to crash: until that probe begins, the others behave the same whether it is alive or not. Each member begins exactly one probe per
  * period. So the wait, rounded up, is the number of the round that finds the crash, which is result (a).
  */
-function waits (mode: Mode, size: number, crashes: number, seed: string): { readonly waits: readonly number[], readonly virtualS: number } {
+function waits(
+  mode: Mode,
+  size: number,
+  crashes: number,
+  seed: string
+): { readonly waits: readonly number[]; readonly virtualS: number } {
   const periodMs = mode.options.probeIntervalMs
   const found: number[] = []
   let virtualS = 0
@@ -41,7 +46,9 @@ function waits (mode: Mode, size: number, crashes: number, seed: string): { read
     const random = new Prng(`${seed} crashes ${number}`)
     const world = quietWorld({ seed: `${seed} ${number}`, size, mode })
     const probesUs = world.nodes.map((): number[] => [])
-    world.onSend = (_from, to, message, atUs) => { if (message.kind === 'ping') probesUs[to.index]?.push(atUs) }
+    world.onSend = (_from, to, message, atUs) => {
+      if (message.kind === 'ping') probesUs[to.index]?.push(atUs)
+    }
     const startUs = world.nowUs
     world.runFor((PERIODS + PERIODS_AFTER) * periodMs)
     virtualS += world.nowMs / 1000
@@ -55,13 +62,19 @@ function waits (mode: Mode, size: number, crashes: number, seed: string): { read
 }
 
 /** The waits if members really crash, one after another: the connections of a killed process close, which triggers a probe. */
-function hintedWaits (mode: Mode, size: number, seed: string): { readonly waits: readonly number[], readonly virtualS: number } {
+function hintedWaits(
+  mode: Mode,
+  size: number,
+  seed: string
+): { readonly waits: readonly number[]; readonly virtualS: number } {
   const found: number[] = []
   const world = quietWorld({ seed: `${seed} hinted`, size, mode })
   for (const node of world.nodes.slice(0, Math.min(HINTED, size - 3))) {
     const crashUs = world.nowUs
     let foundUs: number | undefined
-    world.onSend = (_from, to, message, atUs) => { if (to === node && message.kind === 'ping') foundUs ??= atUs }
+    world.onSend = (_from, to, message, atUs) => {
+      if (to === node && message.kind === 'ping') foundUs ??= atUs
+    }
     world.crash(node, 'killed')
     world.runFor(HINTED_GAP_MS)
     if (foundUs !== undefined) found.push((foundUs - crashUs) / (mode.options.probeIntervalMs * 1000))
@@ -84,13 +97,32 @@ export const w5: Workload = {
       const round = ROUNDS[position] as number
       const wait = WAITS[position] as number
       rows.push(
-        row({ metric: `N = ${size}: (a) mean round that hits`, published: round.toFixed(2), value: mean(silent.waits.map(Math.ceil)), target: { kind: 'within', value: round, tolerance: TOLERANCE }, note: `${silent.waits.length} crashes` }),
-        row({ metric: `N = ${size}: (b) mean periods until the probe begins`, published: wait.toFixed(2), value: mean(silent.waits), target: { kind: 'within', value: wait, tolerance: TOLERANCE } })
+        row({
+          metric: `N = ${size}: (a) mean round that hits`,
+          published: round.toFixed(2),
+          value: mean(silent.waits.map(Math.ceil)),
+          target: { kind: 'within', value: round, tolerance: TOLERANCE },
+          note: `${silent.waits.length} crashes`
+        }),
+        row({
+          metric: `N = ${size}: (b) mean periods until the probe begins`,
+          published: wait.toFixed(2),
+          value: mean(silent.waits),
+          target: { kind: 'within', value: wait, tolerance: TOLERANCE }
+        })
       )
       if (size > HINTED_SIZE_MAX) return
       const hinted = hintedWaits(mode, size, seed)
       virtualS += hinted.virtualS
-      rows.push(row({ metric: `N = ${size}: (b) with close hint`, decimals: 4, value: mean(hinted.waits), target: { kind: 'at most', value: 0.2 }, note: `${hinted.waits.length} crashes` }))
+      rows.push(
+        row({
+          metric: `N = ${size}: (b) with close hint`,
+          decimals: 4,
+          value: mean(hinted.waits),
+          target: { kind: 'at most', value: 0.2 },
+          note: `${hinted.waits.length} crashes`
+        })
+      )
     })
     return { rows, virtualS }
   }

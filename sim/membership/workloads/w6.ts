@@ -29,17 +29,30 @@ export const w6: Workload = {
         const startUs = world.nowUs
         const periods: number[] = []
         world.onEvent = (_observer, subject, { kind }, atUs) => {
-          if (subject === source && kind === 'changed') periods.push((atUs - startUs) / (mode.options.probeIntervalMs * 1000))
+          if (subject === source && kind === 'changed')
+            periods.push((atUs - startUs) / (mode.options.probeIntervalMs * 1000))
         }
-        world.act(source, (core) => { core.updateSelf({ multiaddrs: [addressOf(source.index, 10_000 + i)] }, world.nowMs) })
+        world.act(source, (core) => {
+          core.updateSelf({ multiaddrs: [addressOf(source.index, 10_000 + i)] }, world.nowMs)
+        })
         world.runFor(GAP_MS)
         medians.push(median(periods))
         lasts.push(periods.length === size - 1 ? Math.max(...periods) : Infinity)
       }
       virtualS += world.nowMs / 1000
       rows.push(
-        row({ metric: `N = ${size}: median member, periods`, published: '1–3', decimals: 3, value: mean(medians), target: { kind: 'at most', value: MEDIAN_TARGET_MAX } }),
-        row({ metric: `N = ${size}: all members, periods, worst update`, value: Math.max(...lasts), target: { kind: 'at most', value: 3 * Math.ceil(Math.log(size + 1)) } })
+        row({
+          metric: `N = ${size}: median member, periods`,
+          published: '1–3',
+          decimals: 3,
+          value: mean(medians),
+          target: { kind: 'at most', value: MEDIAN_TARGET_MAX }
+        }),
+        row({
+          metric: `N = ${size}: all members, periods, worst update`,
+          value: Math.max(...lasts),
+          target: { kind: 'at most', value: 3 * Math.ceil(Math.log(size + 1)) }
+        })
       )
     }
     return { rows, virtualS }

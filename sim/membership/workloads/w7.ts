@@ -13,7 +13,11 @@ const STABLE_MS = 120_000
 const SEEDS = 10
 
 /** Joins the members one by one. Then measures the smallest cluster size that any of them sees, and how often a member is considered dead. */
-export function runJoins (seed: string, mode: ReturnType<typeof modeOf>, resets: boolean): { readonly sizeMin: number, readonly deaths: number, readonly virtualS: number } {
+export function runJoins(
+  seed: string,
+  mode: ReturnType<typeof modeOf>,
+  resets: boolean
+): { readonly sizeMin: number; readonly deaths: number; readonly virtualS: number } {
   const world = new MembershipWorld({ seed, size: SIZE, mode, links: new RoughLinks(seed, resets) })
   const [first] = world.nodes
   for (const node of world.nodes) {
@@ -49,7 +53,14 @@ export const w7: Workload = {
         deaths += run.deaths
         virtualS += run.virtualS
       }
-      return row({ metric: `${resets ? '10 % of sends reset the stream' : '10 % of sends delayed 200–400 ms'}: stable size`, published: '12 of 17', decimals: 0, value: sizeMin, target: { kind: 'exactly', value: SIZE }, note: `${deaths} deaths in ${seeds} runs` })
+      return row({
+        metric: `${resets ? '10 % of sends reset the stream' : '10 % of sends delayed 200–400 ms'}: stable size`,
+        published: '12 of 17',
+        decimals: 0,
+        value: sizeMin,
+        target: { kind: 'exactly', value: SIZE },
+        note: `${deaths} deaths in ${seeds} runs`
+      })
     })
     return { rows, virtualS }
   }

@@ -41,11 +41,41 @@ export const w9: Workload = {
       virtualS += world.nowMs / 1000
       const how = manner === 'silent' ? 'host gone' : 'process killed'
       rows.push(
-        row({ metric: `${how}: all ten removed everywhere`, published: 'memberlist some 10 s before Rapid', unit: ' s', decimals: 0, value: removedS, target: { kind: 'nothing' }, note: `${removals.healthyRemoved} healthy removed` }),
-        row({ metric: `${how}: KB/s received, mean`, published: '0.54', value: mean(received), target: { kind: 'at most', value: 0.54 }, note: `99 % ${quantile(received, 0.99).toFixed(2)}` }),
-        row({ metric: `${how}: KB/s sent, mean`, published: '0.64', value: mean(sent), target: { kind: 'at most', value: 0.64 }, note: `99 % ${quantile(sent, 0.99).toFixed(2)}` }),
-        row({ metric: `${how}: KB/s received, maximum`, published: '7.36', value: quantile(received, 1), target: { kind: 'at most', value: 7.36 } }),
-        row({ metric: `${how}: KB/s sent, maximum`, published: '8.04', value: quantile(sent, 1), target: { kind: 'at most', value: 8.04 } })
+        row({
+          metric: `${how}: all ten removed everywhere`,
+          published: 'memberlist some 10 s before Rapid',
+          unit: ' s',
+          decimals: 0,
+          value: removedS,
+          target: { kind: 'nothing' },
+          note: `${removals.healthyRemoved} healthy removed`
+        }),
+        row({
+          metric: `${how}: KB/s received, mean`,
+          published: '0.54',
+          value: mean(received),
+          target: { kind: 'at most', value: 0.54 },
+          note: `99 % ${quantile(received, 0.99).toFixed(2)}`
+        }),
+        row({
+          metric: `${how}: KB/s sent, mean`,
+          published: '0.64',
+          value: mean(sent),
+          target: { kind: 'at most', value: 0.64 },
+          note: `99 % ${quantile(sent, 0.99).toFixed(2)}`
+        }),
+        row({
+          metric: `${how}: KB/s received, maximum`,
+          published: '7.36',
+          value: quantile(received, 1),
+          target: { kind: 'at most', value: 7.36 }
+        }),
+        row({
+          metric: `${how}: KB/s sent, maximum`,
+          published: '8.04',
+          value: quantile(sent, 1),
+          target: { kind: 'at most', value: 8.04 }
+        })
       )
     }
     return { rows, virtualS }

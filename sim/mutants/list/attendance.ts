@@ -9,11 +9,15 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'vote-waits-for-the-lost',
     area: 'map',
-    about: 'A voter\'s seat in the system partition that was promised to one member is given to no other, even if that member is lost before it becomes a voter.',
+    about:
+      "A voter's seat in the system partition that was promised to one member is given to no other, even if that member is lost before it becomes a voter.",
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/rebalancing/coordinator.ts',
     find: 'const seated = placement.voters',
-    replace: lines('if (map.systemVoters.some((member) => !placement.voters.includes(member))) return undefined', '    const seated = placement.voters'),
+    replace: lines(
+      'if (map.systemVoters.some((member) => !placement.voters.includes(member))) return undefined',
+      '    const seated = placement.voters'
+    ),
     scenario: 'voter-lost-on-its-way',
     liveness: true,
     scenarioKind: 'moving',
@@ -48,7 +52,8 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'cut-off-voter-loses-its-vote',
     area: 'map',
-    about: 'A voter on the map that only the coordinator cannot reach loses its vote, although no other member can take it.',
+    about:
+      'A voter on the map that only the coordinator cannot reach loses its vote, although no other member can take it.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/placement/voters.ts',
     find: 'if (able.length % 2 === 0 && able.length < countMax)',
@@ -64,8 +69,8 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'A plan that waits does not say what it waits for.',
     breaks: 'every command ends or says why',
     file: 'src/node/rebalancing/scaling.ts',
-    find: 'nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : \'\'',
-    replace: 'nowMs - progress.advancedMs < 0 ? progress.waitingFor : \'\'',
+    find: "nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : ''",
+    replace: "nowMs - progress.advancedMs < 0 ? progress.waitingFor : ''",
     scenario: 'plan-waits-after-healing',
     liveness: true,
     scenarioKind: 'scaling',
@@ -77,8 +82,8 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'A plan that is being reverted waits for a lost slave, and no other plan can start.',
     breaks: 'a plan ends',
     file: 'src/node/rebalancing/scaling.ts',
-    find: 'plan.state === \'cancelling\' ? this.#stallMsMax : undefined',
-    replace: 'plan.state === \'cancelling\' ? Infinity : undefined',
+    find: "plan.state === 'cancelling' ? this.#stallMsMax : undefined",
+    replace: "plan.state === 'cancelling' ? Infinity : undefined",
     scenario: 'cancelled-without-a-slave',
     liveness: true,
     scenarioKind: 'scaling',
@@ -91,8 +96,15 @@ export const attendanceMutants: readonly Mutant[] = [
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/split-and-merge.ts',
     find: 'machine === undefined || !replica.catchUpWith(command) || machine.sealed !== command.seal',
-    replace: 'machine === undefined || (!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
-    more: [{ file: 'src/kv/state.ts', find: 'this.#sealed === undefined && right.#sealed !== undefined,', replace: 'this.#sealed === undefined,' }],
+    replace:
+      'machine === undefined || (!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
+    more: [
+      {
+        file: 'src/kv/state.ts',
+        find: 'this.#sealed === undefined && right.#sealed !== undefined,',
+        replace: 'this.#sealed === undefined,'
+      }
+    ],
     scenario: 'slave-back-after-merge',
     scenarioKind: 'scaling',
     seedsMax: 200
@@ -100,7 +112,8 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'two-voters',
     area: 'map',
-    about: 'With an even number of replicas all of them vote: if the second of two nodes is lost, nothing works any more.',
+    about:
+      'With an even number of replicas all of them vote: if the second of two nodes is lost, nothing works any more.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/cluster-map/group-roles.ts',
     find: 'replicas.length % 2 === 1 ? {',
@@ -129,8 +142,8 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'A member that was away when a partition was created by a split never gets a vote in it.',
     breaks: 'a partition with a majority of its voters has a master',
     file: 'src/node/incoming-frames.ts',
-    find: 'if (message.kind === \'vote-request\') this',
-    replace: 'if (message.kind === \'vote-request\' && nowMs < 0) this',
+    find: "if (message.kind === 'vote-request') this",
+    replace: "if (message.kind === 'vote-request' && nowMs < 0) this",
     scenario: 'born-while-away',
     liveness: true,
     scenarioKind: 'losses',
@@ -139,7 +152,8 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'passed-writes-change-their-origin',
     area: 'sessions',
-    about: 'A write that a third node forwards counts as that node\'s own, but with the number that the original node gave it.',
+    about:
+      "A write that a third node forwards counts as that node's own, but with the number that the original node gave it.",
     breaks: 'a write is applied once, and answered with its own result',
     file: 'src/node/requests/received-requests.ts',
     find: 'bucket, peer: origin, generation',

@@ -17,7 +17,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     id: 'commit-beyond-the-matched-prefix',
     area: 'commit',
-    about: 'A slave applies the master\'s commit index to entries of its own log that the master has not confirmed.',
+    about: "A slave applies the master's commit index to entries of its own log that the master has not confirmed.",
     breaks: 'one committed entry per index, ever',
     file: 'src/replication/accept-append.ts',
     find: 'Math.min(message.commitIndex, matchedIndex)',
@@ -37,7 +37,7 @@ export const commitMutants: readonly Mutant[] = [
   {
     id: 'acknowledges-before-commit',
     area: 'commit',
-    about: 'A set is acknowledged as soon as it is in the master\'s log.',
+    about: "A set is acknowledged as soon as it is in the master's log.",
     breaks: 'an acknowledged write survives',
     file: 'src/node/replicas/write-proposer.ts',
     find: 'for (const work of taken) this.#proposed.add(work)',
@@ -52,30 +52,38 @@ export const commitMutants: readonly Mutant[] = [
   {
     id: 'acknowledges-another-terms-entry',
     area: 'commit',
-    about: 'A request that waits for an entry is answered with the result of the entry at the same index, even if that is a later master\'s.',
+    about:
+      "A request that waits for an entry is answered with the result of the entry at the same index, even if that is a later master's.",
     breaks: 'an acknowledged write takes effect',
     file: 'src/node/replicas/awaited-results.ts',
-    find: lines('const work = this.#byPeer.get(peer)?.get(sequence)', '    if (work?.generation === generation) this.#settle(work,'),
+    find: lines(
+      'const work = this.#byPeer.get(peer)?.get(sequence)',
+      '    if (work?.generation === generation) this.#settle(work,'
+    ),
     replace: lines(
       'const waiting = [...this.#byPeer.values()].flatMap((works) => [...works.values()])',
       '    const work = this.#byPeer.get(peer)?.get(sequence) ?? waiting.find((each) => each.operation.op === result.kind)',
       '    if (work !== undefined) this.#settle(work,'
     ),
-    more: [{
-      file: 'src/node/replicas/request-queue.ts',
-      find: "this.#writes.settleProposed(failed('mastership_lost'",
-      replace: "if (this.#replica?.failure !== undefined) this.#writes.settleProposed(failed('mastership_lost'"
-    }],
+    more: [
+      {
+        file: 'src/node/replicas/request-queue.ts',
+        find: "this.#writes.settleProposed(failed('mastership_lost'",
+        replace: "if (this.#replica?.failure !== undefined) this.#writes.settleProposed(failed('mastership_lost'"
+      }
+    ],
     seedsMax: 300
   },
   {
     id: 'commit-index-not-spread',
     area: 'commit',
-    about: 'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
+    about:
+      'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
     breaks: 'replicas converge, and slaves answer reads',
     file: 'src/replication/append-sender.ts',
     find: "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
-    replace: "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex: toLogIndex(0), round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
+    replace:
+      "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex: toLogIndex(0), round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
     seedsMax: 20,
     liveness: true
   }

@@ -9,7 +9,8 @@ export const determinismMutants: readonly Mutant[] = [
     breaks: 'a run depends only on its seed',
     file: 'src/replication/roles.ts',
     find: 'const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)',
-    replace: 'const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + Date.now() % 7',
+    replace:
+      'const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + Date.now() % 7',
     seedsMax: 5
   },
   {
@@ -35,7 +36,8 @@ export const determinismMutants: readonly Mutant[] = [
   {
     id: 'process-id-in-a-core',
     area: 'determinism',
-    about: 'The ids of read requests depend on the process id. No check notices that during a run: it shows only when two processes run the same seed.',
+    about:
+      'The ids of read requests depend on the process id. No check notices that during a run: it shows only when two processes run the same seed.',
     breaks: 'a run depends only on its seed',
     file: 'src/replication/forwarded-reads.ts',
     find: 'this.#nextRequest = state.random.uint32() * 0x10000',
@@ -46,11 +48,12 @@ export const determinismMutants: readonly Mutant[] = [
   {
     id: 'memory-decides-in-a-core',
     area: 'determinism',
-    about: 'The time for which a slave waits for its master depends on the process\'s memory usage.',
+    about: "The time for which a slave waits for its master depends on the process's memory usage.",
     breaks: 'a run depends only on its seed',
     file: 'src/replication/following.ts',
     find: 'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)',
-    replace: 'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + process.memoryUsage().heapUsed % 5',
+    replace:
+      'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + process.memoryUsage().heapUsed % 5',
     seedsMax: 5,
     twice: true
   }

@@ -21,7 +21,7 @@ export const durabilityMutants: readonly Mutant[] = [
     id: 'term-not-durable',
     area: 'durability',
     about: 'A new term is stored only together with a vote or a commit: after a restart, a voter is in an older term.',
-    breaks: 'a node\'s term never decreases',
+    breaks: "a node's term never decreases",
     file: 'src/replication/replica-state.ts',
     find: lines('this.#vote = undefined', '    this.durability.voteChanged()'),
     replace: 'this.#vote = undefined',
@@ -35,7 +35,8 @@ export const durabilityMutants: readonly Mutant[] = [
     breaks: 'an acknowledged write survives',
     file: 'src/node/persistence/boot.ts',
     find: 'logStart: { index, term }, entries, appliedIndex',
-    replace: 'logStart: { index, term }, entries: entries.slice(0, Math.max(0, this.hardState.commitIndex - index, entries.length - 3)), appliedIndex',
+    replace:
+      'logStart: { index, term }, entries: entries.slice(0, Math.max(0, this.hardState.commitIndex - index, entries.length - 3)), appliedIndex',
     seedsMax: 100
   },
   {
@@ -73,7 +74,8 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     id: 'early-echo-acknowledges-what-is-not-flushed',
     area: 'durability',
-    about: 'The early answer that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
+    about:
+      'The early answer that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
     breaks: 'an acknowledged entry is durable',
     file: 'src/replication/following.ts',
     find: 'if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))',
@@ -94,7 +96,8 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     id: 'nothing-waits-for-the-disk',
     area: 'durability',
-    about: 'Votes, acknowledgements and requests are sent while the records that they depend on are still being written.',
+    about:
+      'Votes, acknowledgements and requests are sent while the records that they depend on are still being written.',
     breaks: 'a message is sent only once the records that it depends on are durable',
     file: 'src/replication/replica-state.ts',
     find: 'const waits = effects.after.length > 0 && !durability.isIdle',
@@ -109,11 +112,13 @@ export const durabilityMutants: readonly Mutant[] = [
     file: 'src/replication/durability.ts',
     find: 'if (this.#durableIndex > to) this.#durableIndex = to',
     replace: 'if (this.#durableIndex > to && to < 0) this.#durableIndex = to',
-    more: [{
-      file: 'src/replication/replica-state.ts',
-      find: 'assert(this.durability.durableIndex <= log.lastIndex, ',
-      replace: 'assert(this.durability.durableIndex >= 0, '
-    }],
+    more: [
+      {
+        file: 'src/replication/replica-state.ts',
+        find: 'assert(this.durability.durableIndex <= log.lastIndex, ',
+        replace: 'assert(this.durability.durableIndex >= 0, '
+      }
+    ],
     seedsMax: 500
   }
 ]

@@ -40,7 +40,8 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: 'strict-greater-in-up-to-date-check',
     area: 'election',
-    about: 'A candidate needs a longer log than the voter, not just an equally long one: with equal logs, no candidate is elected.',
+    about:
+      'A candidate needs a longer log than the voter, not just an equally long one: with equal logs, no candidate is elected.',
     breaks: 'progress',
     file: 'src/replication/log.ts',
     find: 'lastTerm === this.lastTerm && lastIndex >= this.#lastIndex)',
@@ -56,22 +57,31 @@ export const electionMutants: readonly Mutant[] = [
     file: 'src/replication/roles.ts',
     find: 'const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)',
     replace: 'const isFree = vote === from || this.#current.leader === undefined',
-    more: [{ file: 'src/replication/roles.ts', find: 'this.#state.voteFor(from)', replace: 'if (vote === undefined) this.#state.voteFor(from)' }],
+    more: [
+      {
+        file: 'src/replication/roles.ts',
+        find: 'this.#state.voteFor(from)',
+        replace: 'if (vote === undefined) this.#state.voteFor(from)'
+      }
+    ],
     seedsMax: 200
   },
   {
     id: 'elections-refused-by-nobody',
     area: 'election',
-    about: 'Voters take part in an election although they receive their master\'s heartbeats.',
+    about: "Voters take part in an election although they receive their master's heartbeats.",
     breaks: 'a node that was cut off from the network does not depose the master when it reconnects',
     file: 'src/replication/receive.ts',
     find: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false",
-    replace: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader && message.preVote) return true",
-    more: [{
-      file: 'src/replication/roles.ts',
-      find: "if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')",
-      replace: "if (this.#mayCampaign && !isStopping) this.campaign('election')"
-    }],
+    replace:
+      "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader && message.preVote) return true",
+    more: [
+      {
+        file: 'src/replication/roles.ts',
+        find: "if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')",
+        replace: "if (this.#mayCampaign && !isStopping) this.campaign('election')"
+      }
+    ],
     scenario: 'disruptive-server',
     seedsMax: 200,
     liveness: true
@@ -102,7 +112,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: 'rests-on-the-silent',
     area: 'election',
-    about: 'An idle partition starts no election although its master\'s node has stopped sending heartbeats.',
+    about: "An idle partition starts no election although its master's node has stopped sending heartbeats.",
     breaks: 'a master that is paused or cut off is replaced, even in an idle cluster',
     file: 'src/replication/node-liveness.ts',
     find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)',
@@ -119,11 +129,13 @@ export const electionMutants: readonly Mutant[] = [
     file: 'src/replication/group.ts',
     find: "if (role.role === 'follower' && isLeader) role.leaderLost()",
     replace: "if (role.role === 'follower' && isLeader && !this.#state.installing) this.#roles.campaign('transfer')",
-    more: [{
-      file: 'src/replication/roles.ts',
-      find: lines('candidacy.ask()', '    this.countVotes()'),
-      replace: lines('candidacy.ask()', "    if (how === 'transfer') this.#lead()", '    else this.countVotes()')
-    }],
+    more: [
+      {
+        file: 'src/replication/roles.ts',
+        find: lines('candidacy.ask()', '    this.countVotes()'),
+        replace: lines('candidacy.ask()', "    if (how === 'transfer') this.#lead()", '    else this.countVotes()')
+      }
+    ],
     seedsMax: 100
   }
 ]

@@ -29,7 +29,8 @@ export const fitnessMutants: readonly Mutant[] = [
   {
     id: 'slow-flushes-forgiven',
     area: 'fitness',
-    about: 'A disk counts as slow only if one flush takes an election timeout. Many shorter delays in a row go unnoticed.',
+    about:
+      'A disk counts as slow only if one flush takes an election timeout. Many shorter delays in a row go unnoticed.',
     breaks: 'masterships move to nodes that work',
     file: 'src/node/presence/fitness-monitor.ts',
     find: 'this.#lostMs -= (nowMs - beforeMs) / PROOF_FACTOR',

@@ -21,16 +21,45 @@ import { storeMutants } from './store.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
-  ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants, ...segmentLogMutants,
-  ...sessionMutants, ...snapshotMutants, ...membershipMutants, ...routingMutants, ...mapMutants, ...scalingMutants, ...attendanceMutants, ...fitnessMutants,
-  ...storeMutants, ...accessMutants, ...determinismMutants
+  ...electionMutants,
+  ...logMutants,
+  ...commitMutants,
+  ...readMutants,
+  ...leaseMutants,
+  ...durabilityMutants,
+  ...storageMutants,
+  ...segmentLogMutants,
+  ...sessionMutants,
+  ...snapshotMutants,
+  ...membershipMutants,
+  ...routingMutants,
+  ...mapMutants,
+  ...scalingMutants,
+  ...attendanceMutants,
+  ...fitnessMutants,
+  ...storeMutants,
+  ...accessMutants,
+  ...determinismMutants
 ]
 
 /** The classic mistakes of `docs/measured.md`, "What random faults miss". */
 export const CLASSIC_MUTANT_IDS: readonly string[] = [
-  'duplicate-vote-counted', 'minority-elects', 'commit-of-earlier-term-entry-by-counting', 'vote-without-up-to-date-check',
-  'strict-greater-in-up-to-date-check', 'votes-twice-in-a-term', 'follower-truncates-always', 'no-prev-log-term-check',
-  'commit-beyond-the-matched-prefix', 'minority-commits', 'vote-not-durable', 'term-not-durable', 'last-3-log-entries-lost-on-crash',
-  'reads-from-local-state-of-a-leader', 'acknowledges-another-terms-entry', 'acknowledges-before-commit',
-  'accepts-stale-term-append-entries', 'accepts-stale-term-append-entries-reply'
+  'duplicate-vote-counted',
+  'minority-elects',
+  'commit-of-earlier-term-entry-by-counting',
+  'vote-without-up-to-date-check',
+  'strict-greater-in-up-to-date-check',
+  'votes-twice-in-a-term',
+  'follower-truncates-always',
+  'no-prev-log-term-check',
+  'commit-beyond-the-matched-prefix',
+  'minority-commits',
+  'vote-not-durable',
+  'term-not-durable',
+  'last-3-log-entries-lost-on-crash',
+  'reads-from-local-state-of-a-leader',
+  'acknowledges-another-terms-entry',
+  'acknowledges-before-commit',
+  'accepts-stale-term-append-entries',
+  'accepts-stale-term-append-entries-reply'
 ]

@@ -8,7 +8,8 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'lease-outlives-a-handover',
     area: 'leases',
-    about: 'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
+    about:
+      'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
     find: 'options.clockDriftPercentMax > 0 && !this.handover.hasSentTimeoutNow && nowMs',
@@ -32,7 +33,8 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'lease-counts-from-the-answer',
     area: 'leases',
-    about: 'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they answer.',
+    about:
+      'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they answer.',
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
     find: 'beganMs + leaseMsOf(reply.promiseMs, options)',
@@ -55,7 +57,8 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'clocks-taken-for-equal',
     area: 'leases',
-    about: 'A lease lasts as long as the promises, although the master\'s clock may be slower than those of the other nodes.',
+    about:
+      "A lease lasts as long as the promises, although the master's clock may be slower than those of the other nodes.",
     breaks: 'linearizable reads',
     file: 'src/replication/leases.ts',
     find: 'return promiseMs * (100 - clockDriftPercentMax) / 100',
@@ -67,7 +70,8 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'one-promise-makes-a-lease',
     area: 'leases',
-    about: 'A master reads under a lease as soon as a single slave has promised not to elect another master, even if there are four slaves.',
+    about:
+      'A master reads under a lease as soon as a single slave has promised not to elect another master, even if there are four slaves.',
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
     find: 'nowMs < voters.quorumValue(this.#promiseOf)',

@@ -6,12 +6,19 @@ export const logMutants: readonly Mutant[] = [
   {
     id: 'follower-truncates-always',
     area: 'log',
-    about: 'A slave drops its uncommitted entries from the first index of an append onwards, even if they match the new ones. So a late append removes acknowledged entries.',
+    about:
+      'A slave drops its uncommitted entries from the first index of an append onwards, even if they match the new ones. So a late append removes acknowledged entries.',
     breaks: 'an acknowledged entry stays',
     file: 'src/replication/accept-append.ts',
     find: '} else if (log.termAt(entry.index) !== entry.term) {',
     replace: '} else if (log.termAt(entry.index) !== entry.term || entry.index > state.commitIndex) {',
-    more: [{ file: 'src/replication/following.ts', find: 'assert(this.#matchedIndex <= log.lastIndex, ', replace: 'assert(this.#matchedIndex >= 0, ' }],
+    more: [
+      {
+        file: 'src/replication/following.ts',
+        find: 'assert(this.#matchedIndex <= log.lastIndex, ',
+        replace: 'assert(this.#matchedIndex >= 0, '
+      }
+    ],
     seedsMax: 200
   },
   {
@@ -48,8 +55,11 @@ export const logMutants: readonly Mutant[] = [
     about: 'A master counts acknowledgements of an older term, which were meant for another mastership.',
     breaks: 'a committed entry is durable on a majority',
     file: 'src/replication/receive.ts',
-    find: lines('else if (message.kind === \'vote-request\') roles.refuseVote(from, message)', '    return'),
-    replace: lines('else if (message.kind === \'vote-request\') roles.refuseVote(from, message)', "    if (message.kind !== 'append-reply') return"),
+    find: lines("else if (message.kind === 'vote-request') roles.refuseVote(from, message)", '    return'),
+    replace: lines(
+      "else if (message.kind === 'vote-request') roles.refuseVote(from, message)",
+      "    if (message.kind !== 'append-reply') return"
+    ),
     scenario: 'stale-acknowledgement',
     seedsMax: 3000
   },
@@ -83,13 +93,18 @@ export const logMutants: readonly Mutant[] = [
     breaks: 'a healed cluster converges',
     file: 'src/replication/progress.ts',
     find: lines('this.#nextIndex = nextIndex', '    this.contactMs = nowMs'),
-    replace: lines('this.#nextIndex = nextIndex', '    this.#matchIndex = toLogIndex(nextIndex - 1)', '    this.contactMs = nowMs'),
+    replace: lines(
+      'this.#nextIndex = nextIndex',
+      '    this.#matchIndex = toLogIndex(nextIndex - 1)',
+      '    this.contactMs = nowMs'
+    ),
     seedsMax: 100
   },
   {
     id: 'refusals-ignored',
     area: 'log',
-    about: 'If a slave lacks the preceding entry, the master does not go back further, but sends the same append for ever.',
+    about:
+      'If a slave lacks the preceding entry, the master does not go back further, but sends the same append for ever.',
     breaks: 'a healed cluster converges',
     file: 'src/replication/progress.ts',
     find: 'if (nextIndex >= this.#nextIndex) return',

@@ -51,7 +51,7 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'map-not-stored-with-its-position',
     area: 'map',
-    about: 'The coordinator\'s group stores its applied index, but not the map that belongs to it.',
+    about: "The coordinator's group stores its applied index, but not the map that belongs to it.",
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/state-machines/map-machine.ts',
     find: 'this.#commit.put(mapKey, withChecksum(mapKey, encodeClusterMap(this.#map)))',
@@ -61,7 +61,8 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'rolled-out-edit-counts-again',
     area: 'map',
-    about: 'An edit of the configuration file counts as a new request to change the setting on every node that is restarted with the edited file.',
+    about:
+      'An edit of the configuration file counts as a new request to change the setting on every node that is restarted with the edited file.',
     breaks: 'rolling out an edit does not undo a later command',
     file: 'src/cluster-map/setting-decisions.ts',
     find: 'positionOf(earlier) >= positionOf(value)',
@@ -72,7 +73,8 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'edit-proposes-stale-placement',
     area: 'map',
-    about: 'If only the number of partitions was edited in a configuration file, the node also requests the unchanged placement of replicas from that file.',
+    about:
+      'If only the number of partitions was edited in a configuration file, the node also requests the unchanged placement of replicas from that file.',
     breaks: 'a node requests only the settings that were edited in its file',
     file: 'src/cluster-map/setting-decisions.ts',
     find: "due.has('placement') || isCompleted ? file.placement : undefined",

@@ -27,7 +27,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'nearby-reads-skip-the-read-index',
     area: 'reads',
-    about: 'Many keys at once are read from a replica\'s applied state, without waiting for a read index.',
+    about: "Many keys at once are read from a replica's applied state, without waiting for a read index.",
     breaks: 'linearizable reads',
     file: 'src/node/requests/nearby-reads.ts',
     find: 'queue.read(group)',
@@ -48,7 +48,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'one-echo-confirms',
     area: 'reads',
-    about: 'A single slave\'s answer confirms a read, even if there are four slaves.',
+    about: "A single slave's answer confirms a read, even if there are four slaves.",
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
     find: 'voters.quorumValue(this.#roundOf)',
@@ -70,7 +70,8 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'read-index-before-own-term-entry',
     area: 'reads',
-    about: 'A new master returns read indexes before it has committed an entry of its own term, when it does not know the commit index yet.',
+    about:
+      'A new master returns read indexes before it has committed an entry of its own term, when it does not know the commit index yet.',
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
     find: 'if (!this.isReady || !this.reads.isWaiting) return',
@@ -108,7 +109,8 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'age-counts-from-the-last-heartbeat',
     area: 'reads',
-    about: 'A slave reports the time since its master\'s last heartbeat as the age of a local read, although it still has entries to apply.',
+    about:
+      "A slave reports the time since its master's last heartbeat as the age of a local read, although it still has entries to apply.",
     breaks: 'the stated age of local reads',
     file: 'src/replication/freshness.ts',
     find: 'this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }',
@@ -119,7 +121,8 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'age-without-the-masters-silence',
     area: 'reads',
-    about: 'The age that a slave reports for a local read leaves out the time since a quorum last confirmed its master.',
+    about:
+      'The age that a slave reports for a local read leaves out the time since a quorum last confirmed its master.',
     breaks: 'the stated age of local reads',
     file: 'src/replication/freshness.ts',
     find: 'asOfMs: this.#timed.atMs - quorumAgeMs',
@@ -130,7 +133,8 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'quiescent-groups-state-no-age',
     area: 'reads',
-    about: 'Node heartbeats do not count for the age of a quiescent group\'s state: its local reads seem to get older and older.',
+    about:
+      "Node heartbeats do not count for the age of a quiescent group's state: its local reads seem to get older and older.",
     breaks: 'in a healthy cluster a node reports a maximum age for its local reads',
     file: 'src/replication/following.ts',
     find: 'return appliedIndex === commitIndex ? contactMs - options.electionTimeoutMsMax : -Infinity',

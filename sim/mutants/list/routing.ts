@@ -44,9 +44,24 @@ export const routingMutants: readonly Mutant[] = [
     find: 'command: { sequence, write }, origin',
     replace: 'command: { sequence: sequence + (id - firstId) * 2 ** 20, write }, origin',
     more: [
-      { file: 'src/node/requests/client-request.ts', find: lines('id = 0', '  target: PeerId | undefined'), replace: lines('id = 0', '  firstId = 0', '  target: PeerId | undefined') },
-      { file: 'src/node/requests/gateway.ts', find: 'const { id, partition, deadlineMs, key, ', replace: 'const { id, firstId, partition, deadlineMs, key, ' },
-      { file: 'src/node/requests/gateway.ts', find: 'this.#forwarded.add(request, this.nextId(), peer, nowMs)', replace: lines('this.#forwarded.add(request, this.nextId(), peer, nowMs)', '    if (request.firstId === 0) request.firstId = request.id') }
+      {
+        file: 'src/node/requests/client-request.ts',
+        find: lines('id = 0', '  target: PeerId | undefined'),
+        replace: lines('id = 0', '  firstId = 0', '  target: PeerId | undefined')
+      },
+      {
+        file: 'src/node/requests/gateway.ts',
+        find: 'const { id, partition, deadlineMs, key, ',
+        replace: 'const { id, firstId, partition, deadlineMs, key, '
+      },
+      {
+        file: 'src/node/requests/gateway.ts',
+        find: 'this.#forwarded.add(request, this.nextId(), peer, nowMs)',
+        replace: lines(
+          'this.#forwarded.add(request, this.nextId(), peer, nowMs)',
+          '    if (request.firstId === 0) request.firstId = request.id'
+        )
+      }
     ],
     scenario: 'retry-across-master-change',
     seedsMax: 300
@@ -58,7 +73,10 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'every node serves every key',
     file: 'src/node/requests/gateway.ts',
     find: lines('remember(this.#hints, request.partition, peer)', '          request.attempts = 0'),
-    replace: lines('remember(this.#hints, request.partition, request.target ?? peer)', '          request.attempts = 0'),
+    replace: lines(
+      'remember(this.#hints, request.partition, request.target ?? peer)',
+      '          request.attempts = 0'
+    ),
     scenario: 'two-groups',
     seedsMax: 100,
     liveness: true
@@ -70,11 +88,30 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'a key lives in one partition',
     file: 'src/node/replicas/replica-set.ts',
     find: lines('const owner = this.#owners.at(bucket)', '    return owner === undefined'),
-    replace: lines('const owner = this.#self === 2 ? this.#owners.at((bucket >> 1) as Bucket) : this.#owners.at(bucket)', '    return owner === undefined'),
+    replace: lines(
+      'const owner = this.#self === 2 ? this.#owners.at((bucket >> 1) as Bucket) : this.#owners.at(bucket)',
+      '    return owner === undefined'
+    ),
     more: [
-      { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', "      work.settle(failed('misrouted', MOVED))", '      return true'), replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true') },
-      { file: 'src/kv/state.ts', find: '!this.owns(bucket)) return MISROUTED', replace: 'this.sealed !== undefined) return MISROUTED' },
-      { file: 'src/kv/counts.ts', find: 'const count = (this.#keyCounts[at] as number) + keys', replace: 'const count = (this.#keyCounts[at] ?? 1) + keys' }
+      {
+        file: 'src/node/replicas/write-proposer.ts',
+        find: lines(
+          'if (!this.#queue.machine.owns(work.bucket)) {',
+          "      work.settle(failed('misrouted', MOVED))",
+          '      return true'
+        ),
+        replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true')
+      },
+      {
+        file: 'src/kv/state.ts',
+        find: '!this.owns(bucket)) return MISROUTED',
+        replace: 'this.sealed !== undefined) return MISROUTED'
+      },
+      {
+        file: 'src/kv/counts.ts',
+        find: 'const count = (this.#keyCounts[at] as number) + keys',
+        replace: 'const count = (this.#keyCounts[at] ?? 1) + keys'
+      }
     ],
     seedsMax: 50
   },
@@ -108,7 +145,14 @@ export const routingMutants: readonly Mutant[] = [
     find: 'if (pending.reads.length === 0) this.#takeReads(pending.id)',
     replace: 'if (pending.reads.length < 0) this.#takeReads(pending.id)',
     more: [
-      { file: 'src/node/replicas/request-queue.ts', find: 'if (pending[0]?.id === id) return', replace: lines('if (pending.some((each) => each.id === id && each.reads.length === 0)) return []', '    if (pending[0]?.id === id) return') }
+      {
+        file: 'src/node/replicas/request-queue.ts',
+        find: 'if (pending[0]?.id === id) return',
+        replace: lines(
+          'if (pending.some((each) => each.id === id && each.reads.length === 0)) return []',
+          '    if (pending[0]?.id === id) return'
+        )
+      }
     ],
     seedsMax: 50
   },
@@ -126,7 +170,8 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'failed-writes-stay-numbered',
     area: 'routing',
-    about: 'The sequence number of a failed write is never released: the node remembers it, and other nodes cannot drop the results of later writes.',
+    about:
+      'The sequence number of a failed write is never released: the node remembers it, and other nodes cannot drop the results of later writes.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/requests/gateway.ts',
     find: 'if (request.write !== undefined) this.#writes.close(request.sequence)',

@@ -21,7 +21,7 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'merged-revision-is-the-left-ones',
     area: 'scaling',
-    about: 'A merged partition continues with the left half\'s revision, even if the right half\'s was higher.',
+    about: "A merged partition continues with the left half's revision, even if the right half's was higher.",
     breaks: 'the revision of a key never falls',
     file: 'src/kv/state.ts',
     find: 'if (right.#revision > this.#revision) this.#revision = right.#revision',
@@ -42,18 +42,43 @@ export const scalingMutants: readonly Mutant[] = [
     scenarioKind: 'scaling',
     seedsMax: 200,
     more: [
-      { file: 'src/kv/state.ts', find: 'if (this.#sealed !== undefined) {', replace: 'if (this.#sealed !== undefined && this.#sealed < 0) {' },
-      { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true'), replace: lines('if (work.bucket < 0) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true') }
+      {
+        file: 'src/kv/state.ts',
+        find: 'if (this.#sealed !== undefined) {',
+        replace: 'if (this.#sealed !== undefined && this.#sealed < 0) {'
+      },
+      {
+        file: 'src/node/replicas/write-proposer.ts',
+        find: lines(
+          'if (!this.#queue.machine.owns(work.bucket)) {',
+          "      work.settle(failed('misrouted', MOVED))",
+          '      return true'
+        ),
+        replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true')
+      }
     ]
   },
   {
     id: 'sealed-partition-answers-reads',
     area: 'scaling',
-    about: 'A partition that is being merged still answers reads on its old master, even if its keys are already written elsewhere.',
+    about:
+      'A partition that is being merged still answers reads on its old master, even if its keys are already written elsewhere.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
-    find: lines('if (!this.machine.owns(work.bucket)) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return', '    }', '    try {'),
-    replace: lines('if (work.bucket < 0) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return', '    }', '    try {'),
+    find: lines(
+      'if (!this.machine.owns(work.bucket)) {',
+      "      work.settle(failed('misrouted', MOVED))",
+      '      return',
+      '    }',
+      '    try {'
+    ),
+    replace: lines(
+      'if (work.bucket < 0) {',
+      "      work.settle(failed('misrouted', MOVED))",
+      '      return',
+      '    }',
+      '    try {'
+    ),
     scenario: 'merge-under-leases',
     scenarioKind: 'scaling',
     seedsMax: 100
@@ -61,7 +86,8 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'joins-before-everybody-is-sealed',
     area: 'scaling',
-    about: 'The merge of a partition is decided as soon as its master has sealed it, even if its slaves have not stored its state yet.',
+    about:
+      'The merge of a partition is decided as soon as its master has sealed it, even if its slaves have not stored its state yet.',
     breaks: 'no acknowledged write is lost',
     file: 'src/node/rebalancing/reconciler.ts',
     find: 'matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax',
@@ -76,11 +102,15 @@ export const scalingMutants: readonly Mutant[] = [
     about: 'A merge that takes too long is cancelled although it was already decided.',
     breaks: 'a bucket is in one partition',
     file: 'src/cluster-map/slice-commands.ts',
-    find: 'if (merge.sealedAt !== undefined) return sealedAt === undefined ? refuse(map, \'outdated\', `the merge of partition ${id} is decided and cannot be revoked`) : unchanged(map)',
+    find: "if (merge.sealedAt !== undefined) return sealedAt === undefined ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`) : unchanged(map)",
     replace: 'if (merge.sealedAt !== undefined && sealedAt !== undefined) return unchanged(map)',
-    more: [{
-      file: 'src/node/rebalancing/scaling.ts', find: 'taken >= range.last ? { kind: \'merged\', partition, epoch } : undefined', replace: 'taken >= range.last ? { kind: \'merged\', partition, epoch } : { kind: \'unseal\', partition, epoch }'
-    }],
+    more: [
+      {
+        file: 'src/node/rebalancing/scaling.ts',
+        find: "taken >= range.last ? { kind: 'merged', partition, epoch } : undefined",
+        replace: "taken >= range.last ? { kind: 'merged', partition, epoch } : { kind: 'unseal', partition, epoch }"
+      }
+    ],
     scenario: 'scale-up-and-down',
     scenarioKind: 'scaling',
     seedsMax: 200
@@ -92,7 +122,8 @@ export const scalingMutants: readonly Mutant[] = [
     breaks: 'one master per partition and term',
     file: 'src/node/replicas/replica-set.ts',
     find: 'this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs)',
-    replace: 'this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs, boot.group.hardState.term === 2 && boot.group.hardState.vote === self ? self : undefined)',
+    replace:
+      'this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs, boot.group.hardState.term === 2 && boot.group.hardState.vote === self ? self : undefined)',
     scenario: 'split-everybody-crashes',
     scenarioKind: 'scaling',
     seedsMax: 200
@@ -100,7 +131,8 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'newcomer-replays-splits',
     area: 'scaling',
-    about: 'A new replica of a partition that was split or merged starts without a state, and applies the log from its beginning.',
+    about:
+      'A new replica of a partition that was split or merged starts without a state, and applies the log from its beginning.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/replica-set.ts',
     find: 'if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot',
@@ -112,12 +144,20 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'retired-buckets-cleared-at-every-start',
     area: 'scaling',
-    about: 'At every start, a node again deletes the buckets of its retired replicas, even if another replica on the node now holds those buckets.',
+    about:
+      'At every start, a node again deletes the buckets of its retired replicas, even if another replica on the node now holds those buckets.',
     breaks: 'no acknowledged write is lost',
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })',
     replace: 'encodeRetired(partition, { index: kept.group.voteFloor, range: kept.slice?.range })',
-    more: [{ file: 'src/node/replicas/retired-replicas.ts', find: 'hardState, voteFloor: index }, isRetired: true })', replace: 'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: undefined } })' }],
+    more: [
+      {
+        file: 'src/node/replicas/retired-replicas.ts',
+        find: 'hardState, voteFloor: index }, isRetired: true })',
+        replace:
+          'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: undefined } })'
+      }
+    ],
     scenario: 'halves-come-back',
     scenarioKind: 'scaling',
     seedsMax: 100
@@ -125,7 +165,8 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'interrupted-deletion-not-resumed',
     area: 'scaling',
-    about: 'If a process ends while it deletes the data of a replica that was moved away, the next one leaves the rest of the data on the disk.',
+    about:
+      'If a process ends while it deletes the data of a replica that was moved away, the next one leaves the rest of the data on the disk.',
     breaks: 'a node without a replica has none of its data',
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'this.#clear(partition, boot.slice?.range)',
@@ -136,12 +177,18 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'old-map-splits-again',
     area: 'scaling',
-    about: 'A new master whose map is older than its partition\'s last change reverts that change.',
+    about: "A new master whose map is older than its partition's last change reverts that change.",
     breaks: 'a merged partition is not split again because of an old map',
     file: 'src/node/rebalancing/range-steps.ts',
     find: 'if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined',
     replace: 'if (placed === undefined || (followed !== undefined && mapEpoch < 0 * followed)) return undefined',
-    more: [{ file: 'src/kv/state.ts', find: 'if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false', replace: 'if (this.#mapEpoch !== undefined && mapEpoch < 0 * this.#mapEpoch) return false' }],
+    more: [
+      {
+        file: 'src/kv/state.ts',
+        find: 'if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false',
+        replace: 'if (this.#mapEpoch !== undefined && mapEpoch < 0 * this.#mapEpoch) return false'
+      }
+    ],
     scenario: 'successor-with-an-old-map',
     scenarioKind: 'scaling',
     seedsMax: 100

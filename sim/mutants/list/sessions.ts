@@ -34,7 +34,8 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'window-forgets',
     area: 'sessions',
-    about: 'When a session\'s floor is raised, results above it are dropped too, so that their commands count as not applied.',
+    about:
+      "When a session's floor is raised, results above it are dropped too, so that their commands count as not applied.",
     breaks: 'a write is applied at most once',
     file: 'src/kv/session.ts',
     find: 'this.#outcomes.dropBelow(floor)',
@@ -50,18 +51,20 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/kv/session.ts',
     find: '(generation === this.#generation && sequence < this.#floor) || ',
     replace: '',
-    more: [{
-      file: 'src/kv/session.ts',
-      find: 'assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, ',
-      replace: lines('if (sequence < this.#floor) return', '    assert(sequence <= SEQUENCE_MAX, ')
-    }],
+    more: [
+      {
+        file: 'src/kv/session.ts',
+        find: 'assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, ',
+        replace: lines('if (sequence < this.#floor) return', '    assert(sequence <= SEQUENCE_MAX, ')
+      }
+    ],
     scenario: 'command-below-the-floor',
     seedsMax: 1000
   },
   {
     id: 'generation-not-raised',
     area: 'sessions',
-    about: 'A restarted process uses the previous one\'s generation, and numbers its writes from 1 again.',
+    about: "A restarted process uses the previous one's generation, and numbers its writes from 1 again.",
     breaks: 'an acknowledged write takes effect',
     file: 'src/node/persistence/boot.ts',
     find: 'generation: toGeneration((node?.generation ?? 0) + 1)',
@@ -76,11 +79,14 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/kv/session-table.ts',
     find: lines('} else if (origin.generation < session.generation) {', '      return run(undefined)'),
     replace: lines('} else if (origin.generation < session.generation) {', '      changed = true'),
-    more: [{
-      file: 'src/kv/state.ts',
-      find: 'if (session.isExpired(generation, sequence)) return { kind: \'expired\' }',
-      replace: 'if (generation === session.generation && session.isExpired(generation, sequence)) return { kind: \'expired\' }'
-    }],
+    more: [
+      {
+        file: 'src/kv/state.ts',
+        find: "if (session.isExpired(generation, sequence)) return { kind: 'expired' }",
+        replace:
+          "if (generation === session.generation && session.isExpired(generation, sequence)) return { kind: 'expired' }"
+      }
+    ],
     scenario: 'command-of-an-older-process',
     seedsMax: 2000
   },
@@ -90,8 +96,14 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'Sessions are only in memory: after a restart, a replica does not know which commands it has applied.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/state-machines/kv-machine.ts',
-    find: lines('if (session === undefined) commit.delete(key)', '      else commit.put(key, withChecksum(key, encodeSession(session)))'),
-    replace: lines('if (session === undefined) commit.delete(key)', '      else if (session.floor < 0) commit.put(key, withChecksum(key, encodeSession(session)))'),
+    find: lines(
+      'if (session === undefined) commit.delete(key)',
+      '      else commit.put(key, withChecksum(key, encodeSession(session)))'
+    ),
+    replace: lines(
+      'if (session === undefined) commit.delete(key)',
+      '      else if (session.floor < 0) commit.put(key, withChecksum(key, encodeSession(session)))'
+    ),
     seedsMax: 50
   },
   {

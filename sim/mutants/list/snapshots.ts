@@ -11,18 +11,21 @@ export const snapshotMutants: readonly Mutant[] = [
     file: 'src/node/snapshots/snapshot-sender.ts',
     find: 'const disk = open()',
     replace: 'let disk = open()',
-    more: [{
-      file: 'src/node/snapshots/snapshot-sender.ts',
-      find: "yield encodeSnapshotFrame({ kind: 'header', header })",
-      replace: lines("yield encodeSnapshotFrame({ kind: 'header', header })", '    disk.close()', '    disk = open()')
-    }],
+    more: [
+      {
+        file: 'src/node/snapshots/snapshot-sender.ts',
+        find: "yield encodeSnapshotFrame({ kind: 'header', header })",
+        replace: lines("yield encodeSnapshotFrame({ kind: 'header', header })", '    disk.close()', '    disk = open()')
+      }
+    ],
     scenario: 'snapshot-slow-slave',
     seedsMax: 300
   },
   {
     id: 'no-clear-before-install',
     area: 'snapshots',
-    about: 'A snapshot is written over the leftovers of an interrupted installation, so keys that were deleted meanwhile remain.',
+    about:
+      'A snapshot is written over the leftovers of an interrupted installation, so keys that were deleted meanwhile remain.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'commit.afterUrgentFlush(() => { this.#clear(install, 0) })',
@@ -55,7 +58,8 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'draft-outlives-a-crash',
     area: 'snapshots',
-    about: 'After a crash, a partly received snapshot, stored next to the old copy, is not deleted, and the next snapshot is written over it.',
+    about:
+      'After a crash, a partly received snapshot, stored next to the old copy, is not deleted, and the next snapshot is written over it.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/persistence/boot.ts',
     find: 'drafts.set(meta.partition, draftRange(meta.partition, value))',
@@ -92,17 +96,22 @@ export const snapshotMutants: readonly Mutant[] = [
     breaks: 'an acknowledged write survives',
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))',
-    replace: 'if (header.lastIndex < 0) commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))',
+    replace:
+      'if (header.lastIndex < 0) commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))',
     scenario: 'newcomer-crashes',
     seedsMax: 500
   },
   {
     id: 'log-start-not-stored-after-install',
     area: 'snapshots',
-    about: 'After a snapshot was installed, the log on the disk does not start at the snapshot\'s position.',
+    about: "After a snapshot was installed, the log on the disk does not start at the snapshot's position.",
     breaks: 'a restart can continue from every durable state',
     file: 'src/replication/durability.ts',
-    find: lines('this.#handedIndex = log.startIndex', '    this.#logStartChanged = true', '    this.#limit(toLogIndex(0), log)'),
+    find: lines(
+      'this.#handedIndex = log.startIndex',
+      '    this.#logStartChanged = true',
+      '    this.#limit(toLogIndex(0), log)'
+    ),
     replace: lines('this.#handedIndex = log.startIndex', '    this.#limit(toLogIndex(0), log)'),
     scenario: 'snapshot-slow-slave',
     seedsMax: 100
@@ -124,22 +133,36 @@ export const snapshotMutants: readonly Mutant[] = [
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/state-machines/kv-machine.ts',
     find: 'arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }',
-    replace: 'arriving.state = new KvState({ revision: this.revision < revision ? this.revision : revision, slice: { ...slice, keyCounts }',
+    replace:
+      'arriving.state = new KvState({ revision: this.revision < revision ? this.revision : revision, slice: { ...slice, keyCounts }',
     scenario: 'snapshot-slow-slave',
     seedsMax: 100
   },
   {
     id: 'applies-while-installing',
     area: 'snapshots',
-    about: 'A replica whose state is being replaced still applies committed entries, and answers reads from that state.',
+    about:
+      'A replica whose state is being replaced still applies committed entries, and answers reads from that state.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/replication/replica-state.ts',
     find: 'if (!this.installing) {',
     replace: 'if (!this.installing || log.lastIndex > 0) {',
     more: [
-      { file: 'src/replication/replica-state.ts', find: 'if (this.#appliedIndex < upTo) {', replace: 'if (this.#appliedIndex < upTo && this.#appliedIndex >= log.startIndex) {' },
-      { file: 'src/replication/group.ts', find: 'if (this.#state.installing) this.#state.effects.readsRefused.push(id)', replace: 'if (this.#state.term === 0) this.#state.effects.readsRefused.push(id)' },
-      { file: 'src/node/replicas/replica.ts', find: 'return this.#failure === undefined && !this.#group.isInstalling', replace: 'return this.#failure === undefined' }
+      {
+        file: 'src/replication/replica-state.ts',
+        find: 'if (this.#appliedIndex < upTo) {',
+        replace: 'if (this.#appliedIndex < upTo && this.#appliedIndex >= log.startIndex) {'
+      },
+      {
+        file: 'src/replication/group.ts',
+        find: 'if (this.#state.installing) this.#state.effects.readsRefused.push(id)',
+        replace: 'if (this.#state.term === 0) this.#state.effects.readsRefused.push(id)'
+      },
+      {
+        file: 'src/node/replicas/replica.ts',
+        find: 'return this.#failure === undefined && !this.#group.isInstalling',
+        replace: 'return this.#failure === undefined'
+      }
     ],
     scenario: 'newcomer-crashes',
     seedsMax: 1000

@@ -74,7 +74,10 @@ export const storageMutants: readonly Mutant[] = [
       '        if (input.error !== undefined) this.#diskFailed(input.error)',
       '        else this.parts.overlay.release(this.parts.commit.durable)'
     ),
-    replace: lines('this.parts.commit.complete(undefined)', '        this.parts.overlay.release(this.parts.commit.durable)'),
+    replace: lines(
+      'this.parts.commit.complete(undefined)',
+      '        this.parts.overlay.release(this.parts.commit.durable)'
+    ),
     scenario: 'fsync-error-slave',
     seedsMax: 200
   },
@@ -101,7 +104,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'overlay-forgets-deletes',
     area: 'storage',
-    about: 'If a key\'s deletion is not flushed yet, the database is read, which still has the old value.',
+    about: "If a key's deletion is not flushed yet, the database is read, which still has the old value.",
     breaks: 'linearizable reads',
     file: 'src/kv/overlay.ts',
     find: 'return this.#writes.get(text) ?? this.#cache.get(text)',
@@ -136,7 +139,10 @@ export const storageMutants: readonly Mutant[] = [
     breaks: 'a failed read never means "missing"',
     file: 'src/node/replicas/request-queue.ts',
     find: lines('failUnreadable(work, error, this.replica)', '    }'),
-    replace: lines("work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })", '    }'),
+    replace: lines(
+      "work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })",
+      '    }'
+    ),
     scenario: 'read-error',
     seedsMax: 50
   },
@@ -153,16 +159,19 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'batch-number-not-checked',
     area: 'storage',
-    about: 'A node does not compare the newest batch number on its disk with the one that it had earlier announced as durable.',
+    about:
+      'A node does not compare the newest batch number on its disk with the one that it had earlier announced as durable.',
     breaks: 'a disk that was rolled back is detected',
     file: 'src/node/connections/handshakes.ts',
     find: 'if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {',
     replace: 'if (hello.heardBatch > durableBatch && hello.heardBatch < 0) {',
-    more: [{
-      file: 'src/node/connections/handshakes.ts',
-      find: 'if (durableBatch >= heardBefore && !isFoundAgain) return false',
-      replace: 'if (durableBatch >= 0 && !isFoundAgain) return false'
-    }],
+    more: [
+      {
+        file: 'src/node/connections/handshakes.ts',
+        find: 'if (durableBatch >= heardBefore && !isFoundAgain) return false',
+        replace: 'if (durableBatch >= 0 && !isFoundAgain) return false'
+      }
+    ],
     scenario: 'stale-disk-restored',
     seedsMax: 20
   },
@@ -191,23 +200,27 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'refused-copy-grows',
     area: 'storage',
-    about: 'A node that runs on a copied disk and is refused still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
+    about:
+      'A node that runs on a copied disk and is refused still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/persistence/boot.ts',
     find: 'lineage: before?.unrecognisedSince === undefined ?',
     replace: 'lineage: before === undefined || (before.unrecognisedSince ?? 0) >= 0 ?',
-    more: [{
-      file: 'src/node/cluster/identity.ts',
-      find: 'return this.#unrecognisedSince ?? this.#commit.durable',
-      replace: 'return (this.#unrecognisedSince ?? 0) < 0 ? this.#commit.gathering : this.#commit.durable'
-    }],
+    more: [
+      {
+        file: 'src/node/cluster/identity.ts',
+        find: 'return this.#unrecognisedSince ?? this.#commit.durable',
+        replace: 'return (this.#unrecognisedSince ?? 0) < 0 ? this.#commit.gathering : this.#commit.durable'
+      }
+    ],
     scenario: 'copy-restarted-often',
     seedsMax: 10
   },
   {
     id: 'inherited-lineage-stays',
     area: 'storage',
-    about: 'If members accept a node only at its second start, it adds no new mark (a random number) to its disk, so it cannot be told from a copy made between the two starts.',
+    about:
+      'If members accept a node only at its second start, it adds no new mark (a random number) to its disk, so it cannot be told from a copy made between the two starts.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/cluster/identity.ts',
     find: 'if (this.#isLineageInherited) this.#extendLineage()',
@@ -248,7 +261,8 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'retired-replica-keeps-its-writes',
     area: 'storage',
-    about: 'A replica that is moved away leaves unstored values in memory, where a later replica of the same partition reads them.',
+    about:
+      'A replica that is moved away leaves unstored values in memory, where a later replica of the same partition reads them.',
     breaks: 'applied values reach the disk, or are dropped',
     file: 'src/node/replicas/replica.ts',
     find: 'this.#unstored.forget()\n    this.machine.discard()\n    this.#group.stop()',
@@ -259,7 +273,8 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'retired-data-deleted-before-that-is-stored',
     area: 'storage',
-    about: 'The data of a replica that is moved away is deleted before the retirement is stored: after a crash, the replica starts with half of its data.',
+    about:
+      'The data of a replica that is moved away is deleted before the retirement is stored: after a crash, the replica starts with half of its data.',
     breaks: 'committed entries are never overwritten',
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'commit.afterUrgentFlush(() => { this.#clear(partition, buckets) })',
@@ -270,7 +285,8 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'failed-state-waits-for-a-person',
     area: 'storage',
-    about: 'A replica that cannot read its state stops until its process is restarted, although its master could send the state again.',
+    about:
+      'A replica that cannot read its state stops until its process is restarted, although its master could send the state again.',
     breaks: 'a replica is repaired if others have its state',
     file: 'src/node/replicas/replica.ts',
     find: 'this.#refills.begin(this.#nowMs)',

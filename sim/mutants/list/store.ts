@@ -8,8 +8,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'A transaction that only reads is answered by a replica without a read index.',
     breaks: 'store-answers: a read sees every write that was acknowledged before',
     file: 'src/node/store/transact.ts',
-    find: 'gateway.query(bucket, { kind: \'transaction\', transaction }, options,',
-    replace: 'gateway.query(bucket, { kind: \'transaction\', transaction }, { ...options, consistency: \'local\' },',
+    find: "gateway.query(bucket, { kind: 'transaction', transaction }, options,",
+    replace: "gateway.query(bucket, { kind: 'transaction', transaction }, { ...options, consistency: 'local' },",
     scenario: 'store-expiry',
     scenarioKind: 'store=transactions',
     seedsMax: 20
@@ -17,7 +17,8 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'logged-time-not-stored',
     area: 'store',
-    about: 'The logged time is not written to the disk, so a replica that restarts shows keys that have ended at the others.',
+    about:
+      'The logged time is not written to the disk, so a replica that restarts shows keys that have ended at the others.',
     breaks: 'visible-state: replicas with the same applied index show the same keys',
     file: 'src/kv/counts.ts',
     find: 'catalog: { timeMs: this.timeMs, ...this.entries }',
@@ -29,7 +30,7 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'master-logs-its-own-clock',
     area: 'store',
-    about: 'A node goes by its own wall clock, not by the median of the members\' clocks.',
+    about: "A node goes by its own wall clock, not by the median of the members' clocks.",
     breaks: 'expiry: no key ends early',
     file: 'src/node/cluster/cluster-time.ts',
     find: 'this.#offsetMs = median',
@@ -41,7 +42,8 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'reads-do-not-log-the-time',
     area: 'store',
-    about: 'A read that meets a key which has ended by the clock returns it, until the master logs the time on its own.',
+    about:
+      'A read that meets a key which has ended by the clock returns it, until the master logs the time on its own.',
     breaks: 'expiry: a key is seen at most 50 ms too long',
     file: 'src/node/replicas/request-queue.ts',
     find: 'work.isTimeLogged === true || !this.mayHaveEnded',

@@ -42,16 +42,20 @@ export class App {
   #selected = -1
   #violation = -1
   /** Redraws everything once before the next animation frame. */
-  readonly draw = oncePerFrame(() => { this.#drawAll() })
+  readonly draw = oncePerFrame(() => {
+    this.#drawAll()
+  })
 
-  constructor (data: PageData) {
+  constructor(data: PageData) {
     this.model = new Model(data)
     this.view = new View(data.endUs)
     this.filter = new Filter(this.model)
     this.list = new EventList(this.model, this.view)
     this.#keyRows = layOutKeys(data)
     this.#nodeRows = layOutNodes(data, -1)
-    this.list.onSelect = (id, close) => { this.select(id, close) }
+    this.list.onSelect = (id, close) => {
+      this.select(id, close)
+    }
     this.view.onChange(() => {
       this.list.follow()
       this.draw()
@@ -60,7 +64,13 @@ export class App {
       this.#colours = readColours()
       this.draw()
     })
-    const host = { view: this.view, describe: (hit: Hit) => hit.id < 0 ? hit.text : describeEvent(this.model, hit.id), select: (id: number) => { this.select(id, false) } }
+    const host = {
+      view: this.view,
+      describe: (hit: Hit) => (hit.id < 0 ? hit.text : describeEvent(this.model, hit.id)),
+      select: (id: number) => {
+        this.select(id, false)
+      }
+    }
     for (const surface of [this.#axis, this.#nodes, this.#keys]) {
       attachPointer(surface, host)
       surface.box.addEventListener('scroll', this.draw)
@@ -73,7 +83,7 @@ export class App {
   }
 
   /** To be called when the filter has changed. */
-  filtered (): void {
+  filtered(): void {
     this.filter.apply()
     this.#nodeRows = layOutNodes(this.model.data, this.filter.partition)
     this.#nodes.setContentHeight(this.#nodeRows.height, NODES_PX)
@@ -83,7 +93,7 @@ export class App {
   }
 
   /** Selects an event. @param close whether to zoom in on it */
-  select (id: number, close: boolean): void {
+  select(id: number, close: boolean): void {
     this.#selected = id
     const atUs = this.model.atUs(id)
     if (close) {
@@ -97,7 +107,7 @@ export class App {
   }
 
   /** Goes to a violation, by index or by offset from the current one. For a linearizability violation, goes to the offending operation. */
-  jump (to: { readonly violation: number } | { readonly by: number }): void {
+  jump(to: { readonly violation: number } | { readonly by: number }): void {
     const { length } = this.model.data.violations
     if (length === 0) return
     this.#violation = 'violation' in to ? to.violation : (this.#violation + to.by + length) % length
@@ -108,20 +118,21 @@ export class App {
   }
 
   /** Goes to the operation with this number. */
-  jumpToOperation (number: number): void {
+  jumpToOperation(number: number): void {
     const i = this.model.operationByNumber.get(number)
     if (i !== undefined) this.select(eventId('operation', i), true)
   }
 
-  #revealRow (id: number): void {
+  #revealRow(id: number): void {
     const { data } = this.model
     const operation = data.operations.findIndex((_, i) => eventId('operation', i) === id)
     const row = this.#keyRows.rows.find(({ key }) => data.keys[key]?.key === data.operations[operation]?.key)
     const { box } = this.#keys
-    if (row !== undefined && (row.y < box.scrollTop || row.y + row.height > box.scrollTop + box.clientHeight)) box.scrollTop = row.y - 10
+    if (row !== undefined && (row.y < box.scrollTop || row.y + row.height > box.scrollTop + box.clientHeight))
+      box.scrollTop = row.y - 10
   }
 
-  #drawAll (): void {
+  #drawAll(): void {
     const { model, view, filter } = this
     const colours = this.#colours
     view.left = GUTTER
@@ -133,7 +144,7 @@ export class App {
     element('range').textContent = `${msText(Math.round(view.startUs))} – ${msText(Math.round(view.stopUs))} ms`
   }
 
-  #drawNodes (): void {
+  #drawNodes(): void {
     const surface = this.#nodes
     const scene = { surface, model: this.model, view: this.view, colours: this.#colours, rows: this.#nodeRows }
     surface.begin()
@@ -150,10 +161,13 @@ export class App {
     surface.context.restore()
     drawNodeNames(scene)
     const said = `${count.toLocaleString('en')} messages in view`
-    element('messages-note').textContent = count <= ARROWS_MAX ? said : `${said}: zoom in or filter to fewer than ${ARROWS_MAX.toLocaleString('en')} to see them`
+    element('messages-note').textContent =
+      count <= ARROWS_MAX
+        ? said
+        : `${said}: zoom in or filter to fewer than ${ARROWS_MAX.toLocaleString('en')} to see them`
   }
 
-  #drawKeys (): void {
+  #drawKeys(): void {
     const surface = this.#keys
     surface.begin()
     surface.clipTime(this.view)
@@ -161,7 +175,16 @@ export class App {
     drawMarks(surface, this.model, this.view, this.#colours, this.#selected)
     surface.context.restore()
     const { filter, model } = this
-    const isShown = (operation: number): boolean => filter.text === '' || filter.hasText(model.text(eventId('operation', operation)))
-    drawKeys({ surface, model, view: this.view, colours: this.#colours, rows: this.#keyRows, selected: this.#selected, isShown })
+    const isShown = (operation: number): boolean =>
+      filter.text === '' || filter.hasText(model.text(eventId('operation', operation)))
+    drawKeys({
+      surface,
+      model,
+      view: this.view,
+      colours: this.#colours,
+      rows: this.#keyRows,
+      selected: this.#selected,
+      isShown
+    })
   }
 }

@@ -9,15 +9,15 @@ const TICK_PX_MIN = 90
 const STEPS = [1, 2, 5]
 
 /** The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels. */
-export function tickUs (view: View): number {
-  const leastUs = view.spanUs * TICK_PX_MIN / view.width
+export function tickUs(view: View): number {
+  const leastUs = (view.spanUs * TICK_PX_MIN) / view.width
   for (let power = 1; ; power *= 10) {
     for (const step of STEPS) if (step * power >= leastUs) return step * power
   }
 }
 
 /** Formats a time in ms, with enough decimals to tell apart ticks that are `stepUs` apart. */
-export function tickText (us: number, stepUs: number): string {
+export function tickText(us: number, stepUs: number): string {
   const digits = stepUs % 1000 === 0 ? 0 : stepUs % 100 === 0 ? 1 : stepUs % 10 === 0 ? 2 : 3
   const [whole = '', fraction] = (us / 1000).toFixed(digits).split('.')
   const grouped = whole.replace(/\B(?=(\d{3})+$)/g, '\u202f')
@@ -25,15 +25,16 @@ export function tickText (us: number, stepUs: number): string {
 }
 
 /** Thin vertical lines at the ticks. */
-export function drawGrid (surface: Surface, view: View, colours: Colours): void {
+export function drawGrid(surface: Surface, view: View, colours: Colours): void {
   const { context } = surface
   const stepUs = tickUs(view)
   context.fillStyle = colours.line
-  for (let us = Math.ceil(view.startUs / stepUs) * stepUs; us <= view.stopUs; us += stepUs) context.fillRect(Math.round(view.x(us)), 0, 1, surface.height)
+  for (let us = Math.ceil(view.startUs / stepUs) * stepUs; us <= view.stopUs; us += stepUs)
+    context.fillRect(Math.round(view.x(us)), 0, 1, surface.height)
 }
 
 /** Draws the time axis: tick labels, the phases of the simulated run, and flags that mark invariant violations. */
-export function drawAxis (surface: Surface, model: Model, view: View, colours: Colours): void {
+export function drawAxis(surface: Surface, model: Model, view: View, colours: Colours): void {
   const context = surface.begin()
   const stepUs = tickUs(view)
   context.fillStyle = colours.muted
@@ -54,11 +55,13 @@ export function drawAxis (surface: Surface, model: Model, view: View, colours: C
   context.restore()
 }
 
-function drawPhases (surface: Surface, { data }: Model, view: View, colours: Colours): void {
+function drawPhases(surface: Surface, { data }: Model, view: View, colours: Colours): void {
   const { context } = surface
   const healedUs = data.healedUs < 0 ? data.endUs : data.healedUs
   const phases: ReadonlyArray<readonly [string, number, number]> = [
-    ['warm-up', 0, data.warmUpEndUs], ['faults', data.warmUpEndUs, healedUs], ['healed', healedUs, data.endUs]
+    ['warm-up', 0, data.warmUpEndUs],
+    ['faults', data.warmUpEndUs, healedUs],
+    ['healed', healedUs, data.endUs]
   ]
   for (const [name, fromUs, toUs] of phases) {
     const [x0, x1] = [Math.max(view.x(fromUs), view.left), Math.min(view.x(toUs), view.left + view.width)]
@@ -71,7 +74,7 @@ function drawPhases (surface: Surface, { data }: Model, view: View, colours: Col
 }
 
 /** Violations whose flags would overlap share one flag. */
-function drawFlags (surface: Surface, { data }: Model, view: View, colours: Colours): void {
+function drawFlags(surface: Surface, { data }: Model, view: View, colours: Colours): void {
   const { context } = surface
   context.font = FONT_BOLD
   let i = 0
@@ -95,7 +98,7 @@ function drawFlags (surface: Surface, { data }: Model, view: View, colours: Colo
 }
 
 /** Draws a line through a pane for each violation, and for the selected event. */
-export function drawMarks (surface: Surface, model: Model, view: View, colours: Colours, selected: number): void {
+export function drawMarks(surface: Surface, model: Model, view: View, colours: Colours, selected: number): void {
   const { context } = surface
   let lastX = -Infinity
   context.fillStyle = colours.bad

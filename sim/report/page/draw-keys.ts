@@ -25,7 +25,7 @@ const BAR = OPERATION_LINE - 2
 const COALESCED_PX = 1
 
 /** Draws the operations of each key as intervals from the call to the answer. */
-export function drawKeys (scene: KeysScene): void {
+export function drawKeys(scene: KeysScene): void {
   const { surface, model, view, rows } = scene
   const first = rows.rows.findIndex(({ y, height }) => y + height >= surface.scrollTop)
   for (let at = Math.max(first, 0); at < rows.rows.length; at++) {
@@ -39,7 +39,7 @@ export function drawKeys (scene: KeysScene): void {
   }
 }
 
-function drawName ({ surface, view, colours }: KeysScene, row: KeyRow, { key, verdict, text }: KeyStory): void {
+function drawName({ surface, view, colours }: KeysScene, row: KeyRow, { key, verdict, text }: KeyStory): void {
   const { context } = surface
   const y = row.y - surface.scrollTop
   const isBroken = verdict === 'illegal' || verdict === 'unknown'
@@ -49,10 +49,17 @@ function drawName ({ surface, view, colours }: KeysScene, row: KeyRow, { key, ve
   const shown = `${isBroken ? '✕ ' : ''}${key}`
   context.fillText(shown.length > 14 ? `${shown.slice(0, 13)}…` : shown, view.left - 10, y + BAR / 2 + 1)
   context.textAlign = 'left'
-  surface.addBox(0, y, view.left - 4, y + row.height, -1, isBroken ? `${key}: ${text}` : `${key}: ${verdict === 'ok' ? 'linearizable' : 'not checked'}`)
+  surface.addBox(
+    0,
+    y,
+    view.left - 4,
+    y + row.height,
+    -1,
+    isBroken ? `${key}: ${text}` : `${key}: ${verdict === 'ok' ? 'linearizable' : 'not checked'}`
+  )
 }
 
-function drawRow (scene: KeysScene, row: KeyRow, story: KeyStory): void {
+function drawRow(scene: KeysScene, row: KeyRow, story: KeyStory): void {
   const { surface, model, view, colours, rows } = scene
   const { context } = surface
   const y = row.y - surface.scrollTop
@@ -66,7 +73,8 @@ function drawRow (scene: KeysScene, row: KeyRow, story: KeyStory): void {
     if (operation === undefined || operation.calledUs > view.stopUs || (rows.untilUs[i] ?? 0) < view.startUs) continue
     const line = rows.line[i] ?? 0
     const x1 = view.x(rows.untilUs[i] ?? 0)
-    if (x1 - (lastX[line] ?? 0) < COALESCED_PX && !model.blocked.has(i) && eventId('operation', i) !== scene.selected) continue
+    if (x1 - (lastX[line] ?? 0) < COALESCED_PX && !model.blocked.has(i) && eventId('operation', i) !== scene.selected)
+      continue
     lastX[line] = x1
     drawOperation(scene, operation, i, y + line * OPERATION_LINE, story)
   }
@@ -83,7 +91,13 @@ function drawRow (scene: KeysScene, row: KeyRow, story: KeyStory): void {
   context.setLineDash([])
 }
 
-function drawOperation ({ surface, model, view, colours, rows, selected, isShown }: KeysScene, operation: RecordedOperation, i: number, y: number, story: KeyStory): void {
+function drawOperation(
+  { surface, model, view, colours, rows, selected, isShown }: KeysScene,
+  operation: RecordedOperation,
+  i: number,
+  y: number,
+  story: KeyStory
+): void {
   const { context } = surface
   const id = eventId('operation', i)
   const x0 = view.x(operation.calledUs)
@@ -107,13 +121,19 @@ function drawOperation ({ surface, model, view, colours, rows, selected, isShown
   }
   context.fillStyle = isSolid || isBlocked ? colours.onFill : colours.text
   context.font = FONT_SMALL
-  fillClipped(context, labelOf(operation, place), Math.max(x0, view.left) + 3, y + BAR / 2 + 0.5, Math.min(x0 + width, view.left + view.width) - Math.max(x0, view.left) - 5)
+  fillClipped(
+    context,
+    labelOf(operation, place),
+    Math.max(x0, view.left) + 3,
+    y + BAR / 2 + 0.5,
+    Math.min(x0 + width, view.left + view.width) - Math.max(x0, view.left) - 5
+  )
   context.globalAlpha = 1
   surface.addBox(x0, y, x0 + width, y + BAR, id)
 }
 
 /** Outlines an operation's bar. If the operation was never answered, the right end is left open. */
-function drawOutline (context: CanvasRenderingContext2D, x0: number, y: number, width: number, isOpen: boolean): void {
+function drawOutline(context: CanvasRenderingContext2D, x0: number, y: number, width: number, isOpen: boolean): void {
   context.lineWidth = 1
   context.setLineDash(isOpen ? [3, 2] : [])
   context.beginPath()
@@ -127,7 +147,7 @@ function drawOutline (context: CanvasRenderingContext2D, x0: number, y: number, 
 }
 
 /** Marks the operation that violates linearizability, visible at any zoom level. */
-function drawPointer (context: CanvasRenderingContext2D, x: number, y: number): void {
+function drawPointer(context: CanvasRenderingContext2D, x: number, y: number): void {
   context.beginPath()
   context.moveTo(x, y + 1)
   context.lineTo(x - 5, y - 6)
@@ -135,9 +155,9 @@ function drawPointer (context: CanvasRenderingContext2D, x: number, y: number): 
   context.fill()
 }
 
-function labelOf ({ kind, value, answer }: RecordedOperation, place: number): string {
+function labelOf({ kind, value, answer }: RecordedOperation, place: number): string {
   const order = place < 0 ? '' : `${place + 1}· `
   if (kind === 'set') return `${order}=${value ?? ''}${answer === 'ok' ? '' : ` ${answer}`}`
   if (kind === 'delete') return `${order}del${answer === 'ok' ? '' : ` ${answer}`}`
-  return `${order}${answer === 'ok' ? value ?? '' : answer === 'missing' ? '∅' : answer}`
+  return `${order}${answer === 'ok' ? (value ?? '') : answer === 'missing' ? '∅' : answer}`
 }

@@ -16,7 +16,10 @@ const LOST_PX = 24
 /**
  * Counts the messages that pass the filter and are in flight during the visible time. In the result, `first` lists the first `ARROWS_MAX` of them.
  */
-export function messagesInView ({ model, view }: Pick<NodesScene, 'model' | 'view'>, shown: Uint8Array): { readonly count: number, readonly first: readonly number[] } {
+export function messagesInView(
+  { model, view }: Pick<NodesScene, 'model' | 'view'>,
+  shown: Uint8Array
+): { readonly count: number; readonly first: readonly number[] } {
   const first: number[] = []
   let count = 0
   const { sentUs, arrivedUs } = model
@@ -29,7 +32,7 @@ export function messagesInView ({ model, view }: Pick<NodesScene, 'model' | 'vie
   return { count, first }
 }
 
-export function drawMessages (scene: NodesScene, messages: readonly number[], selected: number): void {
+export function drawMessages(scene: NodesScene, messages: readonly number[], selected: number): void {
   const { surface } = scene
   const { context } = surface
   context.font = FONT_SMALL
@@ -38,7 +41,12 @@ export function drawMessages (scene: NodesScene, messages: readonly number[], se
   for (const i of messages) drawMessage(scene, i, eventId('message', i) === selected ? 1 : alpha, withText)
 }
 
-function drawMessage ({ surface, model, view, colours, rows }: NodesScene, i: number, alpha: number, withText: boolean): void {
+function drawMessage(
+  { surface, model, view, colours, rows }: NodesScene,
+  i: number,
+  alpha: number,
+  withText: boolean
+): void {
   const { context } = surface
   const { from, to } = model.data.messages
   const isLost = model.isLost(i)
@@ -48,7 +56,9 @@ function drawMessage ({ surface, model, view, colours, rows }: NodesScene, i: nu
   const x0 = view.x(model.sentUs[i] ?? 0)
   const x1 = isLost ? x0 + LOST_PX : view.x(model.arrivedUs[i] ?? 0)
   const y1 = isLost ? y0 + (yEnd - y0) * LOST_SHARE : yEnd
-  context.strokeStyle = context.fillStyle = isSelected ? colours.accent : colours.channels[model.channel(i)] ?? colours.muted
+  context.strokeStyle = context.fillStyle = isSelected
+    ? colours.accent
+    : (colours.channels[model.channel(i)] ?? colours.muted)
   context.globalAlpha = alpha
   context.lineWidth = isSelected ? 2.5 : 1.2
   context.setLineDash(isLost ? [4, 3] : [])
@@ -69,10 +79,18 @@ function drawMessage ({ surface, model, view, colours, rows }: NodesScene, i: nu
   } else fillHead(context, x0, y0, x1, y1)
   context.globalAlpha = 1
   surface.addLine(x0, y0, x1, y1, eventId('message', i))
-  if (withText) drawText(context, model.messageText(i), [x0, y0, x1, y1], TEXT_SHARES[i % TEXT_SHARES.length] ?? 0, colours.text, colours.panel)
+  if (withText)
+    drawText(
+      context,
+      model.messageText(i),
+      [x0, y0, x1, y1],
+      TEXT_SHARES[i % TEXT_SHARES.length] ?? 0,
+      colours.text,
+      colours.panel
+    )
 }
 
-function fillHead (context: CanvasRenderingContext2D, x0: number, y0: number, x1: number, y1: number): void {
+function fillHead(context: CanvasRenderingContext2D, x0: number, y0: number, x1: number, y1: number): void {
   const angle = Math.atan2(y1 - y0, x1 - x0)
   context.beginPath()
   context.moveTo(x1, y1)
@@ -85,7 +103,14 @@ const TEXT_CHARACTERS_MAX = 44
 const TEXT_SHARES = [0.2, 0.5, 0.35, 0.65]
 
 /** Draws text with its own background. */
-function drawText (context: CanvasRenderingContext2D, full: string, [x0, y0, x1, y1]: readonly [number, number, number, number], share: number, colour: string, ground: string): void {
+function drawText(
+  context: CanvasRenderingContext2D,
+  full: string,
+  [x0, y0, x1, y1]: readonly [number, number, number, number],
+  share: number,
+  colour: string,
+  ground: string
+): void {
   const text = full.length > TEXT_CHARACTERS_MAX ? `${full.slice(0, TEXT_CHARACTERS_MAX - 1)}…` : full
   const [x, y] = [x0 + (x1 - x0) * share + 5, y0 + (y1 - y0) * share]
   const width = context.measureText(text).width

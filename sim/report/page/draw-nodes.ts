@@ -20,7 +20,7 @@ export interface NodesScene {
 }
 
 /** Tints the background of the affected lanes while a fault lasts. */
-export function drawFaultTints ({ surface, model, view, colours, rows }: NodesScene): void {
+export function drawFaultTints({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const offset = -surface.scrollTop
   context.fillStyle = colours.faultSoft
@@ -29,11 +29,17 @@ export function drawFaultTints ({ surface, model, view, colours, rows }: NodesSc
     if (x1 < view.left || x0 > view.left + view.width) continue
     const width = Math.max(x1 - x0, 1.5)
     if (nodes.length === 0) context.fillRect(x0, (rows.top[0] ?? 0) + offset - 4, width, rows.height)
-    for (const node of nodes) context.fillRect(x0, (rows.top[node] ?? 0) + offset - 3, width, (rows.bottom[node] ?? 0) - (rows.top[node] ?? 0) + 6)
+    for (const node of nodes)
+      context.fillRect(
+        x0,
+        (rows.top[node] ?? 0) + offset - 3,
+        width,
+        (rows.bottom[node] ?? 0) - (rows.top[node] ?? 0) + 6
+      )
   }
 }
 
-export function drawFaults ({ surface, model, view, colours, rows }: NodesScene): void {
+export function drawFaults({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   context.font = FONT
   const nextX = new Map<number, number>()
@@ -58,11 +64,17 @@ export function drawFaults ({ surface, model, view, colours, rows }: NodesScene)
     context.fillStyle = colours.text
     const room = Math.min(limit, view.left + view.width) - textX - 4
     const isShown = fillClipped(context, fault.text, textX, y + FAULT_ROW / 2 - 1, room)
-    surface.addBox(x0, y, isShown ? Math.max(x1, textX + Math.min(context.measureText(fault.text).width, room)) : x1, y + FAULT_ROW - 3, eventId('fault', i))
+    surface.addBox(
+      x0,
+      y,
+      isShown ? Math.max(x1, textX + Math.min(context.measureText(fault.text).width, room)) : x1,
+      y + FAULT_ROW - 3,
+      eventId('fault', i)
+    )
   }
 }
 
-export function drawProcesses ({ surface, model, view, colours, rows }: NodesScene): void {
+export function drawProcesses({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const right = view.left + view.width
   for (let node = 0; node < model.data.nodes.length; node++) {
@@ -83,11 +95,12 @@ export function drawProcesses ({ surface, model, view, colours, rows }: NodesSce
       context.fillStyle = colours.text
       context.font = FONT_SMALL
       fillClipped(context, 'paused', x0 + 4, y + PROCESS_HEIGHT / 2, width - 8)
-    } else if (toUs < model.data.endUs && view.x(toUs) <= right) drawCross(surface, view.x(toUs), y + PROCESS_HEIGHT / 2, colours.bad)
+    } else if (toUs < model.data.endUs && view.x(toUs) <= right)
+      drawCross(surface, view.x(toUs), y + PROCESS_HEIGHT / 2, colours.bad)
   }
 }
 
-function drawCross ({ context }: Surface, x: number, y: number, colour: string): void {
+function drawCross({ context }: Surface, x: number, y: number, colour: string): void {
   context.strokeStyle = colour
   context.lineWidth = 2
   context.beginPath()
@@ -99,7 +112,7 @@ function drawCross ({ context }: Surface, x: number, y: number, colour: string):
 }
 
 /** Draws a thin line for each replica while its process runs, and bars for the times in which it is master, candidate, or installing a snapshot. */
-export function drawBands (scene: NodesScene): void {
+export function drawBands(scene: NodesScene): void {
   const { surface, model, view, colours, rows } = scene
   const { context } = surface
   const right = view.left + view.width
@@ -108,7 +121,8 @@ export function drawBands (scene: NodesScene): void {
     if (kind !== 'up') continue
     const [x0, x1] = [Math.max(view.x(fromUs), view.left), Math.min(view.x(toUs), right)]
     if (x1 <= x0) continue
-    for (const band of rows.bands) if (band.node === node) context.fillRect(x0, band.y - surface.scrollTop + rows.bandHeight / 2 - 1, x1 - x0, 2)
+    for (const band of rows.bands)
+      if (band.node === node) context.fillRect(x0, band.y - surface.scrollTop + rows.bandHeight / 2 - 1, x1 - x0, 2)
   }
   for (const role of model.data.roles) {
     const y = rows.bandY.get(bandKey(role.node, role.partition))
@@ -117,13 +131,18 @@ export function drawBands (scene: NodesScene): void {
   }
 }
 
-function drawRole ({ surface, model, view, colours, rows }: NodesScene, role: RoleSpan, y: number): void {
+function drawRole({ surface, model, view, colours, rows }: NodesScene, role: RoleSpan, y: number): void {
   const { context } = surface
   const x0 = Math.max(view.x(role.fromUs), view.left)
   const width = Math.max(Math.min(view.x(role.toUs), view.left + view.width) - x0, 1.5)
   const height = rows.bandHeight
   if (y > surface.height || y + height < 0) return
-  context.fillStyle = role.kind === 'master' ? termColour(colours, role.term) : role.kind === 'candidate' ? colours.candidate : colours.install
+  context.fillStyle =
+    role.kind === 'master'
+      ? termColour(colours, role.term)
+      : role.kind === 'candidate'
+        ? colours.candidate
+        : colours.install
   if (role.kind === 'master') context.fillRect(x0, y, width, height)
   else context.fillRect(x0, y + height / 4, width, height / 2)
   if (height >= 9) {
@@ -132,7 +151,14 @@ function drawRole ({ surface, model, view, colours, rows }: NodesScene, role: Ro
     if (role.kind === 'master') fillClipped(context, `t${role.term}`, x0 + 4, y + height / 2 + 0.5, width - 6)
   }
   const where = `${model.data.nodes[role.node] ?? ''} ${partitionText(role.partition)}`
-  surface.addBox(x0, y, x0 + width, y + height, -1, `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${msText(role.fromUs)} to ${msText(role.toUs)} ms`)
+  surface.addBox(
+    x0,
+    y,
+    x0 + width,
+    y + height,
+    -1,
+    `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${msText(role.fromUs)} to ${msText(role.toUs)} ms`
+  )
 }
 
 /** The minimum distance between two marks of the same kind on a band (a replica's row within a lane), in px. */
@@ -143,7 +169,7 @@ const ENTRY_MARKS_MAX = 6000
 const [TERM, VOTED, WON, APPENDED, ACKNOWLEDGED, COMMITTED] = [2, 3, 4, 6, 7, 8]
 
 /** Draws facts (events on nodes) on the replicas' bands: terms and votes, and when zoomed in also appends, acknowledgements and commits. */
-export function drawFacts ({ surface, model, view, colours, rows }: NodesScene): void {
+export function drawFacts({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const { facts } = model.data
   const count = model.factUs.length
@@ -166,24 +192,44 @@ export function drawFacts ({ surface, model, view, colours, rows }: NodesScene):
     const y = y0 - surface.scrollTop
     if (y > surface.height || y + height < 0) continue
     switch (kind) {
-      case TERM: fillMark(context, colours.muted, x - 0.5, y, 1, height); break
-      case VOTED: fillDiamond(context, colours.vote, x, y + height / 2, Math.min(height, 10) / 2); break
-      case WON: fillMark(context, colours.text, x - 1, y - 1, 2, height + 2); break
-      case APPENDED: fillMark(context, colours.muted, x - 1, y + height - 3, 2, 3); break
-      case ACKNOWLEDGED: fillMark(context, colours.accent, x - 1, y + height / 2 - 1.5, 2, 3); break
-      case COMMITTED: fillMark(context, colours.commit, x - 1, y, 2, 3); break
-      default: continue
+      case TERM:
+        fillMark(context, colours.muted, x - 0.5, y, 1, height)
+        break
+      case VOTED:
+        fillDiamond(context, colours.vote, x, y + height / 2, Math.min(height, 10) / 2)
+        break
+      case WON:
+        fillMark(context, colours.text, x - 1, y - 1, 2, height + 2)
+        break
+      case APPENDED:
+        fillMark(context, colours.muted, x - 1, y + height - 3, 2, 3)
+        break
+      case ACKNOWLEDGED:
+        fillMark(context, colours.accent, x - 1, y + height / 2 - 1.5, 2, 3)
+        break
+      case COMMITTED:
+        fillMark(context, colours.commit, x - 1, y, 2, 3)
+        break
+      default:
+        continue
     }
     surface.addBox(x - 2, y, x + 2, y + height, eventId('fact', i))
   }
 }
 
-function fillMark (context: CanvasRenderingContext2D, colour: string, x: number, y: number, width: number, height: number): void {
+function fillMark(
+  context: CanvasRenderingContext2D,
+  colour: string,
+  x: number,
+  y: number,
+  width: number,
+  height: number
+): void {
   context.fillStyle = colour
   context.fillRect(x, y, width, height)
 }
 
-function fillDiamond (context: CanvasRenderingContext2D, colour: string, x: number, y: number, size: number): void {
+function fillDiamond(context: CanvasRenderingContext2D, colour: string, x: number, y: number, size: number): void {
   context.fillStyle = colour
   context.beginPath()
   context.moveTo(x, y - size)
@@ -193,7 +239,7 @@ function fillDiamond (context: CanvasRenderingContext2D, colour: string, x: numb
   context.fill()
 }
 
-export function drawNodeNames ({ surface, model, view, colours, rows }: NodesScene): void {
+export function drawNodeNames({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const offset = -surface.scrollTop
   context.textAlign = 'right'
@@ -205,10 +251,16 @@ export function drawNodeNames ({ surface, model, view, colours, rows }: NodesSce
   model.data.nodes.forEach((name, node) => {
     context.font = FONT_BOLD
     context.fillStyle = colours.text
-    context.fillText(name.length > 12 ? `${name.slice(0, 11)}…` : name, view.left - 10, (rows.middle[node] ?? 0) + offset)
+    context.fillText(
+      name.length > 12 ? `${name.slice(0, 11)}…` : name,
+      view.left - 10,
+      (rows.middle[node] ?? 0) + offset
+    )
   })
   context.fillStyle = colours.muted
   context.font = FONT_SMALL
-  if (rows.bandHeight >= 9) for (const { partition, y } of rows.bands) context.fillText(partitionText(partition), view.left - 10, y + rows.bandHeight / 2 + offset)
+  if (rows.bandHeight >= 9)
+    for (const { partition, y } of rows.bands)
+      context.fillText(partitionText(partition), view.left - 10, y + rows.bandHeight / 2 + offset)
   context.textAlign = 'left'
 }

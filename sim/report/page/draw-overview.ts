@@ -7,17 +7,18 @@ import type { View } from './view.js'
 const BIN_PX = 2
 
 /** Draws an overview of the whole run: its message rate, faults and violations, with a box around the time range that is currently in view. */
-export function drawOverview (surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
+export function drawOverview(surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
   const context = surface.begin()
   const { data } = model
-  const x = (us: number): number => view.left + us * view.width / view.endUs
+  const x = (us: number): number => view.left + (us * view.width) / view.endUs
   context.fillStyle = colours.muted
   context.font = FONT
   context.textAlign = 'right'
   context.fillText('messages', view.left - 10, surface.height / 2)
   context.textAlign = 'left'
   context.fillStyle = colours.faultSoft
-  for (const { fromUs, toUs } of data.faults) context.fillRect(x(fromUs), 0, Math.max(1, x(toUs) - x(fromUs)), surface.height)
+  for (const { fromUs, toUs } of data.faults)
+    context.fillRect(x(fromUs), 0, Math.max(1, x(toUs) - x(fromUs)), surface.height)
   drawDensity(surface, model, view, colours, messages)
   const [x0, x1] = [x(view.startUs), Math.max(x(view.stopUs), x(view.startUs) + 3)]
   context.fillStyle = colours.background
@@ -34,7 +35,7 @@ export function drawOverview (surface: Surface, model: Model, view: View, colour
 }
 
 /** Marks a linearizability violation. */
-function drawBreak (context: CanvasRenderingContext2D, x: number): void {
+function drawBreak(context: CanvasRenderingContext2D, x: number): void {
   context.beginPath()
   context.moveTo(x, 9)
   context.lineTo(x - 5, 0)
@@ -42,7 +43,7 @@ function drawBreak (context: CanvasRenderingContext2D, x: number): void {
   context.fill()
 }
 
-function drawDensity (surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
+function drawDensity(surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
   const counts = new Uint32Array(Math.max(1, Math.ceil(view.width / BIN_PX)))
   const perUs = counts.length / view.endUs
   const { sentUs } = model

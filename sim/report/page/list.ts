@@ -19,21 +19,29 @@ export class EventList {
   #selected = -1
   /** How far the list scrolls per row, in px. */
   #step = ROW_PX
-  readonly #draw = oncePerFrame(() => { this.#fill() })
+  readonly #draw = oncePerFrame(() => {
+    this.#fill()
+  })
   /** Called when the user chooses an event. @param close whether to zoom in on it */
   onSelect: (id: number, close: boolean) => void = () => {}
 
-  constructor (model: Model, view: View) {
+  constructor(model: Model, view: View) {
     this.#model = model
     this.#view = view
     this.#box.addEventListener('scroll', this.#draw)
     new ResizeObserver(this.#draw).observe(this.#box)
-    this.#inner.addEventListener('click', (event) => { this.#clicked(event, false) })
-    this.#inner.addEventListener('dblclick', (event) => { this.#clicked(event, true) })
-    this.#box.addEventListener('keydown', (event) => { this.#pressed(event) })
+    this.#inner.addEventListener('click', (event) => {
+      this.#clicked(event, false)
+    })
+    this.#inner.addEventListener('dblclick', (event) => {
+      this.#clicked(event, true)
+    })
+    this.#box.addEventListener('keydown', (event) => {
+      this.#pressed(event)
+    })
   }
 
-  setEvents (events: Float64Array<ArrayBuffer>): void {
+  setEvents(events: Float64Array<ArrayBuffer>): void {
     this.#events = events
     this.#count.textContent = `${events.length.toLocaleString('en')} of ${this.#model.events.length.toLocaleString('en')} events`
     this.#step = Math.min(ROW_PX, SCROLL_PX_MAX / Math.max(events.length, 1))
@@ -42,47 +50,49 @@ export class EventList {
   }
 
   /** Scrolls to the first event of the time range in view, unless the pointer is over the list or the list has the focus. */
-  follow (): void {
-    if (!this.#box.matches(':hover') && document.activeElement !== this.#box) this.#scrollTo(this.#first(this.#view.startUs))
+  follow(): void {
+    if (!this.#box.matches(':hover') && document.activeElement !== this.#box)
+      this.#scrollTo(this.#first(this.#view.startUs))
     this.#draw()
   }
 
-  select (id: number): void {
+  select(id: number): void {
     this.#selected = id
     this.revealSelected()
   }
 
   /** Scrolls to the selected event, unless it is already visible. */
-  revealSelected (): void {
+  revealSelected(): void {
     const row = this.#rowOf(this.#selected)
     if (row >= 0) {
       const top = this.#top
-      if (row < top || row >= top + this.#pageRows - 1) this.#scrollTo(Math.max(0, row - Math.floor(this.#pageRows / 2)))
+      if (row < top || row >= top + this.#pageRows - 1)
+        this.#scrollTo(Math.max(0, row - Math.floor(this.#pageRows / 2)))
     }
     this.#draw()
   }
 
   /** Selects the next or the previous event in the list. */
-  step (by: number): void {
+  step(by: number): void {
     const at = this.#rowOf(this.#selected)
     const row = at < 0 ? this.#first(this.#view.startUs) : Math.min(Math.max(at + by, 0), this.#events.length - 1)
     const id = this.#events[row]
     if (id !== undefined) this.onSelect(id, false)
   }
 
-  get #pageRows (): number {
+  get #pageRows(): number {
     return Math.max(1, Math.floor(this.#box.clientHeight / ROW_PX))
   }
 
-  get #top (): number {
+  get #top(): number {
     return Math.round(this.#box.scrollTop / this.#step)
   }
 
-  #first (us: number): number {
+  #first(us: number): number {
     return firstAt(this.#events.length, (i) => this.#model.atUs(this.#events[i] ?? 0), us)
   }
 
-  #rowOf (id: number): number {
+  #rowOf(id: number): number {
     if (id < 0) return -1
     const atUs = this.#model.atUs(id)
     for (let row = this.#first(atUs); row < this.#events.length; row++) {
@@ -93,18 +103,25 @@ export class EventList {
     return -1
   }
 
-  #scrollTo (row: number): void {
+  #scrollTo(row: number): void {
     this.#box.scrollTop = row * this.#step
   }
 
-  #clicked (event: MouseEvent, close: boolean): void {
+  #clicked(event: MouseEvent, close: boolean): void {
     const row = event.target instanceof HTMLElement ? event.target.closest('.event') : null
     const id = Number(row instanceof HTMLElement ? row.dataset['id'] : Number.NaN)
     if (!Number.isNaN(id)) this.onSelect(id, close)
   }
 
-  #pressed (event: KeyboardEvent): void {
-    const steps: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1, PageDown: this.#pageRows, PageUp: -this.#pageRows, Home: -Infinity, End: Infinity }
+  #pressed(event: KeyboardEvent): void {
+    const steps: Readonly<Record<string, number>> = {
+      ArrowDown: 1,
+      ArrowUp: -1,
+      PageDown: this.#pageRows,
+      PageUp: -this.#pageRows,
+      Home: -Infinity,
+      End: Infinity
+    }
     const by = steps[event.key]
     if (by !== undefined) this.step(by)
     else if (event.key === 'Enter' && this.#selected >= 0) this.onSelect(this.#selected, true)
@@ -113,7 +130,7 @@ export class EventList {
     event.stopPropagation()
   }
 
-  #fill (): void {
+  #fill(): void {
     const top = Math.min(this.#top, Math.max(0, this.#events.length - this.#pageRows))
     const offset = this.#box.scrollTop
     const rows: HTMLElement[] = []
@@ -125,7 +142,7 @@ export class EventList {
     else this.#box.removeAttribute('aria-activedescendant')
   }
 
-  #line (row: number, y: number): HTMLElement {
+  #line(row: number, y: number): HTMLElement {
     const model = this.#model
     const id = this.#events[row] ?? 0
     const atUs = model.atUs(id)
@@ -138,7 +155,11 @@ export class EventList {
     line.setAttribute('aria-selected', String(id === this.#selected))
     line.setAttribute('aria-posinset', String(row + 1))
     line.setAttribute('aria-setsize', String(this.#events.length))
-    line.append(create('span', 'at', msText(atUs)), create('span', 'node', model.nodeText(id)), create('span', 'what', model.text(id)))
+    line.append(
+      create('span', 'at', msText(atUs)),
+      create('span', 'node', model.nodeText(id)),
+      create('span', 'what', model.text(id))
+    )
     return line
   }
 }

@@ -5,8 +5,8 @@ import type { View } from './view.js'
 /** What the pointer handlers of a `Surface` (one canvas of the page) need from the page. */
 export interface PointerHost {
   readonly view: View
-  describe (hit: Hit): string
-  select (id: number): void
+  describe(hit: Hit): string
+  select(id: number): void
 }
 
 const WHEEL_STEP = 0.0016
@@ -15,18 +15,24 @@ const PIXELS_PER_LINE = 16
 const DRAG_PX = 4
 
 /** The wheel zooms at the pointer. Shift+wheel or horizontal scrolling pans, and Alt+wheel scrolls the rows. Dragging pans and scrolls. */
-export function attachPointer (surface: Surface, host: PointerHost): void {
+export function attachPointer(surface: Surface, host: PointerHost): void {
   const { box, canvas } = surface
   const { view } = host
-  box.addEventListener('wheel', (event) => {
-    event.preventDefault()
-    const unit = event.deltaMode === WheelEvent.DOM_DELTA_LINE ? PIXELS_PER_LINE : 1
-    const [dx, dy] = [event.deltaX * unit, event.deltaY * unit]
-    if (event.shiftKey || Math.abs(dx) > Math.abs(dy)) view.pan((dx === 0 ? dy : dx) * view.spanUs / view.width)
-    else if (event.altKey) box.scrollTop += dy
-    else view.zoom(Math.exp(-dy * WHEEL_STEP), view.us(Math.max(event.offsetX, view.left)))
-  }, { passive: false })
-  let start: { readonly x: number, readonly y: number, readonly startUs: number, readonly scrollTop: number } | undefined
+  box.addEventListener(
+    'wheel',
+    (event) => {
+      event.preventDefault()
+      const unit = event.deltaMode === WheelEvent.DOM_DELTA_LINE ? PIXELS_PER_LINE : 1
+      const [dx, dy] = [event.deltaX * unit, event.deltaY * unit]
+      if (event.shiftKey || Math.abs(dx) > Math.abs(dy)) view.pan(((dx === 0 ? dy : dx) * view.spanUs) / view.width)
+      else if (event.altKey) box.scrollTop += dy
+      else view.zoom(Math.exp(-dy * WHEEL_STEP), view.us(Math.max(event.offsetX, view.left)))
+    },
+    { passive: false }
+  )
+  let start:
+    | { readonly x: number; readonly y: number; readonly startUs: number; readonly scrollTop: number }
+    | undefined
   let isDragged = false
   canvas.addEventListener('pointerdown', (event) => {
     if (event.button !== 0) return
@@ -47,7 +53,7 @@ export function attachPointer (surface: Surface, host: PointerHost): void {
     showTip('', 0, 0)
     canvas.style.cursor = 'grabbing'
     box.scrollTop = start.scrollTop - dy
-    view.pan(start.startUs - dx * view.spanUs / view.width - view.startUs)
+    view.pan(start.startUs - (dx * view.spanUs) / view.width - view.startUs)
   })
   const release = (): void => {
     start = undefined
@@ -59,23 +65,33 @@ export function attachPointer (surface: Surface, host: PointerHost): void {
     release()
   })
   canvas.addEventListener('pointercancel', release)
-  canvas.addEventListener('pointerleave', () => { showTip('', 0, 0) })
-  canvas.addEventListener('dblclick', (event) => { view.zoom(4, view.us(event.offsetX)) })
+  canvas.addEventListener('pointerleave', () => {
+    showTip('', 0, 0)
+  })
+  canvas.addEventListener('dblclick', (event) => {
+    view.zoom(4, view.us(event.offsetX))
+  })
 }
 
 /** In the overview of the whole run, clicking or dragging moves the visible time range, and the wheel zooms. */
-export function attachOverview ({ box, canvas }: Surface, view: View): void {
+export function attachOverview({ box, canvas }: Surface, view: View): void {
   const move = (event: PointerEvent): void => {
-    const us = (event.offsetX - view.left) * view.endUs / view.width
+    const us = ((event.offsetX - view.left) * view.endUs) / view.width
     view.show(us - view.spanUs / 2, us + view.spanUs / 2)
   }
   canvas.addEventListener('pointerdown', (event) => {
     canvas.setPointerCapture(event.pointerId)
     move(event)
   })
-  canvas.addEventListener('pointermove', (event) => { if (event.buttons === 1) move(event) })
-  box.addEventListener('wheel', (event) => {
-    event.preventDefault()
-    view.zoom(Math.exp(-event.deltaY * WHEEL_STEP), (view.startUs + view.stopUs) / 2)
-  }, { passive: false })
+  canvas.addEventListener('pointermove', (event) => {
+    if (event.buttons === 1) move(event)
+  })
+  box.addEventListener(
+    'wheel',
+    (event) => {
+      event.preventDefault()
+      view.zoom(Math.exp(-event.deltaY * WHEEL_STEP), (view.startUs + view.stopUs) / 2)
+    },
+    { passive: false }
+  )
 }

@@ -31,14 +31,19 @@ const TEXTS_ACROSS = 8
 const PAD = 6
 const LANE_GAP = 12
 /** Pairs of [maximum total number of bands, band height in px]: the more bands there are, the thinner they are drawn. */
-const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [[24, 13], [60, 11], [150, 9], [Infinity, 7]]
+const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [
+  [24, 13],
+  [60, 11],
+  [150, 9],
+  [Infinity, 7]
+]
 
 export const bandKey = (node: number, partition: number): number => node * 65_536 + partition
 
 /** Lays out the lanes. @param partition the only partition to show, or -1 to show all */
-export function layOutNodes (data: PageData, partition: number): NodeRows {
+export function layOutNodes(data: PageData, partition: number): NodeRows {
   const { nodes, replicas, faults } = data
-  const shown = replicas.map((list) => partition < 0 ? list : list.filter((each) => each === partition))
+  const shown = replicas.map((list) => (partition < 0 ? list : list.filter((each) => each === partition)))
   const total = shown.reduce((sum, list) => sum + list.length, 0)
   const bandHeight = BAND_HEIGHTS.find(([max]) => total <= max)?.[1] ?? 7
   const { rows: faultRow, count: faultRows } = packFaults(faults, data.endUs)
@@ -62,7 +67,10 @@ export function layOutNodes (data: PageData, partition: number): NodeRows {
 }
 
 /** Distributes faults over rows, so that simultaneous ones do not overlap. */
-function packFaults (faults: readonly FaultSpan[], endUs: number): { readonly rows: Int32Array, readonly count: number } {
+function packFaults(
+  faults: readonly FaultSpan[],
+  endUs: number
+): { readonly rows: Int32Array; readonly count: number } {
   const rows = new Int32Array(faults.length)
   const ends: number[] = []
   const gapUs = endUs / TEXTS_ACROSS
@@ -101,7 +109,7 @@ const LINES_MAX = 20
 const OPEN_US = 300_000
 
 /** Lays out one row per key. A row has as many lines as it needs to draw the key's concurrent operations without overlap, up to `LINES_MAX`. */
-export function layOutKeys (data: PageData): KeyRows {
+export function layOutKeys(data: PageData): KeyRows {
   const byKey = new Map<string, number[]>()
   data.operations.forEach(({ key }, i) => {
     const list = byKey.get(key)
@@ -112,7 +120,9 @@ export function layOutKeys (data: PageData): KeyRows {
   const untilUs = Float64Array.from(data.operations, (operation) => untilOf(operation, data.endUs))
   let y = PAD
   const rows = data.keys.map(({ key }, position): KeyRow => {
-    const operations = Int32Array.from(byKey.get(key) ?? []).sort((a, b) => (data.operations[a]?.calledUs ?? 0) - (data.operations[b]?.calledUs ?? 0))
+    const operations = Int32Array.from(byKey.get(key) ?? []).sort(
+      (a, b) => (data.operations[a]?.calledUs ?? 0) - (data.operations[b]?.calledUs ?? 0)
+    )
     const ends: number[] = []
     for (const i of operations) {
       let row = ends.findIndex((end) => end < (data.operations[i]?.calledUs ?? 0))
@@ -128,6 +138,6 @@ export function layOutKeys (data: PageData): KeyRows {
   return { rows, line, untilUs, height: y + PAD }
 }
 
-function untilOf ({ calledUs, returnedUs }: RecordedOperation, endUs: number): number {
+function untilOf({ calledUs, returnedUs }: RecordedOperation, endUs: number): number {
   return returnedUs ?? Math.min(calledUs + OPEN_US, endUs)
 }

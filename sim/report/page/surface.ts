@@ -31,29 +31,30 @@ export class Surface {
   height = 0
   readonly #spacer: HTMLElement | null
 
-  constructor (id: string) {
+  constructor(id: string) {
     const box = document.getElementById(id)
     const canvas = box?.querySelector('canvas')
     const context = canvas?.getContext('2d')
-    if (box === null || canvas === undefined || canvas === null || context === undefined || context === null) throw new Error(`the page has no canvas ${id}`)
+    if (box === null || canvas === undefined || canvas === null || context === undefined || context === null)
+      throw new Error(`the page has no canvas ${id}`)
     this.box = box
     this.canvas = canvas
     this.context = context
     this.#spacer = box.querySelector('.spacer')
   }
 
-  get scrollTop (): number {
+  get scrollTop(): number {
     return this.box.scrollTop
   }
 
   /** @param height height of all rows, px @param wanted preferred height of the box, px */
-  setContentHeight (height: number, wanted: number): void {
+  setContentHeight(height: number, wanted: number): void {
     if (this.#spacer !== null) this.#spacer.style.height = `${Math.ceil(height)}px`
     this.box.style.flexBasis = `${Math.ceil(Math.min(height, wanted))}px`
   }
 
   /** Clears the canvas and returns its context. Coordinates are in px from the top of the visible part, so callers must subtract `scrollTop`. */
-  begin (): CanvasRenderingContext2D {
+  begin(): CanvasRenderingContext2D {
     const { canvas, context } = this
     const ratio = devicePixelRatio
     this.width = this.box.clientWidth
@@ -74,7 +75,7 @@ export class Surface {
   }
 
   /** Limits drawing to the area of the time axis, without the names. */
-  clipTime (view: View): void {
+  clipTime(view: View): void {
     this.context.save()
     this.context.beginPath()
     this.context.rect(view.left, 0, view.width, this.height)
@@ -82,17 +83,17 @@ export class Surface {
   }
 
   /** Makes a drawn box react to the pointer. */
-  addBox (x0: number, y0: number, x1: number, y1: number, id: number, text = ''): void {
+  addBox(x0: number, y0: number, x1: number, y1: number, id: number, text = ''): void {
     this.hits.push({ x0, y0, x1, y1, isLine: false, id, text })
   }
 
   /** Makes a drawn line react to the pointer. */
-  addLine (x0: number, y0: number, x1: number, y1: number, id: number): void {
+  addLine(x0: number, y0: number, x1: number, y1: number, id: number): void {
     this.hits.push({ x0, y0, x1, y1, isLine: true, id, text: '' })
   }
 
   /** The topmost element at a point. */
-  hitAt (x: number, y: number): Hit | undefined {
+  hitAt(x: number, y: number): Hit | undefined {
     let nearest: Hit | undefined
     let nearestDistance = REACH
     for (let i = this.hits.length - 1; i >= 0; i--) {
@@ -109,11 +110,11 @@ export class Surface {
   }
 }
 
-function distanceToBox ({ x0, y0, x1, y1 }: Hit, x: number, y: number): number {
+function distanceToBox({ x0, y0, x1, y1 }: Hit, x: number, y: number): number {
   return Math.max(x0 - x, x - x1, y0 - y, y - y1, 0)
 }
 
-function distanceToLine ({ x0, y0, x1, y1 }: Hit, x: number, y: number): number {
+function distanceToLine({ x0, y0, x1, y1 }: Hit, x: number, y: number): number {
   const [dx, dy] = [x1 - x0, y1 - y0]
   const length = dx * dx + dy * dy
   const along = length === 0 ? 0 : Math.min(Math.max(((x - x0) * dx + (y - y0) * dy) / length, 0), 1)
@@ -121,12 +122,18 @@ function distanceToLine ({ x0, y0, x1, y1 }: Hit, x: number, y: number): number 
 }
 
 /** Draws text, cut to the available width. @returns whether any of it was drawn */
-export function fillClipped (context: CanvasRenderingContext2D, text: string, x: number, y: number, room: number): boolean {
+export function fillClipped(
+  context: CanvasRenderingContext2D,
+  text: string,
+  x: number,
+  y: number,
+  room: number
+): boolean {
   if (room < 10) return false
   let shown = text
   const width = context.measureText(text).width
   if (width > room) {
-    const count = Math.floor(text.length * room / width) - 1
+    const count = Math.floor((text.length * room) / width) - 1
     if (count < 2) return false
     shown = `${text.slice(0, count)}…`
   }

@@ -28,15 +28,40 @@ export interface Colours {
 
 const TERM_COLOURS = 8
 
-export function readColours (): Colours {
+export function readColours(): Colours {
   const style = getComputedStyle(document.documentElement)
   const value = (name: string): string => style.getPropertyValue(`--${name}`).trim()
   return {
-    background: value('background'), panel: value('panel'), line: value('line'), text: value('text'), muted: value('muted'), accent: value('accent'),
-    bad: value('bad'), badSoft: value('bad-soft'), fault: value('fault'), faultSoft: value('fault-soft'), up: value('up'), paused: value('paused'), down: value('down'),
-    slave: value('slave'), candidate: value('candidate'), vote: value('vote'), commit: value('commit'), install: value('install'),
-    set: value('set'), get: value('get'), delete: value('delete'), onFill: value('on-fill'),
-    channels: { replication: value('replication'), urgent: value('replication'), kv: value('kv'), values: value('kv'), membership: value('membership'), cluster: value('cluster') },
+    background: value('background'),
+    panel: value('panel'),
+    line: value('line'),
+    text: value('text'),
+    muted: value('muted'),
+    accent: value('accent'),
+    bad: value('bad'),
+    badSoft: value('bad-soft'),
+    fault: value('fault'),
+    faultSoft: value('fault-soft'),
+    up: value('up'),
+    paused: value('paused'),
+    down: value('down'),
+    slave: value('slave'),
+    candidate: value('candidate'),
+    vote: value('vote'),
+    commit: value('commit'),
+    install: value('install'),
+    set: value('set'),
+    get: value('get'),
+    delete: value('delete'),
+    onFill: value('on-fill'),
+    channels: {
+      replication: value('replication'),
+      urgent: value('replication'),
+      kv: value('kv'),
+      values: value('kv'),
+      membership: value('membership'),
+      cluster: value('cluster')
+    },
     terms: Array.from({ length: TERM_COLOURS }, (_, i) => value(`term${i}`))
   }
 }
@@ -44,11 +69,12 @@ export function readColours (): Colours {
 export const termColour = ({ terms }: Colours, term: number): string => terms[term % TERM_COLOURS] ?? ''
 
 /** Calls `changed` when the colour scheme changes, because of the system's setting or the page's button. */
-export function watchTheme (changed: () => void): void {
+export function watchTheme(changed: () => void): void {
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', changed)
   document.getElementById('theme')?.addEventListener('click', () => {
     const root = document.documentElement
-    const isDark = (root.dataset['theme'] ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark'
+    const isDark =
+      (root.dataset['theme'] ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark'
     root.dataset['theme'] = isDark ? 'light' : 'dark'
     changed()
   })

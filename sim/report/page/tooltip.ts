@@ -4,7 +4,7 @@ import { eventOf } from './model.js'
 import type { Model } from './model.js'
 
 /** The full description of an event. */
-export function describeEvent (model: Model, id: number): string {
+export function describeEvent(model: Model, id: number): string {
   const { kind, i } = eventOf(id)
   const [atUs, endUs] = [model.atUs(id), model.endUs(id)]
   const head = `${msText(atUs)} ms  ${model.nodeText(id)}  ${kind}`
@@ -16,17 +16,22 @@ export function describeEvent (model: Model, id: number): string {
   if (kind === 'operation') {
     const place = model.placeInOrder[i] ?? -1
     const story = data.keys.find(({ key }) => key === data.operations[i]?.key)
-    const order = model.blocked.has(i) ? `\nCannot be placed. ${story?.text ?? ''}` : place < 0 ? '\nNot in the order found.' : `\nPlace ${place + 1} in the order found.`
+    const order = model.blocked.has(i)
+      ? `\nCannot be placed. ${story?.text ?? ''}`
+      : place < 0
+        ? '\nNot in the order found.'
+        : `\nPlace ${place + 1} in the order found.`
     return `${head}\n${model.text(id)}${story?.verdict === 'unchecked' ? '' : order}`
   }
-  if (kind === 'fault') return `${head}, step ${data.faults[i]?.step ?? 0}${endUs > atUs ? `, until ${msText(endUs)} ms` : ''}\n${model.text(id)}`
+  if (kind === 'fault')
+    return `${head}, step ${data.faults[i]?.step ?? 0}${endUs > atUs ? `, until ${msText(endUs)} ms` : ''}\n${model.text(id)}`
   return `${head}\n${model.text(id)}`
 }
 
 const OFFSET_PX = 14
 
 /** Shows a text next to the pointer; an empty text hides the tooltip. */
-export function showTip (text: string, x: number, y: number): void {
+export function showTip(text: string, x: number, y: number): void {
   const tip = element('tip')
   tip.hidden = text === ''
   if (text === '') return

@@ -10,15 +10,32 @@ import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
 
 /** Checks all answers against the model, in the order of their times, because each raises the floor for later requests. */
-export function checkAnswers (given: Omit<Evidence, 'floors'>, clients: StoreClients, scans: readonly Scan[], snapshots: readonly ReadSnapshot[] = []): void {
+export function checkAnswers(
+  given: Omit<Evidence, 'floors'>,
+  clients: StoreClients,
+  scans: readonly Scan[],
+  snapshots: readonly ReadSnapshot[] = []
+): void {
   const evidence: Evidence = { ...given, floors: new Floors() }
-  const checks: Array<{ readonly call: Call, readonly check: () => void }> = []
+  const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
   const add = <Some extends Call>(calls: readonly Some[], check: (evidence: Evidence, call: Some) => void): void => {
-    for (const call of calls) if (call.answer !== undefined) checks.push({ call, check: () => { check(evidence, call) } })
+    for (const call of calls)
+      if (call.answer !== undefined)
+        checks.push({
+          call,
+          check: () => {
+            check(evidence, call)
+          }
+        })
   }
   const placed = checkWrites(evidence, clients)
-  add([...placed.keys()], ({ floors }, call) => { for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs) })
-  add(clients.transactions.filter(({ request }) => isReadOnly(request)), checkRead)
+  add([...placed.keys()], ({ floors }, call) => {
+    for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
+  })
+  add(
+    clients.transactions.filter(({ request }) => isReadOnly(request)),
+    checkRead
+  )
   add(clients.pages, checkPage)
   add(clients.counts, checkCount)
   add(clients.clears, checkPrefixCleared)

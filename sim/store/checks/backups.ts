@@ -5,21 +5,34 @@ import type { ReadSnapshot } from '../workloads/backups.js'
 import type { Evidence } from './evidence.js'
 
 /** A snapshot has exactly the keys that were visible after the log entry that it names, in order, and is no older than any earlier answer. */
-export function checkSnapshot ({ model, floors, report, totals }: Evidence, { calledUs, bucket: first, held, keys }: ReadSnapshot): void {
-  const fail = (text: string): void => { report('backup', calledUs, `the snapshot of partition ${held.partition} at index ${held.index} ${text}`) }
+export function checkSnapshot(
+  { model, floors, report, totals }: Evidence,
+  { calledUs, bucket: first, held, keys }: ReadSnapshot
+): void {
+  const fail = (text: string): void => {
+    report('backup', calledUs, `the snapshot of partition ${held.partition} at index ${held.index} ${text}`)
+  }
   const position = model.position(held.partition, held.index)
   if (position === undefined) return fail('names no committed entry')
-  if (held.buckets.first !== first || first < position.first || held.buckets.last !== position.last) return fail(`has the buckets ${show(held.buckets)} of ${show(position)}`)
-  const timelines = model.timelines.all.filter(({ bucket }) => bucket >= first && bucket <= position.last)
+  if (held.buckets.first !== first || first < position.first || held.buckets.last !== position.last)
+    return fail(`has the buckets ${show(held.buckets)} of ${show(position)}`)
+  const timelines = model.timelines.all
+    .filter(({ bucket }) => bucket >= first && bucket <= position.last)
     .sort((a, b) => a.bucket - b.bucket || a.database - b.database || (a.key < b.key ? -1 : 1))
   const expected = timelines.flatMap((timeline) => {
     const item = visible(timeline.at(position.step))
-    return item === undefined ? [] : JSON.stringify([timeline.bucket, timeline.database, timeline.key, item.value, item.expiresAtMs])
+    return item === undefined
+      ? []
+      : JSON.stringify([timeline.bucket, timeline.database, timeline.key, item.value, item.expiresAtMs])
   })
-  const found = keys.map(({ bucket, database, key, value, expiresAtMs }) => JSON.stringify([bucket, database, textOf(key), value && textOf(value), expiresAtMs]))
+  const found = keys.map(({ bucket, database, key, value, expiresAtMs }) =>
+    JSON.stringify([bucket, database, textOf(key), value && textOf(value), expiresAtMs])
+  )
   const wrong = (found.length > expected.length ? found : expected).findIndex((_, at) => found[at] !== expected[at])
   if (wrong !== -1) fail(`has ${show(found[wrong])} instead of ${show(expected[wrong])}`)
-  const stale = timelines.find((timeline) => timeline.versions.some(({ step }) => step > position.step && step <= floors.before(timeline.bucket, calledUs)))
+  const stale = timelines.find((timeline) =>
+    timeline.versions.some(({ step }) => step > position.step && step <= floors.before(timeline.bucket, calledUs))
+  )
   if (stale !== undefined) fail(`lacks a change of ${show(stale.key)} that a client had seen before`)
   const unlisted = keys.find(({ database }) => !held.databases.includes(database))
   if (unlisted !== undefined) fail(`does not list database ${unlisted.database}`)

@@ -2,7 +2,17 @@
 import { DecodeError, toPartitionId } from '../../../src/base/index.js'
 import type { Slice } from '../../../src/base/index.js'
 import {
-  ALL_FRONT, dataRange, decodeReplicaState, decodeSides, decodeValueRecord, installingKey, parseDataKey, parseMetaKey, replicaStateKey, sideRuns, sidesKey
+  ALL_FRONT,
+  dataRange,
+  decodeReplicaState,
+  decodeSides,
+  decodeValueRecord,
+  installingKey,
+  parseDataKey,
+  parseMetaKey,
+  replicaStateKey,
+  sideRuns,
+  sidesKey
 } from '../../../src/disk-format/index.js'
 import { parseRecordKey } from '../../../src/kv/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
@@ -28,59 +38,84 @@ interface Sample {
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
 
 /** The replicas of a disk that have a whole state, except those for which `isKnown` is true. */
-function replicasOf ({ name, disk }: VirtualNode, atUs: number, isKnown: (partition: number, index: number) => boolean): Sample[] {
-  const recordAt = (key: Buffer): Uint8Array | undefined => disk.contents({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })[0]?.value
-  return disk.contents({ from: Buffer.of(STATE_PREFIX), to: Buffer.of(STATE_PREFIX + 1) }).flatMap(({ key, value }): Sample[] => {
-    try {
-      const place = parseMetaKey(key)
-      if (place.kind !== 'replica-state' || recordAt(installingKey(place.partition)) !== undefined) return []
-      const { appliedIndex: index, revision, slice } = decodeReplicaState(place.partition, value)
-      if (slice === undefined || isKnown(place.partition, index)) return []
-      const sides = recordAt(sidesKey())
-      const records = sideRuns(slice.range, sides === undefined ? ALL_FRONT : decodeSides(sides)).flatMap((run) => disk.contents(dataRange(run, run.isBack)))
-      return [{ node: name, atUs, partition: place.partition, index, revision, slice, records }]
-    } catch (error) {
-      if (error instanceof DecodeError) return [] // a scenario has damaged the disk
-      throw error
-    }
-  })
+function replicasOf(
+  { name, disk }: VirtualNode,
+  atUs: number,
+  isKnown: (partition: number, index: number) => boolean
+): Sample[] {
+  const recordAt = (key: Buffer): Uint8Array | undefined =>
+    disk.contents({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })[0]?.value
+  return disk
+    .contents({ from: Buffer.of(STATE_PREFIX), to: Buffer.of(STATE_PREFIX + 1) })
+    .flatMap(({ key, value }): Sample[] => {
+      try {
+        const place = parseMetaKey(key)
+        if (place.kind !== 'replica-state' || recordAt(installingKey(place.partition)) !== undefined) return []
+        const { appliedIndex: index, revision, slice } = decodeReplicaState(place.partition, value)
+        if (slice === undefined || isKnown(place.partition, index)) return []
+        const sides = recordAt(sidesKey())
+        const records = sideRuns(slice.range, sides === undefined ? ALL_FRONT : decodeSides(sides)).flatMap((run) =>
+          disk.contents(dataRange(run, run.isBack))
+        )
+        return [{ node: name, atUs, partition: place.partition, index, revision, slice, records }]
+      } catch (error) {
+        if (error instanceof DecodeError) return [] // a scenario has damaged the disk
+        throw error
+      }
+    })
 }
 
 export class DiskSamples {
   readonly #samples: Sample[] = []
   readonly #taken = new Set<string>()
 
-  take (node: VirtualNode, atUs: number): void {
-    for (const sample of replicasOf(node, atUs, (partition, index) => this.#taken.has(`${node.name} ${partition} ${index}`))) {
+  take(node: VirtualNode, atUs: number): void {
+    for (const sample of replicasOf(node, atUs, (partition, index) =>
+      this.#taken.has(`${node.name} ${partition} ${index}`)
+    )) {
       this.#taken.add(`${node.name} ${sample.partition} ${sample.index}`)
       this.#samples.push(sample)
     }
   }
 
   /** Keys of cleared databases that are still on one of these disks. */
-  leftover (nodes: readonly VirtualNode[]): string | undefined {
-    const sample = nodes.flatMap((node) => replicasOf(node, 0, () => false)).find(({ slice }) => slice.catalog?.databases.some(({ clearedCount }) => clearedCount > 0))
+  leftover(nodes: readonly VirtualNode[]): string | undefined {
+    const sample = nodes
+      .flatMap((node) => replicasOf(node, 0, () => false))
+      .find(({ slice }) => slice.catalog?.databases.some(({ clearedCount }) => clearedCount > 0))
     return sample === undefined ? undefined : `${sample.node} still has cleared keys of partition ${sample.partition}`
   }
 
-  check (model: Model, report: Report, totals: Totals): void {
+  check(model: Model, report: Report, totals: Totals): void {
     for (const sample of this.#samples) {
       const position = model.position(sample.partition, sample.index)
       const problem = position === undefined ? 'no such entry is committed' : difference(sample, position, model)
-      if (problem !== undefined) report('visible-state', sample.atUs, `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}: ${problem}`)
+      if (problem !== undefined)
+        report(
+          'visible-state',
+          sample.atUs,
+          `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}: ${problem}`
+        )
     }
     totals.add('disks: replicas compared with the model', this.#samples.length)
   }
 }
 
-function difference ({ revision, slice: { range, catalog }, records }: Sample, position: Position, model: Model): string | undefined {
+function difference(
+  { revision, slice: { range, catalog }, records }: Sample,
+  position: Position,
+  model: Model
+): string | undefined {
   const own = { ...range, revision, timeMs: catalog?.timeMs ?? 0 }
-  if (show(own) !== show({ ...position, step: undefined })) return `it has ${show(own)} instead of ${show({ ...position, step: undefined })}`
-  const expected = new Map(model.timelines.all.flatMap((timeline) => {
-    const { bucket, database, key } = timeline
-    const item = bucket >= range.first && bucket <= range.last ? timeline.at(position.step) : undefined
-    return item === undefined ? [] : [[nameOf(database, key), { bucket, database, key, item }] as const]
-  }))
+  if (show(own) !== show({ ...position, step: undefined }))
+    return `it has ${show(own)} instead of ${show({ ...position, step: undefined })}`
+  const expected = new Map(
+    model.timelines.all.flatMap((timeline) => {
+      const { bucket, database, key } = timeline
+      const item = bucket >= range.first && bucket <= range.last ? timeline.at(position.step) : undefined
+      return item === undefined ? [] : [[nameOf(database, key), { bucket, database, key, item }] as const]
+    })
+  )
   const counted = new Map(catalog?.databases.map((counts) => [nameOf(counts.database, String(counts.bucket)), counts]))
   const groups = groupBy(expected.values(), ({ database, bucket }) => nameOf(database, String(bucket)))
   for (const name of new Set([...counted.keys(), ...groups.keys()])) {
@@ -88,16 +123,26 @@ function difference ({ revision, slice: { range, catalog }, records }: Sample, p
     const keys = groups.get(name) ?? []
     const size = keys.reduce((sum, { key, item }) => sum + key.length + item.value.length, 0)
     // Generation 0 of database 0 has no counts of its own. The invariant `key-count` covers it.
-    if (database + generation > 0 && (keyCount !== keys.length || sizeBytes !== size)) return `it counts ${keyCount} keys of ${sizeBytes} bytes in database/bucket ${name}, but there are ${keys.length} of ${size}`
+    if (database + generation > 0 && (keyCount !== keys.length || sizeBytes !== size))
+      return `it counts ${keyCount} keys of ${sizeBytes} bytes in database/bucket ${name}, but there are ${keys.length} of ${size}`
   }
   for (const record of records) {
     const { bucket, key } = parseDataKey(record.key)
     const named = parseRecordKey(key)
-    if (named.kind !== 'value' || named.generation !== (counted.get(nameOf(named.database, String(bucket)))?.generation ?? 0)) continue
+    if (
+      named.kind !== 'value' ||
+      named.generation !== (counted.get(nameOf(named.database, String(bucket)))?.generation ?? 0)
+    )
+      continue
     const name = nameOf(named.database, textOf(named.key))
     const stored = decodeValueRecord(record.key, record.value)
     const item = expected.get(name)?.item
-    if (item?.revision !== stored.revision || item.expiresAtMs !== stored.expiresAtMs || item.value !== textOf(stored.value)) return `${show(name)} is ${show(stored)} instead of ${show(item)}`
+    if (
+      item?.revision !== stored.revision ||
+      item.expiresAtMs !== stored.expiresAtMs ||
+      item.value !== textOf(stored.value)
+    )
+      return `${show(name)} is ${show(stored)} instead of ${show(item)}`
     expected.delete(name)
   }
   const [missing] = expected.values()

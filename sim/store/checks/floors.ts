@@ -4,17 +4,17 @@
  * known, this finds a valid order whenever there is one, without a search.
  */
 export class Floors {
-  readonly #byBucket = new Map<number, Array<{ readonly atUs: number, readonly step: number }>>()
+  readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
 
   /** An answer at `atUs` has shown the bucket as it was after `step`. Times must not fall from call to call. */
-  raise (bucket: number, step: number, atUs: number): void {
+  raise(bucket: number, step: number, atUs: number): void {
     const seen = this.#byBucket.get(bucket)
     if (seen === undefined) this.#byBucket.set(bucket, [{ atUs, step }])
     else if (step > (seen.at(-1)?.step ?? 0)) seen.push({ atUs, step })
   }
 
   /** The newest step of the bucket that was seen before `atUs`. */
-  before (bucket: number, atUs: number): number {
+  before(bucket: number, atUs: number): number {
     return this.#byBucket.get(bucket)?.findLast((seen) => seen.atUs < atUs)?.step ?? 0
   }
 }

@@ -6,16 +6,19 @@ import type { Lock } from '../workloads/locks.js'
 /** The values that were read at the end of a run, by `nameOf`. */
 export type FinalValues = ReadonlyMap<string, string>
 
-export function counterProblem ({ database, key, raisedCount }: Counter, values: FinalValues): string | undefined {
+export function counterProblem({ database, key, raisedCount }: Counter, values: FinalValues): string | undefined {
   const shown = values.get(nameOf(database, textOf(key))) ?? '0'
-  return shown === String(raisedCount) ? undefined : `${show(key)} in database ${database} was raised ${raisedCount} times, but shows ${shown}`
+  return shown === String(raisedCount)
+    ? undefined
+    : `${show(key)} in database ${database} was raised ${raisedCount} times, but shows ${shown}`
 }
 
 /** Tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the writes were applied. */
-export function fencingProblem ({ key, tokens, writes }: Lock): string | undefined {
+export function fencingProblem({ key, tokens, writes }: Lock): string | undefined {
   for (const { token, revision } of writes) {
     const newer = tokens.find((other) => other > token && other < revision)
-    if (newer !== undefined) return `the holder of token ${token} of ${show(key)} wrote at revision ${revision}, after token ${newer} was given out`
+    if (newer !== undefined)
+      return `the holder of token ${token} of ${show(key)} wrote at revision ${revision}, after token ${newer} was given out`
   }
   return undefined
 }

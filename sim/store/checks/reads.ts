@@ -7,42 +7,69 @@ import type { Item } from '../model/timelines.js'
 import { canonical, show, textOf } from '../text.js'
 import type { Evidence } from './evidence.js'
 
-export function checkRead ({ model, floors, report, totals, isOverdue }: Evidence, call: TransactionCall): void {
+export function checkRead({ model, floors, report, totals, isOverdue }: Evidence, call: TransactionCall): void {
   const { request, answer, isLocal, calledUs, returnedUs } = call
   if (answer === undefined || answer.kind === 'failed') return
   const keys = [...request.checks, ...request.operations].map(({ key }) => textOf(key))
   const bucket = bucketFor(request.database, keys[0] ?? '')
   const floor = isLocal ? 0 : floors.before(bucket, calledUs)
   const timelines = keys.flatMap((key) => model.timelines.find(request.database, key) ?? [])
-  const steps = [...new Set([floor, ...timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))])].sort((a, b) => a - b)
-  const results = answer.kind === 'committed' ? answer.results ?? [] : []
-  const missing = new Set(request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key)))
+  const steps = [
+    ...new Set([
+      floor,
+      ...timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
+    ])
+  ].sort((a, b) => a - b)
+  const results = answer.kind === 'committed' ? (answer.results ?? []) : []
+  const missing = new Set(
+    request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
+  )
   /** `adapt` changes what the read finds. The answer's revision is that of the partition, which the keys' own revisions only bound from below. */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {
       const item = model.timelines.find(request.database, key)?.at(step)
       return item === undefined ? undefined : adapt(item, key)
     }
-    const { result } = evaluate(request, { find, revision: answer.kind === 'committed' ? answer.revision : 0, timeMs: 0, aheadMs: 0 })
+    const { result } = evaluate(request, {
+      find,
+      revision: answer.kind === 'committed' ? answer.revision : 0,
+      timeMs: 0,
+      aheadMs: 0
+    })
     return canonical(result) === canonical({ ...answer, ageMsMax: undefined })
   }
-  const endedIfMissing = (item: Item, key: string): Item => ({ ...item, isEnded: item.expiresAtMs !== undefined && missing.has(key) })
+  const endedIfMissing = (item: Item, key: string): Item => ({
+    ...item,
+    isEnded: item.expiresAtMs !== undefined && missing.has(key)
+  })
   // A local read also hides the keys that have ended by its node's own estimate.
-  const hiddenLocally = (item: Item, key: string): Item => item.isEnded ? item : endedIfMissing(item, key)
-  const step = steps.find((each) => isLocal ? explains(each, hiddenLocally) : explains(each))
+  const hiddenLocally = (item: Item, key: string): Item => (item.isEnded ? item : endedIfMissing(item, key))
+  const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {
     const isOfExpiry = steps.some((each) => explains(each, endedIfMissing))
-    const past = timelines.map((timeline) => ({ key: timeline.key, versions: timeline.from(floor, returnedUs).slice(-5) }))
-    report(isOfExpiry ? 'expiry' : 'store-answers', returnedUs, `no state between call and answer explains ${describeCall(call)}; the keys were ${show(past)}`)
+    const past = timelines.map((timeline) => ({
+      key: timeline.key,
+      versions: timeline.from(floor, returnedUs).slice(-5)
+    }))
+    report(
+      isOfExpiry ? 'expiry' : 'store-answers',
+      returnedUs,
+      `no state between call and answer explains ${describeCall(call)}; the keys were ${show(past)}`
+    )
     return
   }
   if (!isLocal) floors.raise(bucket, step, returnedUs)
   for (const result of results) {
     if (result.kind !== 'value') continue
-    if (answer.kind === 'committed' && result.revision > answer.revision) report('store-answers', returnedUs, `a key is newer than its partition: ${describeCall(call)}`)
-    if (!isLocal && isOverdue('read', result.expiresAtMs, calledUs)) report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
+    if (answer.kind === 'committed' && result.revision > answer.revision)
+      report('store-answers', returnedUs, `a key is newer than its partition: ${describeCall(call)}`)
+    if (!isLocal && isOverdue('read', result.expiresAtMs, calledUs))
+      report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
     totals.add('expiry: reads of a key that will end', result.expiresAtMs === undefined ? 0 : 1)
   }
-  totals.add('expiry: reads of a key that has ended but is stored', timelines.some((timeline) => timeline.at(step)?.isEnded === true) ? 1 : 0)
+  totals.add(
+    'expiry: reads of a key that has ended but is stored',
+    timelines.some((timeline) => timeline.at(step)?.isEnded === true) ? 1 : 0
+  )
   totals.add(isLocal ? 'reads: local' : 'reads: linearizable')
 }

@@ -9,21 +9,25 @@ import { show, textOf } from '../text.js'
 import type { Scan } from '../workloads/scans.js'
 import type { Evidence } from './evidence.js'
 
-function isInRange ({ prefix, lower, upper }: ScanRequest, key: string): boolean {
+function isInRange({ prefix, lower, upper }: ScanRequest, key: string): boolean {
   if (prefix !== undefined && !key.startsWith(textOf(prefix))) return false
   if (lower !== undefined && (lower.isIncluded ? key < textOf(lower.key) : key <= textOf(lower.key))) return false
   return upper === undefined || (upper.isIncluded ? key <= textOf(upper.key) : key < textOf(upper.key))
 }
 
-const keysOf = ({ answer }: ScanCall): readonly ScannedKey[] => answer?.kind === 'page' ? answer.keys : []
+const keysOf = ({ answer }: ScanCall): readonly ScannedKey[] => (answer?.kind === 'page' ? answer.keys : [])
 
 const isSame = ({ revision, value, expiresAtMs }: ScannedKey, item: Item | undefined, withValues: boolean): boolean =>
-  item !== undefined && item.revision === revision && item.expiresAtMs === expiresAtMs && (value === undefined ? !withValues : withValues && textOf(value) === item.value)
+  item !== undefined &&
+  item.revision === revision &&
+  item.expiresAtMs === expiresAtMs &&
+  (value === undefined ? !withValues : withValues && textOf(value) === item.value)
 
 /** Every key of a page was visible, just so, at some point between the page's call and its answer. */
-export function checkPage ({ model, floors, report, isOverdue }: Evidence, call: ScanCall): void {
+export function checkPage({ model, floors, report, isOverdue }: Evidence, call: ScanCall): void {
   const { request, calledUs, returnedUs } = call
-  if (keysOf(call).length > request.limit) report('scan', returnedUs, `a page has more keys than its limit: ${describeCall(call)}`)
+  if (keysOf(call).length > request.limit)
+    report('scan', returnedUs, `a page has more keys than its limit: ${describeCall(call)}`)
   for (const scanned of keysOf(call)) {
     const key = textOf(scanned.key)
     const timeline = model.timelines.find(request.database, key)
@@ -32,59 +36,97 @@ export function checkPage ({ model, floors, report, isOverdue }: Evidence, call:
     if (!isInRange(request, key)) report('scan', returnedUs, `${show(key)} is outside the range: ${describeCall(call)}`)
     else if (timeline === undefined || seen === undefined) {
       const hasEnded = versions.some(({ item }) => isSame(scanned, item, request.withValues))
-      report(hasEnded ? 'expiry' : 'scan', returnedUs, `a page has ${show(scanned)}, but meanwhile the key was only ${show(versions)}: ${describeCall(call)}`)
+      report(
+        hasEnded ? 'expiry' : 'scan',
+        returnedUs,
+        `a page has ${show(scanned)}, but meanwhile the key was only ${show(versions)}: ${describeCall(call)}`
+      )
     } else floors.raise(timeline.bucket, seen.step, returnedUs)
-    if (isOverdue('scan', scanned.expiresAtMs, calledUs)) report('expiry', returnedUs, `a page has ${show(scanned)} long after its end: ${describeCall(call)}`)
+    if (isOverdue('scan', scanned.expiresAtMs, calledUs))
+      report('expiry', returnedUs, `a page has ${show(scanned)} long after its end: ${describeCall(call)}`)
   }
 }
 
 /** The keys come in order, and none is left out that was visible from the first call to the last answer. To be called after all `checkPage`. */
-export function checkScan ({ model, floors, report, totals }: Evidence, { request, pages, isComplete }: Scan): void {
+export function checkScan({ model, floors, report, totals }: Evidence, { request, pages, isComplete }: Scan): void {
   const [first] = pages
   const last = pages.at(-1)
   if (first === undefined || last === undefined) return
-  const fail = (text: string): void => { report('scan', last.returnedUs, `${text}, in the ${pages.length} pages of ${show(request)} from ${first.calledUs / 1000} ms on`) }
+  const fail = (text: string): void => {
+    report(
+      'scan',
+      last.returnedUs,
+      `${text}, in the ${pages.length} pages of ${show(request)} from ${first.calledUs / 1000} ms on`
+    )
+  }
   const keys = pages.flatMap(keysOf).map(({ key }) => textOf(key))
   if (request.order === 'bytes') {
-    const wrong = keys.findIndex((key, at) => at > 0 && (request.reverse ? key >= (keys[at - 1] as string) : key <= (keys[at - 1] as string)))
+    const wrong = keys.findIndex(
+      (key, at) => at > 0 && (request.reverse ? key >= (keys[at - 1] as string) : key <= (keys[at - 1] as string))
+    )
     if (wrong !== -1) fail(`${show(keys[wrong])} follows ${show(keys[wrong - 1])}`)
   }
   if (!isComplete) return fail('the end is not reached')
   const given = new Set(keys)
   for (const timeline of model.timelines.all) {
     if (timeline.database !== request.database || !isInRange(request, timeline.key)) continue
-    if (!timeline.from(floors.before(timeline.bucket, first.calledUs), last.returnedUs).every(({ item }) => visible(item) !== undefined)) continue
+    if (
+      !timeline
+        .from(floors.before(timeline.bucket, first.calledUs), last.returnedUs)
+        .every(({ item }) => visible(item) !== undefined)
+    )
+      continue
     totals.add('scans: keys that stood throughout')
     if (!given.has(timeline.key)) fail(`${show(timeline.key)} stood throughout, but is left out`)
   }
   totals.add('scans: complete')
   totals.add('scans: pages', pages.length)
-  totals.add('scans: across a split or merge', model.reslicedUs.some((atUs) => atUs > first.calledUs && atUs < last.returnedUs) ? 1 : 0)
+  totals.add(
+    'scans: across a split or merge',
+    model.reslicedUs.some((atUs) => atUs > first.calledUs && atUs < last.returnedUs) ? 1 : 0
+  )
 }
 
 /** A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is exactly one of its states. */
-export function checkCount ({ model, floors, report, totals }: Evidence, call: CountCall): void {
+export function checkCount({ model, floors, report, totals }: Evidence, call: CountCall): void {
   const { request: database, answer, calledUs, returnedUs } = call
   if (answer?.kind !== 'count') return
-  const buckets = groupBy(model.timelines.all.filter((timeline) => timeline.database === database), ({ bucket }) => bucket)
+  const buckets = groupBy(
+    model.timelines.all.filter((timeline) => timeline.database === database),
+    ({ bucket }) => bucket
+  )
   const states = [...buckets].map(([bucket, timelines]) => {
     const floor = floors.before(bucket, calledUs)
-    const steps = new Set(timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor))))
+    const steps = new Set(
+      timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
+    )
     return [...steps].map((step) => countAt(timelines, step))
   })
-  const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number => states.reduce((total, each) => total + end(...each.map((state) => state[field])), 0)
+  const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number =>
+    states.reduce((total, each) => total + end(...each.map((state) => state[field])), 0)
   // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountAnswer`).
-  const dividedUs = [...model.reslicedUs, ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)]
-  const fields = database === 0 && dividedUs.some((atUs) => atUs <= returnedUs) ? ['keyCount'] as const : ['keyCount', 'sizeBytes'] as const
+  const dividedUs = [
+    ...model.reslicedUs,
+    ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
+  ]
+  const fields =
+    database === 0 && dividedUs.some((atUs) => atUs <= returnedUs)
+      ? (['keyCount'] as const)
+      : (['keyCount', 'sizeBytes'] as const)
   const ranges = fields.map((field) => ({ field, min: sum(field, Math.min), max: sum(field, Math.max) }))
-  const isRight = states.length === 1
-    ? states[0]?.some((state) => fields.every((field) => state[field] === answer[field]))
-    : ranges.every(({ field, min, max }) => answer[field] >= min && answer[field] <= max)
-  if (isRight !== true) report('store-answers', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
+  const isRight =
+    states.length === 1
+      ? states[0]?.some((state) => fields.every((field) => state[field] === answer[field]))
+      : ranges.every(({ field, min, max }) => answer[field] >= min && answer[field] <= max)
+  if (isRight !== true)
+    report('store-answers', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
   totals.add('reads: counts')
 }
 
-function countAt (timelines: readonly Timeline[], step: number): { readonly keyCount: number, readonly sizeBytes: number } {
+function countAt(
+  timelines: readonly Timeline[],
+  step: number
+): { readonly keyCount: number; readonly sizeBytes: number } {
   const sizes = timelines.flatMap((timeline) => {
     const item = timeline.at(step)
     return item === undefined ? [] : timeline.key.length + item.value.length

@@ -22,12 +22,21 @@ const RECONNECT_US = 20_000_000
 const SOON_MS = 3_600_000
 
 /** How far a node's estimate may be from the true time, in ms, provided that most wall clocks are right. With exact clocks, it must be exact too. */
-function errorOf ({ nodes, clocks, steps, durationUs }: Scenario): number {
+function errorOf({ nodes, clocks, steps, durationUs }: Scenario): number {
   const actions = steps.map(({ action }) => action)
-  const ppm = Math.max(0, ...Object.values(clocks).map(({ driftPpm }) => Math.abs(driftPpm)), ...actions.map((action) => action.do === 'clock-drift' ? Math.abs(action.ppm) : 0))
-  const jumpsMs = actions.flatMap((action) => action.do === 'clock-jump' ? action.byUs / 1000 : [])
-  if (nodes <= 2 || (ppm === 0 && jumpsMs.length === 0 && !actions.some((action) => action.do === 'wall-clock'))) return EXACT_ERROR_MS
-  return READING_ERROR_MS + ppm * (durationUs + RECONNECT_US) / 1e9 + jumpsMs.filter((ms) => ms <= UNNOTICED_JUMP_MS).reduce((sum, ms) => sum + ms, 0)
+  const ppm = Math.max(
+    0,
+    ...Object.values(clocks).map(({ driftPpm }) => Math.abs(driftPpm)),
+    ...actions.map((action) => (action.do === 'clock-drift' ? Math.abs(action.ppm) : 0))
+  )
+  const jumpsMs = actions.flatMap((action) => (action.do === 'clock-jump' ? action.byUs / 1000 : []))
+  if (nodes <= 2 || (ppm === 0 && jumpsMs.length === 0 && !actions.some((action) => action.do === 'wall-clock')))
+    return EXACT_ERROR_MS
+  return (
+    READING_ERROR_MS +
+    (ppm * (durationUs + RECONNECT_US)) / 1e9 +
+    jumpsMs.filter((ms) => ms <= UNNOTICED_JUMP_MS).reduce((sum, ms) => sum + ms, 0)
+  )
 }
 
 export class TimeRules {
@@ -35,7 +44,7 @@ export class TimeRules {
   readonly #calmUs: number
 
   /** @param calmUs from this virtual time on, every partition has a master and is not sealed */
-  constructor (scenario: Scenario, calmUs: number) {
+  constructor(scenario: Scenario, calmUs: number) {
     this.errorMs = errorOf(scenario)
     this.#calmUs = calmUs
   }
@@ -43,25 +52,42 @@ export class TimeRules {
   /** A read has the master log the time, or fails. A scan does not, and without a master nothing expires, so it is only late in a calm cluster. */
   readonly isOverdue: Evidence['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false
-    return trueWallMs(calledUs) > expiresAtMs + this.errorMs + (request === 'read' ? READ_LATE_MS_MAX : SCAN_LATE_MS_MAX)
+    return (
+      trueWallMs(calledUs) > expiresAtMs + this.errorMs + (request === 'read' ? READ_LATE_MS_MAX : SCAN_LATE_MS_MAX)
+    )
   }
 
-  isDueSoon (expiresAtMs: number | undefined): boolean {
+  isDueSoon(expiresAtMs: number | undefined): boolean {
     return expiresAtMs !== undefined && expiresAtMs < trueWallMs(this.#calmUs) + SOON_MS
   }
 
   /** No key ends early: no log's time is ahead of the true time, and no time to live counts from before its call. */
-  check (model: Model, clients: StoreClients, report: Report): void {
+  check(model: Model, clients: StoreClients, report: Report): void {
     const early = model.times.find(({ loggedUs, timeMs }) => timeMs > trueWallMs(loggedUs) + this.errorMs)
-    if (early !== undefined) report('expiry', early.loggedUs, `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys end early`)
+    if (early !== undefined)
+      report(
+        'expiry',
+        early.loggedUs,
+        `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys end early`
+      )
     for (const call of clients.transactions) {
       const { request, answer, calledUs, returnedUs } = call
       if (answer?.kind !== 'committed' || request.idempotencyKey !== undefined) continue
       for (const [at, operation] of request.operations.entries()) {
         const result = answer.results?.[at]
-        if ((operation.op !== 'set' && operation.op !== 'expire') || typeof operation.expiry !== 'object' || (result?.kind !== 'set' && result?.kind !== 'expiry')) continue
+        if (
+          (operation.op !== 'set' && operation.op !== 'expire') ||
+          typeof operation.expiry !== 'object' ||
+          (result?.kind !== 'set' && result?.kind !== 'expiry')
+        )
+          continue
         const dueMs = operation.expiry.ms + (operation.expiry.kind === 'after' ? trueWallMs(calledUs) : 0)
-        if ((result.expiresAtMs ?? 0) < dueMs - this.errorMs) report('expiry', returnedUs, `operation ${at} ends its key ${dueMs - (result.expiresAtMs ?? 0)} ms early: ${describeCall(call)}`)
+        if ((result.expiresAtMs ?? 0) < dueMs - this.errorMs)
+          report(
+            'expiry',
+            returnedUs,
+            `operation ${at} ends its key ${dueMs - (result.expiresAtMs ?? 0)} ms early: ${describeCall(call)}`
+          )
       }
     }
   }

@@ -9,7 +9,7 @@ import type { WatchStory } from '../workloads/watches.js'
 
 export interface WatchVerdict {
   /** The first event that the logs do not allow. */
-  readonly problem: { readonly atUs: number, readonly text: string } | undefined
+  readonly problem: { readonly atUs: number; readonly text: string } | undefined
   /** A change that has not been delivered yet. */
   readonly awaited: string | undefined
   readonly changeCount: number
@@ -32,17 +32,17 @@ interface Progress {
 }
 
 /** The contract leaves the order of one transaction's keys open, so both sides are sorted. */
-const byKey = (a: string, b: string): number => a < b ? -1 : a > b ? 1 : 0
+const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 const laneName = (database: number, bucket: number): string => `${database} ${bucket}`
 
 /** A prefix in database 0 concerns all buckets, unless it has a tag. Of the buckets without keys, every 64th shows whether a clear is delivered. */
-function bucketsOf ({ database, kind, key }: WatchTarget): number[] {
+function bucketsOf({ database, kind, key }: WatchTarget): number[] {
   const isSpread = kind === 'prefix' && database === 0 && !/\{[^}]+\}/.test(textOf(key))
   return isSpread ? Array.from({ length: BUCKET_COUNT / 64 }, (_, i) => 64 * i) : [bucketFor(database, textOf(key))]
 }
 
-function lanesOf (model: Model, { targets }: WatchRequest): ReadonlyMap<string, Lane> {
+function lanesOf(model: Model, { targets }: WatchRequest): ReadonlyMap<string, Lane> {
   const lanes = new Map<string, Lane>()
   const open = (database: number, bucket: number): Lane => {
     const lane = lanes.get(laneName(database, bucket)) ?? { database, bucket, changes: [] }
@@ -52,19 +52,24 @@ function lanesOf (model: Model, { targets }: WatchRequest): ReadonlyMap<string, 
   for (const target of targets) for (const bucket of bucketsOf(target)) open(target.database, bucket)
   const texts = targets.map((target) => ({ ...target, key: textOf(target.key) }))
   for (const change of model.changes) {
-    const isWatched = texts.some(({ database, kind, key }) => database === change.database && (kind === 'key' ? change.key === key : change.key.startsWith(key)))
+    const isWatched = texts.some(
+      ({ database, kind, key }) =>
+        database === change.database && (kind === 'key' ? change.key === key : change.key.startsWith(key))
+    )
     if (isWatched) open(change.database, change.bucket).changes.push(change)
   }
   for (const { database, bucket, changes } of lanes.values()) {
     for (const { step, loggedUs, partition, revision, first, last, emptied } of model.clears) {
-      if (emptied.includes(database) && bucket >= first && bucket <= last) changes.push({ step, loggedUs, partition, revision, database, bucket, key: '', kind: 'cleared' })
+      if (emptied.includes(database) && bucket >= first && bucket <= last)
+        changes.push({ step, loggedUs, partition, revision, database, bucket, key: '', kind: 'cleared' })
     }
     changes.sort((a, b) => a.step - b.step || byKey(a.key, b.key))
   }
   return lanes
 }
 
-const isSame = (given: KeyChange, change: Change): boolean => given.revision === change.revision && given.kind === change.kind && textOf(given.key) === change.key
+const isSame = (given: KeyChange, change: Change): boolean =>
+  given.revision === change.revision && given.kind === change.kind && textOf(given.key) === change.key
 
 /** Follows the events of one watcher. Each method returns what is wrong, or undefined. */
 class Follower {
@@ -78,60 +83,83 @@ class Follower {
   readonly #lastSteps = new Map<number, number>()
   #isBeginning = false
 
-  constructor (model: Model, request: WatchRequest) {
+  constructor(model: Model, request: WatchRequest) {
     this.#model = model
     this.#request = request
     this.#lanes = lanesOf(model, request)
   }
 
-  get progress (): Progress {
+  get progress(): Progress {
     return { places: new Map(this.#progress.places), latest: new Map(this.#progress.latest) }
   }
 
-  opened (from: Progress | 'now' | 'start'): void {
-    this.#progress = typeof from === 'string' ? { places: new Map(), latest: new Map() } : { places: new Map(from.places), latest: new Map(from.latest) }
+  opened(from: Progress | 'now' | 'start'): void {
+    this.#progress =
+      typeof from === 'string'
+        ? { places: new Map(), latest: new Map() }
+        : { places: new Map(from.places), latest: new Map(from.latest) }
     this.#isBeginning = from === 'now'
     this.#state = undefined
     this.#lastSteps.clear()
   }
 
-  event (event: WatchEvent, atUs: number): string | undefined {
+  event(event: WatchEvent, atUs: number): string | undefined {
     if (this.#isBeginning && (event.kind === 'mark' || event.kind === 'ended')) {
       // It may begin earlier, but must have all changes that are logged after its first mark.
-      for (const lane of this.#lanes.values()) this.#progress.places.set(lane, [...Array(lane.changes.filter(({ loggedUs }) => loggedUs <= atUs).length + 1).keys()])
+      for (const lane of this.#lanes.values())
+        this.#progress.places.set(lane, [
+          ...Array(lane.changes.filter(({ loggedUs }) => loggedUs <= atUs).length + 1).keys()
+        ])
     }
     this.#isBeginning = false
     switch (event.kind) {
-      case 'changes': return this.#state === undefined ? this.#changes(event.changes, atUs) : this.#addUp(event.changes, this.#state, atUs)
+      case 'changes':
+        return this.#state === undefined
+          ? this.#changes(event.changes, atUs)
+          : this.#addUp(event.changes, this.#state, atUs)
       case 'reset':
         this.#state = new Map()
         return undefined
-      case 'current': return this.#state === undefined ? 'it does not follow a reset' : this.#current(this.#state, atUs)
-      case 'mark': return this.#state === undefined || event.position === 'start' ? undefined : 'the present state is not complete yet'
-      case 'ended': return undefined
+      case 'current':
+        return this.#state === undefined ? 'it does not follow a reset' : this.#current(this.#state, atUs)
+      case 'mark':
+        return this.#state === undefined || event.position === 'start'
+          ? undefined
+          : 'the present state is not complete yet'
+      case 'ended':
+        return undefined
     }
   }
 
   /** One lane for the change of a key, and all lanes in its buckets for a clear. */
-  #lanesFor ({ database, key, kind, buckets }: KeyChange): Lane[] {
-    if (kind !== 'cleared') return [this.#lanes.get(laneName(database, bucketFor(database, textOf(key))))].filter((lane) => lane !== undefined)
-    return [...this.#lanes.values()].filter(({ database: own, bucket }) => own === database && (buckets === undefined || (bucket >= buckets.first && bucket <= buckets.last)))
+  #lanesFor({ database, key, kind, buckets }: KeyChange): Lane[] {
+    if (kind !== 'cleared')
+      return [this.#lanes.get(laneName(database, bucketFor(database, textOf(key))))].filter(
+        (lane) => lane !== undefined
+      )
+    return [...this.#lanes.values()].filter(
+      ({ database: own, bucket }) =>
+        own === database && (buckets === undefined || (bucket >= buckets.first && bucket <= buckets.last))
+    )
   }
 
-  #addUp (changes: readonly KeyChange[], state: Map<string, KeyChange>, atUs: number): string | undefined {
+  #addUp(changes: readonly KeyChange[], state: Map<string, KeyChange>, atUs: number): string | undefined {
     for (const given of changes) {
       const lanes = this.#lanesFor(given)
-      const isLogged = (lane: Lane): boolean => lane.changes.some((change) => isSame(given, change) && change.loggedUs <= atUs)
+      const isLogged = (lane: Lane): boolean =>
+        lane.changes.some((change) => isSame(given, change) && change.loggedUs <= atUs)
       if (given.kind !== 'cleared' && !lanes.some(isLogged)) return `no log has ${show(given)}`
       if (given.kind === 'set') state.set(nameOf(given.database, textOf(given.key)), given)
       else if (given.kind !== 'cleared') state.delete(nameOf(given.database, textOf(given.key)))
-      else for (const [name, held] of state) if (this.#lanesFor(held).some((lane) => lanes.includes(lane))) state.delete(name)
+      else
+        for (const [name, held] of state)
+          if (this.#lanesFor(held).some((lane) => lanes.includes(lane))) state.delete(name)
     }
     return undefined
   }
 
   /** In each lane, the state must be the result of its changes up to some point, which is not before those that were delivered. */
-  #current (state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
+  #current(state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
     this.#state = undefined
     this.#progress.latest.clear()
     const given = groupBy(state.values(), (change) => this.#lanesFor(change)[0])
@@ -139,20 +167,26 @@ class Follower {
       const keys = given.get(lane) ?? []
       const from = this.#progress.places.get(lane)?.[0] ?? 0
       const places = this.#placesWith(lane, keys, atUs).filter((index) => index >= from)
-      if (places.length === 0) return `bucket ${lane.bucket} of database ${lane.database} never held ${show(keys)}${from > 0 ? ` after ${show(lane.changes[from - 1])}` : ''}`
+      if (places.length === 0)
+        return `bucket ${lane.bucket} of database ${lane.database} never held ${show(keys)}${from > 0 ? ` after ${show(lane.changes[from - 1])}` : ''}`
       this.#progress.places.set(lane, places)
     }
     return undefined
   }
 
   /** The indexes before which the lane's changes leave just these keys. Keys that have ended by `atUs` may be missing. */
-  #placesWith ({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
+  #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
     const held = new Map<string, Change>()
     const names = new Set(keys.map(({ key }) => textOf(key)))
     const hasEnded = ({ key, revision }: Change): boolean =>
-      this.#model.timelines.find(database, key)?.versions.some(({ item, loggedUs }) => item?.revision === revision && item.isEnded && loggedUs <= atUs) === true
-    const isHeld = ({ key, revision, value }: KeyChange): boolean => held.get(textOf(key))?.revision === revision && canonical(value) === canonical(held.get(textOf(key))?.value)
-    const isLike = (): boolean => keys.every(isHeld) && [...held.values()].every((change) => names.has(change.key) || hasEnded(change))
+      this.#model.timelines
+        .find(database, key)
+        ?.versions.some(({ item, loggedUs }) => item?.revision === revision && item.isEnded && loggedUs <= atUs) ===
+      true
+    const isHeld = ({ key, revision, value }: KeyChange): boolean =>
+      held.get(textOf(key))?.revision === revision && canonical(value) === canonical(held.get(textOf(key))?.value)
+    const isLike = (): boolean =>
+      keys.every(isHeld) && [...held.values()].every((change) => names.has(change.key) || hasEnded(change))
     const places = isLike() ? [0] : []
     for (const [at, change] of changes.entries()) {
       if (change.loggedUs > atUs) break
@@ -164,7 +198,7 @@ class Follower {
     return places
   }
 
-  #changes (changes: readonly KeyChange[], atUs: number): string | undefined {
+  #changes(changes: readonly KeyChange[], atUs: number): string | undefined {
     const last = new Map<Lane, Change>()
     for (const given of changes.toSorted((a, b) => a.revision - b.revision || byKey(textOf(a.key), textOf(b.key)))) {
       const lanes = this.#lanesFor(given)
@@ -192,10 +226,11 @@ class Follower {
   }
 
   /** A change of a partition was delivered, so none of its lanes can have begun after that. @returns an earlier change that should have come first */
-  #passed (partition: number, step: number): Change | undefined {
+  #passed(partition: number, step: number): Change | undefined {
     for (const [lane, all] of this.#progress.places) {
       if (lane.changes[0]?.partition !== partition) continue
-      const places = all.length === 1 ? all : all.filter((place, at) => at === 0 || (lane.changes[place - 1] as Change).step <= step)
+      const places =
+        all.length === 1 ? all : all.filter((place, at) => at === 0 || (lane.changes[place - 1] as Change).step <= step)
       this.#progress.places.set(lane, places)
       const next = lane.changes[places.at(-1) ?? 0]
       if (next !== undefined && next.step < step) return next
@@ -204,18 +239,22 @@ class Follower {
   }
 
   /** @returns the lane's change that was delivered, or what is wrong */
-  #take (lane: Lane, given: KeyChange, atUs: number): Change | string {
+  #take(lane: Lane, given: KeyChange, atUs: number): Change | string {
     const { withPrevious, latestOnly } = this.#request
     const { changes } = lane
     const places = this.#progress.places.get(lane)
     if (places === undefined) return 'the watch has not begun with a mark or a reset'
     const first = places[0] ?? 0
-    const isIt = (change: Change): boolean => isSame(given, change) && change.loggedUs <= atUs && canonical([given.value, given.expiresAtMs]) === canonical([change.value, change.expiresAtMs]) &&
+    const isIt = (change: Change): boolean =>
+      isSame(given, change) &&
+      change.loggedUs <= atUs &&
+      canonical([given.value, given.expiresAtMs]) === canonical([change.value, change.expiresAtMs]) &&
       (latestOnly || canonical(given.previous) === canonical(withPrevious ? change.previous : undefined))
     const index = changes.findIndex((change, at) => at >= first && isIt(change))
     const change = changes[index]
     if (change === undefined) {
-      if (changes.some(isIt)) return `${show(given)} is doubled or out of order: the next change is ${show(changes[first])}`
+      if (changes.some(isIt))
+        return `${show(given)} is doubled or out of order: the next change is ${show(changes[first])}`
       return `no log has ${show(given)} in bucket ${lane.bucket}; with this revision it has ${show(changes.filter(({ revision }) => revision === given.revision))}`
     }
     if (latestOnly) {
@@ -226,30 +265,32 @@ class Follower {
     return change
   }
 
-  #latestStep ({ database, bucket }: Lane, key: string): number {
+  #latestStep({ database, bucket }: Lane, key: string): number {
     return Math.max(...[key, ''].map((each) => this.#progress.latest.get(`${laneName(database, bucket)} ${each}`) ?? 0))
   }
 
   /** A change that the watcher must still get. */
-  awaited (): string | undefined {
+  awaited(): string | undefined {
     if (this.#state !== undefined || this.#progress.places.size === 0) return 'its first position'
     for (const [lane, places] of this.#progress.places) {
-      const awaited = lane.changes.slice(places.at(-1)).find(({ key, step }) => !this.#request.latestOnly || step > this.#latestStep(lane, key))
+      const awaited = lane.changes
+        .slice(places.at(-1))
+        .find(({ key, step }) => !this.#request.latestOnly || step > this.#latestStep(lane, key))
       if (awaited !== undefined) return show(awaited)
     }
     return undefined
   }
 }
 
-export function checkWatch (model: Model, { name, request, records }: WatchStory): WatchVerdict {
+export function checkWatch(model: Model, { name, request, records }: WatchStory): WatchVerdict {
   const follower = new Follower(model, request)
-  const resumedFrom = new Set(records.map((record) => record.kind === 'opened' ? record.after : undefined))
+  const resumedFrom = new Set(records.map((record) => (record.kind === 'opened' ? record.after : undefined)))
   const saved = new Map<number, Progress>()
   const counts = { changeCount: 0, resetCount: 0 }
   let openedUs = 0
   for (const [at, record] of records.entries()) {
     if (record.kind === 'opened') {
-      follower.opened(typeof record.after === 'string' ? record.after : saved.get(record.after) ?? 'start')
+      follower.opened(typeof record.after === 'string' ? record.after : (saved.get(record.after) ?? 'start'))
       openedUs = record.atUs
       continue
     }
@@ -264,5 +305,9 @@ export function checkWatch (model: Model, { name, request, records }: WatchStory
     if (resumedFrom.has(at)) saved.set(at, follower.progress)
   }
   const awaited = follower.awaited()
-  return { problem: undefined, awaited: awaited === undefined ? undefined : `${name}, which watches ${show(request)}, has not got ${awaited}`, ...counts }
+  return {
+    problem: undefined,
+    awaited: awaited === undefined ? undefined : `${name}, which watches ${show(request)}, has not got ${awaited}`,
+    ...counts
+  }
 }

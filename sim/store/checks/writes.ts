@@ -11,10 +11,10 @@ import { canonical, show, textOf } from '../text.js'
 import type { Evidence } from './evidence.js'
 
 /** For each answered write, the buckets that it has seen, and the step after which it saw them. */
-export type Placed = Map<TransactionCall | ClearCall, ReadonlyArray<{ readonly bucket: number, readonly step: number }>>
+export type Placed = Map<TransactionCall | ClearCall, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
-function isTold ({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
+function isTold({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (answer === undefined) return false
   if (answer.kind === 'failed') return result.kind === 'refused' && result.reason === answer.detail.code
   // A session keeps 64 KiB of results. The workloads never have as many under way, so no answer may lack its results.
@@ -26,17 +26,25 @@ function isTold ({ answer }: TransactionCall, { result, isShort }: AppliedTransa
 const nameOfWrite = (peer: string, transaction: Transaction): string =>
   `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
 
-const hasResult = (call: TransactionCall): boolean => call.answer?.kind === 'failed' ? call.answer.detail.code === 'idempotency_key_reused' : call.answer !== undefined
+const hasResult = (call: TransactionCall): boolean =>
+  call.answer?.kind === 'failed' ? call.answer.detail.code === 'idempotency_key_reused' : call.answer !== undefined
 
-export function checkWrites (evidence: Evidence, clients: StoreClients): Placed {
+export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
   const { model, report } = evidence
   const placed: Placed = new Map()
   const commands = groupBy(model.transactions, ({ peer, transaction }) => nameOfWrite(peer, transaction))
-  const calls = groupBy(clients.transactions.filter(({ request }) => !isReadOnly(request)), ({ peer, request }) => nameOfWrite(peer, request))
+  const calls = groupBy(
+    clients.transactions.filter(({ request }) => !isReadOnly(request)),
+    ({ peer, request }) => nameOfWrite(peer, request)
+  )
   for (const [name, same] of calls) {
     for (const left of pair(evidence, same, commands.get(name) ?? [], placed)) {
       if (isPartOfClear(left, clients.clears)) continue
-      report('store-answers', left.loggedUs, `${show(left.transaction)} was applied at ${left.loggedUs / 1000} ms, which none of these calls allows: ${same.map(describeCall).join('; ')}`)
+      report(
+        'store-answers',
+        left.loggedUs,
+        `${show(left.transaction)} was applied at ${left.loggedUs / 1000} ms, which none of these calls allows: ${same.map(describeCall).join('; ')}`
+      )
     }
     commands.delete(name)
   }
@@ -50,7 +58,12 @@ export function checkWrites (evidence: Evidence, clients: StoreClients): Placed 
 }
 
 /** Pairs the calls and the commands of one transaction through one node. @returns the commands that no call explains */
-function pair ({ model, report, totals }: Evidence, calls: readonly TransactionCall[], commands: readonly AppliedTransaction[], placed: Placed): AppliedTransaction[] {
+function pair(
+  { model, report, totals }: Evidence,
+  calls: readonly TransactionCall[],
+  commands: readonly AppliedTransaction[],
+  placed: Placed
+): AppliedTransaction[] {
   const left = new Set(commands)
   for (const call of calls.filter(hasResult)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
@@ -62,7 +75,11 @@ function pair ({ model, report, totals }: Evidence, calls: readonly TransactionC
     }
     if (command === undefined) {
       const [other] = meanwhile
-      report('store-answers', call.returnedUs, `${other === undefined ? 'no log has it between call and answer' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`)
+      report(
+        'store-answers',
+        call.returnedUs,
+        `${other === undefined ? 'no log has it between call and answer' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`
+      )
       if (other !== undefined) left.delete(other)
       continue
     }
@@ -72,7 +89,8 @@ function pair ({ model, report, totals }: Evidence, calls: readonly TransactionC
     totals.add('writes: repeated with an idempotency key', command.isRepetition ? 1 : 0)
   }
   for (const call of calls.filter((each) => !hasResult(each))) {
-    const command = outcomeOf(call) === 'unknown' ? [...left].find(({ loggedUs }) => loggedUs >= call.calledUs) : undefined
+    const command =
+      outcomeOf(call) === 'unknown' ? [...left].find(({ loggedUs }) => loggedUs >= call.calledUs) : undefined
     if (command !== undefined) left.delete(command)
     totals.add(`writes: ${outcomeOf(call)}${command === undefined ? '' : ' but applied'}`)
   }
@@ -83,59 +101,107 @@ function pair ({ model, report, totals }: Evidence, calls: readonly TransactionC
  * A master whose log takes no writes still answers a retry, from the record of its idempotency key.
  * @returns the command that has left this record, if the answer follows from it
  */
-function firstWithKey (call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
+function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
   const { request, returnedUs, answer } = call
   if (request.idempotencyKey === undefined) return undefined
   const key = textOf(request.idempotencyKey)
   return commands.find((command) => {
-    const { transaction: { idempotencyKey, database }, transaction, bucket, loggedUs, isRepetition, result } = command
-    if (isRepetition || result.kind === 'refused' || loggedUs > returnedUs || idempotencyKey === undefined || textOf(idempotencyKey) !== key) return false
-    if (database !== request.database || bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))) return false
+    const {
+      transaction: { idempotencyKey, database },
+      transaction,
+      bucket,
+      loggedUs,
+      isRepetition,
+      result
+    } = command
+    if (
+      isRepetition ||
+      result.kind === 'refused' ||
+      loggedUs > returnedUs ||
+      idempotencyKey === undefined ||
+      textOf(idempotencyKey) !== key
+    )
+      return false
+    if (
+      database !== request.database ||
+      bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))
+    )
+      return false
     return canonical(transaction) === canonical(request) ? isTold(call, command) : answer?.kind === 'failed'
   })
 }
 
 /** Whether a command deletes only keys with a prefix that its node was asked to clear before. A clear that says "unchanged" may have found them gone. */
-const isPartOfClear = ({ peer, loggedUs, result, transaction: { database, operations } }: AppliedTransaction, clears: readonly ClearCall[]): boolean =>
+const isPartOfClear = (
+  { peer, loggedUs, result, transaction: { database, operations } }: AppliedTransaction,
+  clears: readonly ClearCall[]
+): boolean =>
   clears.some((call) => {
     const { request } = call
-    if (call.peer !== peer || call.calledUs > loggedUs || request.database !== database || request.prefix === undefined) return false
-    if (outcomeOf(call) === 'unchanged' && !(result.kind === 'committed' && result.results?.every((each) => each.kind === 'delete' && !each.deleted) === true)) return false
+    if (call.peer !== peer || call.calledUs > loggedUs || request.database !== database || request.prefix === undefined)
+      return false
+    if (
+      outcomeOf(call) === 'unchanged' &&
+      !(
+        result.kind === 'committed' && result.results?.every((each) => each.kind === 'delete' && !each.deleted) === true
+      )
+    )
+      return false
     const prefix = textOf(request.prefix)
     return operations.every(({ op, key }) => op === 'delete' && textOf(key).startsWith(prefix))
   })
 
 /** A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says "unchanged" may have found nothing. */
-function checkClears ({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
-  const parts = new Map<ClearCall, AppliedClear[]>(calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []]))
+function checkClears({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
+  const parts = new Map<ClearCall, AppliedClear[]>(
+    calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
+  )
   for (const clear of model.clears) {
-    const owner = [...parts].findLast(([call, others]) =>
-      call.peer === clear.peer && call.request.database === clear.database && call.calledUs <= clear.loggedUs && (outcomeOf(call) !== 'unchanged' || clear.emptied.length === 0) &&
-      (outcomeOf(call) === 'unknown' || call.returnedUs >= clear.loggedUs) && others.every(({ first, last }) => last < clear.first || first > clear.last))
+    const owner = [...parts].findLast(
+      ([call, others]) =>
+        call.peer === clear.peer &&
+        call.request.database === clear.database &&
+        call.calledUs <= clear.loggedUs &&
+        (outcomeOf(call) !== 'unchanged' || clear.emptied.length === 0) &&
+        (outcomeOf(call) === 'unknown' || call.returnedUs >= clear.loggedUs) &&
+        others.every(({ first, last }) => last < clear.first || first > clear.last)
+    )
     if (owner === undefined) report('store-answers', clear.loggedUs, `${show(clear)} was applied, which no call allows`)
     else owner[1].push(clear)
   }
   for (const [call, clears] of parts) {
     if (call.answer?.kind !== 'cleared') continue
     const { database } = call.request
-    const steps = (database === 'all' || database === 0 ? [...Array(BUCKET_COUNT).keys()] : [bucketFor(database, '')]).map((bucket) => ({ bucket, step: clears.find(({ first, last }) => bucket >= first && bucket <= last)?.step ?? 0 }))
+    const steps = (
+      database === 'all' || database === 0 ? [...Array(BUCKET_COUNT).keys()] : [bucketFor(database, '')]
+    ).map((bucket) => ({
+      bucket,
+      step: clears.find(({ first, last }) => bucket >= first && bucket <= last)?.step ?? 0
+    }))
     const keyCount = clears.reduce((sum, clear) => sum + clear.keyCount, 0)
     const missed = steps.find(({ step }) => step === 0)
-    if (missed !== undefined) report('store-answers', call.returnedUs, `no log clears bucket ${missed.bucket} between call and answer: ${describeCall(call)}`)
-    else if (keyCount !== call.answer.keyCount) report('store-answers', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
+    if (missed !== undefined)
+      report(
+        'store-answers',
+        call.returnedUs,
+        `no log clears bucket ${missed.bucket} between call and answer: ${describeCall(call)}`
+      )
+    else if (keyCount !== call.answer.keyCount)
+      report('store-answers', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
     placed.set(call, steps)
     totals.add(database === 'all' || database === 0 ? 'clears: of all partitions' : 'clears: of a database')
   }
 }
 
 /** A prefix is not cleared atomically, but no key with it may be visible from the call to the answer without a change. */
-export function checkPrefixCleared ({ model, floors, report, totals }: Evidence, call: ClearCall): void {
+export function checkPrefixCleared({ model, floors, report, totals }: Evidence, call: ClearCall): void {
   const { request, answer, calledUs, returnedUs } = call
   if (answer?.kind !== 'cleared' || !('prefix' in request) || request.prefix === undefined) return
   for (const timeline of model.timelines.all) {
     if (timeline.database !== request.database || !timeline.key.startsWith(textOf(request.prefix))) continue
     const versions = timeline.from(floors.before(timeline.bucket, calledUs), returnedUs)
-    if (versions.every(({ item }) => item?.isEnded === false)) report('store-answers', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
+    if (versions.every(({ item }) => item?.isEnded === false))
+      report('store-answers', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
   }
   totals.add('clears: of a prefix')
 }

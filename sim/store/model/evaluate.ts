@@ -3,7 +3,15 @@
  * Where the contract is silent, it follows `src/kv/DESIGN.md`: a key that is written several times changes once, and a time that is past becomes now.
  */
 import { toRevision } from '../../../src/base/index.js'
-import type { Check, Expiry, InvalidReason, Operation, OperationResult, Transaction, TransactionResult } from '../../../protocols/kv/index.js'
+import type {
+  Check,
+  Expiry,
+  InvalidReason,
+  Operation,
+  OperationResult,
+  Transaction,
+  TransactionResult
+} from '../../../protocols/kv/index.js'
 import { bytesOf, textOf } from '../text.js'
 import { visible } from './timelines.js'
 import type { Item } from './timelines.js'
@@ -25,38 +33,75 @@ export interface Evaluation {
 
 const NOTHING: Evaluation['written'] = new Map()
 
-function holds (check: Check, item: Item | undefined): boolean {
+function holds(check: Check, item: Item | undefined): boolean {
   switch (check.kind) {
-    case 'absent': return item === undefined
-    case 'present': return item !== undefined
-    case 'value': return item?.value === textOf(check.value)
-    case 'revision': return item?.revision === check.revision && (check.expiresAtMs === undefined || check.expiresAtMs === (item.expiresAtMs ?? 'never'))
+    case 'absent':
+      return item === undefined
+    case 'present':
+      return item !== undefined
+    case 'value':
+      return item?.value === textOf(check.value)
+    case 'revision':
+      return (
+        item?.revision === check.revision &&
+        (check.expiresAtMs === undefined || check.expiresAtMs === (item.expiresAtMs ?? 'never'))
+      )
   }
 }
 
 const isInt64 = (number: bigint): boolean => BigInt.asIntN(64, number) === number
 
-const ending = (expiresAtMs: number | undefined): { expiresAtMs?: number } => expiresAtMs === undefined ? {} : { expiresAtMs }
+const ending = (expiresAtMs: number | undefined): { expiresAtMs?: number } =>
+  expiresAtMs === undefined ? {} : { expiresAtMs }
 
-function run (operation: Operation, before: Before, written: Map<string, Item | undefined>): OperationResult | InvalidReason {
+function run(
+  operation: Operation,
+  before: Before,
+  written: Map<string, Item | undefined>
+): OperationResult | InvalidReason {
   const { timeMs, aheadMs } = before
   const key = textOf(operation.key)
   const item = visible(written.has(key) ? written.get(key) : before.find(key))
-  const endOf = (expiry: Expiry | undefined): number | undefined => expiry === undefined ? undefined : expiry.kind === 'after' ? timeMs + expiry.ms : Math.max(timeMs, expiry.ms + aheadMs)
-  const put = (value: string, expiresAtMs: number | undefined, revision = before.revision + 1): { expiresAtMs?: number } => {
+  const endOf = (expiry: Expiry | undefined): number | undefined =>
+    expiry === undefined
+      ? undefined
+      : expiry.kind === 'after'
+        ? timeMs + expiry.ms
+        : Math.max(timeMs, expiry.ms + aheadMs)
+  const put = (
+    value: string,
+    expiresAtMs: number | undefined,
+    revision = before.revision + 1
+  ): { expiresAtMs?: number } => {
     written.set(key, { value, revision, expiresAtMs, isEnded: (expiresAtMs ?? Infinity) <= timeMs })
     return ending(expiresAtMs)
   }
   switch (operation.op) {
-    case 'get': return item === undefined ? { kind: 'missing' } : { kind: 'value', value: bytesOf(item.value), revision: toRevision(item.revision), ...ending(item.expiresAtMs) }
-    case 'set': return { kind: 'set', created: item === undefined, ...put(textOf(operation.value), operation.expiry === 'keep' ? item?.expiresAtMs : endOf(operation.expiry)) }
+    case 'get':
+      return item === undefined
+        ? { kind: 'missing' }
+        : {
+            kind: 'value',
+            value: bytesOf(item.value),
+            revision: toRevision(item.revision),
+            ...ending(item.expiresAtMs)
+          }
+    case 'set':
+      return {
+        kind: 'set',
+        created: item === undefined,
+        ...put(textOf(operation.value), operation.expiry === 'keep' ? item?.expiresAtMs : endOf(operation.expiry))
+      }
     case 'delete':
       written.set(key, undefined)
       return { kind: 'delete', deleted: item !== undefined }
     case 'add': {
-      if (item !== undefined && !(/^(0|-?[1-9]\d*)$/.test(item.value) && isInt64(BigInt(item.value)))) return 'not_an_integer'
+      if (item !== undefined && !(/^(0|-?[1-9]\d*)$/.test(item.value) && isInt64(BigInt(item.value))))
+        return 'not_an_integer'
       const sum = BigInt(item?.value ?? 0) + operation.by
-      return isInt64(sum) ? { kind: 'add', sum, ...put(String(sum), item === undefined ? endOf(operation.expiry) : item.expiresAtMs) } : 'overflow'
+      return isInt64(sum)
+        ? { kind: 'add', sum, ...put(String(sum), item === undefined ? endOf(operation.expiry) : item.expiresAtMs) }
+        : 'overflow'
     }
     case 'expire':
     case 'persist': {
@@ -67,18 +112,23 @@ function run (operation: Operation, before: Before, written: Map<string, Item | 
   }
 }
 
-export function evaluate ({ checks, operations, onFailure }: Transaction, before: Before): Evaluation {
+export function evaluate({ checks, operations, onFailure }: Transaction, before: Before): Evaluation {
   for (const [at, check] of checks.entries()) {
     const item = visible(before.find(textOf(check.key)))
-    if (!holds(check, item)) return { result: { kind: 'conflict', check: at, revision: toRevision(item?.revision ?? 0) }, written: NOTHING }
+    if (!holds(check, item))
+      return { result: { kind: 'conflict', check: at, revision: toRevision(item?.revision ?? 0) }, written: NOTHING }
   }
   const written = new Map<string, Item | undefined>()
   const results: OperationResult[] = []
   for (const [at, operation] of operations.entries()) {
     const result = run(operation, before, written)
-    if (typeof result === 'string' && onFailure === 'abort') return { result: { kind: 'invalid', operation: at, reason: result }, written: NOTHING }
+    if (typeof result === 'string' && onFailure === 'abort')
+      return { result: { kind: 'invalid', operation: at, reason: result }, written: NOTHING }
     results.push(typeof result === 'string' ? { kind: 'invalid', reason: result } : result)
   }
   const isChanged = [...written].some(([key, item]) => item?.revision !== before.find(key)?.revision)
-  return { result: { kind: 'committed', revision: toRevision(before.revision + (isChanged ? 1 : 0)), results }, written }
+  return {
+    result: { kind: 'committed', revision: toRevision(before.revision + (isChanged ? 1 : 0)), results },
+    written
+  }
 }

@@ -2,7 +2,14 @@ import { toPartitionId, toRevision } from '../../../src/base/index.js'
 import { parseRecordKey } from '../../../src/kv/index.js'
 import { bucketOf, bucketRange } from '../../../src/placement/index.js'
 import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
-import type { CommandEntry, LoggedWrite, Removal, SliceCommand, Transaction, TransactionResult } from '../../../protocols/kv/index.js'
+import type {
+  CommandEntry,
+  LoggedWrite,
+  Removal,
+  SliceCommand,
+  Transaction,
+  TransactionResult
+} from '../../../protocols/kv/index.js'
 import type { LoggedEntry, Logs } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
 import type { Totals } from '../totals.js'
@@ -64,7 +71,7 @@ export class Model {
   /** The changes of single keys. */
   readonly changes: Change[] = []
   /** Each time that has raised a partition's logged time. */
-  readonly times: Array<{ readonly loggedUs: number, readonly partition: number, readonly timeMs: number }> = []
+  readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
   /** When splits and merges were logged. */
   readonly reslicedUs: number[] = []
   readonly #logs: Logs
@@ -72,7 +79,10 @@ export class Model {
   readonly #partitions = new Map<number, Partition>()
   /** All commands that have taken effect. Unlike a session, the model never forgets one. */
   readonly #applied = new Set<string>()
-  readonly #firstResults = new Map<string, { readonly request: string, readonly result: TransactionResult, readonly untilMs: number }>()
+  readonly #firstResults = new Map<
+    string,
+    { readonly request: string; readonly result: TransactionResult; readonly untilMs: number }
+  >()
   /** How often each database was emptied in each bucket, by `nameOf`. Removals name it. */
   readonly #generations = new Map<string, number>()
   /** The keys that are going to end. */
@@ -80,23 +90,28 @@ export class Model {
   #stepCount = 0
 
   /** @param partitionCount the number of partitions with which the cluster was founded */
-  constructor (logs: Logs, partitionCount: number, totals: Totals) {
+  constructor(logs: Logs, partitionCount: number, totals: Totals) {
     this.#logs = logs
     this.#totals = totals
-    for (let id = 0; id < partitionCount; id++) this.#partitions.set(id, new Partition(id, bucketRange(toPartitionId(id), partitionCount)))
+    for (let id = 0; id < partitionCount; id++)
+      this.#partitions.set(id, new Partition(id, bucketRange(toPartitionId(id), partitionCount)))
   }
 
   /** Undefined unless the entry has been replayed. */
-  position (partition: number, index: number): Position | undefined {
+  position(partition: number, index: number): Position | undefined {
     return this.#partitions.get(partition)?.positions.get(index)
   }
 
   /** Replays what has been committed since the last call. A merge waits until the log of the right partition has come as far as its seal. */
-  advance (): void {
+  advance(): void {
     for (let hasMoved = true; hasMoved;) {
       hasMoved = false
       for (const partition of this.#partitions.values()) {
-        for (let entry; (entry = this.#logs.committed(partition.id, partition.index + 1)) !== undefined && this.#replay(partition, entry);) {
+        for (
+          let entry;
+          (entry = this.#logs.committed(partition.id, partition.index + 1)) !== undefined &&
+          this.#replay(partition, entry);
+        ) {
           partition.passed(entry.index)
           hasMoved = true
         }
@@ -105,15 +120,16 @@ export class Model {
   }
 
   /** @returns false if the entry has to wait */
-  #replay (partition: Partition, entry: LoggedEntry): boolean {
+  #replay(partition: Partition, entry: LoggedEntry): boolean {
     partition.loggedUs = Math.max(partition.loggedUs, entry.loggedUs)
     if (entry.kind === 'slice') return this.#reslice(partition, decodeSliceCommand(entry.payload))
-    if (entry.kind === 'commands' && partition.sealed === undefined) this.#commands(partition, decodeCommandEntry(entry.payload))
+    if (entry.kind === 'commands' && partition.sealed === undefined)
+      this.#commands(partition, decodeCommandEntry(entry.payload))
     return true
   }
 
   /** A command that follows an older map than the one before it, or that does not fit the partition, changes nothing. */
-  #reslice (partition: Partition, command: SliceCommand): boolean {
+  #reslice(partition: Partition, command: SliceCommand): boolean {
     if (command.mapEpoch < partition.mapEpoch) return true
     partition.mapEpoch = command.mapEpoch
     if (command.kind === 'unseal' && partition.sealed === command.seal) partition.sealed = undefined
@@ -135,28 +151,29 @@ export class Model {
     return true
   }
 
-  #step (partition: Partition): Moment {
+  #step(partition: Partition): Moment {
     partition.step = ++this.#stepCount
     return { step: partition.step, loggedUs: partition.loggedUs }
   }
 
-  #endKeys (partition: Partition): void {
+  #endKeys(partition: Partition): void {
     const moment = this.#step(partition)
     for (const timeline of this.#ending) {
       const { now } = timeline
-      if (now === undefined || !partition.holds(timeline.bucket) || (now.expiresAtMs ?? Infinity) > partition.timeMs) continue
+      if (now === undefined || !partition.holds(timeline.bucket) || (now.expiresAtMs ?? Infinity) > partition.timeMs)
+        continue
       this.#put(timeline, moment, { ...now, isEnded: true })
       this.#totals.add('expiry: keys ended')
     }
   }
 
-  #put (timeline: Timeline, moment: Moment, item: Item | undefined): void {
+  #put(timeline: Timeline, moment: Moment, item: Item | undefined): void {
     timeline.put(moment, item)
     if (visible(item)?.expiresAtMs === undefined) this.#ending.delete(timeline)
     else this.#ending.add(timeline)
   }
 
-  #commands (partition: Partition, { origins, timeMs = 0, aheadMs = 0, removals = [] }: CommandEntry): void {
+  #commands(partition: Partition, { origins, timeMs = 0, aheadMs = 0, removals = [] }: CommandEntry): void {
     if (timeMs > partition.timeMs) {
       partition.timeMs = timeMs
       this.times.push({ loggedUs: partition.loggedUs, partition: partition.id, timeMs })
@@ -174,13 +191,16 @@ export class Model {
   }
 
   /** @returns false if the write is not for this partition */
-  #write (partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
+  #write(partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
     if (write.op === 'time') return false
     if (write.op === 'clear') {
       if (partition.holds(write.buckets.first)) this.#clear(partition, peer, write)
       return partition.holds(write.buckets.first)
     }
-    const transaction: Transaction = write.op === 'transaction' ? write.transaction : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
+    const transaction: Transaction =
+      write.op === 'transaction'
+        ? write.transaction
+        : { database: 0, checks: [], operations: [write], onFailure: 'abort' }
     const { database, checks, operations, idempotencyKey } = transaction
     const bucket = bucketOf([...checks, ...operations][0]?.key ?? bytesOf(''), database)
     if (!partition.holds(bucket)) return false
@@ -190,36 +210,65 @@ export class Model {
     const isRepetition = first !== undefined && first.untilMs > partition.timeMs
     const result: TransactionResult = !isRepetition
       ? this.#transact(partition, moment, { transaction, bucket, aheadMs })
-      : first.request === canonical(transaction) ? first.result : { kind: 'refused', reason: 'idempotency_key_reused' }
-    if (name !== undefined && !isRepetition) this.#firstResults.set(name, { request: canonical(transaction), result, untilMs: partition.timeMs + IDEMPOTENCY_MS })
-    this.transactions.push({ ...moment, peer, bucket, transaction, result, isRepetition, isShort: write.op !== 'transaction' })
+      : first.request === canonical(transaction)
+        ? first.result
+        : { kind: 'refused', reason: 'idempotency_key_reused' }
+    if (name !== undefined && !isRepetition)
+      this.#firstResults.set(name, {
+        request: canonical(transaction),
+        result,
+        untilMs: partition.timeMs + IDEMPOTENCY_MS
+      })
+    this.transactions.push({
+      ...moment,
+      peer,
+      bucket,
+      transaction,
+      result,
+      isRepetition,
+      isShort: write.op !== 'transaction'
+    })
     return true
   }
 
-  #transact (partition: Partition, moment: Moment, { transaction, bucket, aheadMs }: { transaction: Transaction, bucket: number, aheadMs: number }): TransactionResult {
+  #transact(
+    partition: Partition,
+    moment: Moment,
+    { transaction, bucket, aheadMs }: { transaction: Transaction; bucket: number; aheadMs: number }
+  ): TransactionResult {
     const { database } = transaction
-    const { result, written } = evaluate(transaction, { find: (key) => this.timelines.find(database, key)?.now, revision: partition.revision, timeMs: partition.timeMs, aheadMs })
+    const { result, written } = evaluate(transaction, {
+      find: (key) => this.timelines.find(database, key)?.now,
+      revision: partition.revision,
+      timeMs: partition.timeMs,
+      aheadMs
+    })
     if (result.kind === 'committed') partition.revision = result.revision
     for (const [key, item] of written) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
     return result
   }
 
   /** A write that meets an ended key removes it first. A key that keeps its revision wakes no watcher. */
-  #change ({ id: partition, revision }: Partition, moment: Moment, timeline: Timeline, item: Item | undefined): void {
+  #change({ id: partition, revision }: Partition, moment: Moment, timeline: Timeline, item: Item | undefined): void {
     const { database, key, bucket, now: before } = timeline
     this.#put(timeline, moment, item)
     if (item?.revision === before?.revision) return
     const change = { ...moment, partition, bucket, database, key, revision }
     const previous = visible(before)?.value
     if (before?.isEnded === true) this.changes.push({ ...change, kind: 'expired', previous: before.value })
-    if (item !== undefined) this.changes.push({ ...change, kind: 'set', value: item.value, expiresAtMs: item.expiresAtMs, previous })
+    if (item !== undefined)
+      this.changes.push({ ...change, kind: 'set', value: item.value, expiresAtMs: item.expiresAtMs, previous })
     else if (previous !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
   }
 
   /** The master's word does not count: the key may have been written again since it was found. */
-  #remove (partition: Partition, { bucket, record }: Removal): void {
+  #remove(partition: Partition, { bucket, record }: Removal): void {
     const named = parseRecordKey(record)
-    if (named.kind !== 'value' || named.generation !== (this.#generations.get(nameOf(named.database, String(bucket))) ?? 0)) return
+    if (
+      named.kind !== 'value' ||
+      named.generation !== (this.#generations.get(nameOf(named.database, String(bucket))) ?? 0)
+    )
+      return
     const timeline = this.timelines.find(named.database, textOf(named.key))
     if (timeline?.now?.isEnded !== true) return
     partition.revision = toRevision(partition.revision + 1)
@@ -227,14 +276,35 @@ export class Model {
     this.#totals.add('expiry: keys removed by masters')
   }
 
-  #clear (partition: Partition, peer: string, { database, buckets: { first, ...buckets } }: LoggedWrite & { readonly op: 'clear' }): void {
+  #clear(
+    partition: Partition,
+    peer: string,
+    { database, buckets: { first, ...buckets } }: LoggedWrite & { readonly op: 'clear' }
+  ): void {
     const moment = this.#step(partition)
     const last = Math.min(buckets.last, partition.last)
-    const stored = this.timelines.all.filter((each) => each.now !== undefined && (database === 'all' || each.database === database) && each.bucket >= first && each.bucket <= last)
+    const stored = this.timelines.all.filter(
+      (each) =>
+        each.now !== undefined &&
+        (database === 'all' || each.database === database) &&
+        each.bucket >= first &&
+        each.bucket <= last
+    )
     for (const timeline of stored) this.#put(timeline, moment, undefined)
-    for (const name of new Set(stored.map((each) => nameOf(each.database, String(each.bucket))))) this.#generations.set(name, (this.#generations.get(name) ?? 0) + 1)
+    for (const name of new Set(stored.map((each) => nameOf(each.database, String(each.bucket)))))
+      this.#generations.set(name, (this.#generations.get(name) ?? 0) + 1)
     if (stored.length > 0) partition.revision++
     const emptied = [...new Set(stored.map((each) => each.database))]
-    this.clears.push({ ...moment, peer, partition: partition.id, database, emptied, first, last, revision: partition.revision, keyCount: stored.length })
+    this.clears.push({
+      ...moment,
+      peer,
+      partition: partition.id,
+      database,
+      emptied,
+      first,
+      last,
+      revision: partition.revision,
+      keyCount: stored.length
+    })
   }
 }

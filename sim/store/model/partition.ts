@@ -31,26 +31,26 @@ export class Partition implements Position {
   readonly positions = new Map<number, Position>()
   readonly #doors = new Map<string, Door>()
 
-  constructor (id: number, { first, last }: Pick<Position, 'first' | 'last'>) {
+  constructor(id: number, { first, last }: Pick<Position, 'first' | 'last'>) {
     this.id = id
     this.first = first
     this.last = last
     this.passed(0)
   }
 
-  holds (bucket: number): boolean {
+  holds(bucket: number): boolean {
     return bucket >= this.first && bucket <= this.last
   }
 
   /** The entry with this index has been replayed. */
-  passed (index: number): void {
+  passed(index: number): void {
     const { step, first, last, revision, timeMs } = this
     this.index = index
     this.positions.set(index, { step, first, last, revision, timeMs })
   }
 
   /** @returns the lowest sequence number of this process that may still take effect here */
-  admit (peer: string, door: Door): number {
+  admit(peer: string, door: Door): number {
     const known = this.#doors.get(peer) ?? door
     if (door.generation < known.generation) return Infinity
     const floor = door.generation > known.generation ? door.floor : Math.max(door.floor, known.floor)
@@ -59,7 +59,7 @@ export class Partition implements Position {
   }
 
   /** The right half begins as if it had applied one entry. */
-  split (id: number, at: number): Partition {
+  split(id: number, at: number): Partition {
     const right = new Partition(id, { first: at, last: this.last })
     this.last = at - 1
     right.mapEpoch = this.mapEpoch
@@ -70,7 +70,7 @@ export class Partition implements Position {
   }
 
   /** Goes on from the greater of the two partitions' counters, times and floors. Not from `loggedUs`: a sealed log may grow after it was absorbed. */
-  inherit (other: Partition): void {
+  inherit(other: Partition): void {
     this.step = Math.max(this.step, other.step)
     this.revision = Math.max(this.revision, other.revision)
     this.timeMs = Math.max(this.timeMs, other.timeMs)

@@ -22,7 +22,7 @@ export interface Version extends Moment {
   readonly item: Item | undefined
 }
 
-export const visible = (item: Item | undefined): Item | undefined => item?.isEnded === true ? undefined : item
+export const visible = (item: Item | undefined): Item | undefined => (item?.isEnded === true ? undefined : item)
 
 export class Timeline {
   readonly database: number
@@ -30,34 +30,36 @@ export class Timeline {
   readonly bucket: number
   readonly versions: Version[] = [{ step: 0, loggedUs: 0, item: undefined }]
 
-  constructor (database: number, key: string, bucket: number) {
+  constructor(database: number, key: string, bucket: number) {
     this.database = database
     this.key = key
     this.bucket = bucket
   }
 
-  get now (): Item | undefined {
+  get now(): Item | undefined {
     return this.versions.at(-1)?.item
   }
 
   /** A step is atomic: if it changes a key several times, only the last change can be seen. */
-  put ({ step, loggedUs }: Moment, item: Item | undefined): void {
+  put({ step, loggedUs }: Moment, item: Item | undefined): void {
     if (this.versions.at(-1)?.step === step) this.versions.pop()
     this.versions.push({ step, loggedUs, item })
   }
 
-  #indexAt (step: number): number {
+  #indexAt(step: number): number {
     return this.versions.findLastIndex((version) => version.step <= step)
   }
 
   /** The key after this step. */
-  at (step: number): Item | undefined {
+  at(step: number): Item | undefined {
     return this.versions[this.#indexAt(step)]?.item
   }
 
   /** The version after `step`, and all later ones that were logged by `untilUs`. */
-  from (step: number, untilUs: number): Version[] {
-    return this.versions.slice(this.#indexAt(step)).filter((version) => version.step <= step || version.loggedUs <= untilUs)
+  from(step: number, untilUs: number): Version[] {
+    return this.versions
+      .slice(this.#indexAt(step))
+      .filter((version) => version.step <= step || version.loggedUs <= untilUs)
   }
 }
 
@@ -65,11 +67,11 @@ export class Timelines {
   readonly all: Timeline[] = []
   readonly #byName = new Map<string, Timeline>()
 
-  find (database: number, key: string): Timeline | undefined {
+  find(database: number, key: string): Timeline | undefined {
     return this.#byName.get(nameOf(database, key))
   }
 
-  open (database: number, key: string, bucket: number): Timeline {
+  open(database: number, key: string, bucket: number): Timeline {
     let timeline = this.find(database, key)
     if (timeline === undefined) {
       timeline = new Timeline(database, key, bucket)

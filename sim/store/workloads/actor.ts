@@ -32,40 +32,42 @@ export class Actor {
   readonly random: Prng
   #uniqueCount = 0
 
-  constructor (stage: Stage, name: string) {
+  constructor(stage: Stage, name: string) {
     this.stage = stage
     this.name = name
     this.random = new Prng(`${stage.seed}/store/${name}`)
   }
 
-  pick<Item> (items: readonly Item[]): Item {
+  pick<Item>(items: readonly Item[]): Item {
     return items[this.random.below(items.length)] as Item
   }
 
   /** A text that occurs only once in the run. */
-  unique (): string {
+  unique(): string {
     return `${this.name}.${this.#uniqueCount++}`
   }
 
   /** Like `unique`, but long if the scenario pads values. */
-  uniqueValue (): string {
+  uniqueValue(): string {
     return padded(this.unique(), this.stage.paddedOneIn)
   }
 
   /** Some timeouts are very short, so that outcomes are unknown even without a fault. */
-  options (): StoreOptions {
+  options(): StoreOptions {
     const { timeoutUsMin, timeoutUsMax } = this.stage.load
     const isHasty = !this.stage.isClosing && this.random.chance(1, 20)
-    return { timeoutMs: isHasty ? this.random.between(1, 3) : Math.ceil(this.random.between(timeoutUsMin, timeoutUsMax) / 1000) }
+    return {
+      timeoutMs: isHasty ? this.random.between(1, 3) : Math.ceil(this.random.between(timeoutUsMin, timeoutUsMax) / 1000)
+    }
   }
 
   /** Calls `next` after a random time, which is `meanUs` on average. */
-  after (meanUs: number, next: () => void): void {
+  after(meanUs: number, next: () => void): void {
     this.stage.world.events.after(this.random.between(1, 2 * Math.ceil(meanUs)), next)
   }
 
   /** Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for answers. */
-  keepSending (share: number, step: () => void): void {
+  keepSending(share: number, step: () => void): void {
     this.loop(share, (again) => {
       step()
       again()
@@ -73,7 +75,7 @@ export class Actor {
   }
 
   /** Like `keepSending`, but the pause before the next round begins only when `round` calls `again`. */
-  loop (share: number, round: (again: () => void) => void): void {
+  loop(share: number, round: (again: () => void) => void): void {
     const { stage } = this
     if (stage.load.operationsPerSecond <= 0) return
     this.after(1_000_000 / (share * stage.load.operationsPerSecond), () => {
@@ -87,23 +89,35 @@ export class Actor {
   }
 
   /** Calls `use` with a random node that takes requests, as soon as there is one. It is not the node `avoided`, unless there is no other. */
-  withNode (use: (node: VirtualNode) => void, avoided?: string): void {
+  withNode(use: (node: VirtualNode) => void, avoided?: string): void {
     const { world } = this.stage
     const open = world.running().filter((node) => node.isOpen)
     const others = open.filter(({ name }) => name !== avoided)
     if (open.length > 0) use(this.pick(others.length > 0 ? others : open))
-    else world.events.after(LOOK_AGAIN_US, () => { this.withNode(use, avoided) })
+    else
+      world.events.after(LOOK_AGAIN_US, () => {
+        this.withNode(use, avoided)
+      })
   }
 
-  transact (transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
-    this.withNode((node) => { this.stage.clients.transact(node, transaction, this.options(), over) }, avoided)
+  transact(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
+    this.withNode((node) => {
+      this.stage.clients.transact(node, transaction, this.options(), over)
+    }, avoided)
   }
 
   /** Repeats a transaction through changing nodes until it has a result. It must only read, or have an idempotency key. */
-  insist (transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
-    this.transact(transaction, (call) => {
-      if (call.answer !== undefined && call.answer.kind !== 'failed') over(call)
-      else this.after(LOOK_AGAIN_US, () => { this.insist(transaction, over, call.through) })
-    }, avoided)
+  insist(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
+    this.transact(
+      transaction,
+      (call) => {
+        if (call.answer !== undefined && call.answer.kind !== 'failed') over(call)
+        else
+          this.after(LOOK_AGAIN_US, () => {
+            this.insist(transaction, over, call.through)
+          })
+      },
+      avoided
+    )
   }
 }

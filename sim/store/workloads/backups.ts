@@ -14,10 +14,14 @@ export interface ReadSnapshot {
   readonly keys: readonly SavedKey[]
 }
 
-function backUp (actor: Actor, snapshots: ReadSnapshot[], broken: (text: string) => void, over: () => void): void {
+function backUp(actor: Actor, snapshots: ReadSnapshot[], broken: (text: string) => void, over: () => void): void {
   const { stage } = actor
   const ask = (request: SnapshotRequest, answered: (answer: SnapshotAnswer | undefined) => void): void => {
-    actor.withNode((node) => { stage.clients.snapshot(node, request, actor.options(), ({ answer }) => { answered(answer) }) })
+    actor.withNode((node) => {
+      stage.clients.snapshot(node, request, actor.options(), ({ answer }) => {
+        answered(answer)
+      })
+    })
   }
   const calledUs = stage.world.events.nowUs
   const bucket = toBucket(actor.pick([0, 0, BUCKET_COUNT / 2, actor.random.below(BUCKET_COUNT)]))
@@ -28,7 +32,8 @@ function backUp (actor: Actor, snapshots: ReadSnapshot[], broken: (text: string)
       actor.after(stage.isClosing ? 1000 : actor.pick([100, 50_000, 500_000]), () => {
         ask({ step: 'read', id: held.id, cursor }, (page) => {
           if (page?.kind === 'failed' && page.detail.code === 'snapshot_gone') {
-            if (page.detail.reason.includes('keys of bucket')) broken(`a snapshot does not match its counts: ${page.detail.reason}`)
+            if (page.detail.reason.includes('keys of bucket'))
+              broken(`a snapshot does not match its counts: ${page.detail.reason}`)
             stage.totals.add('backups: snapshots lost')
             return over()
           }
@@ -45,11 +50,13 @@ function backUp (actor: Actor, snapshots: ReadSnapshot[], broken: (text: string)
 }
 
 /** @returns the list to which the snapshots are added */
-export function runBackups (stage: Stage, broken: (text: string) => void): readonly ReadSnapshot[] {
+export function runBackups(stage: Stage, broken: (text: string) => void): readonly ReadSnapshot[] {
   const snapshots: ReadSnapshot[] = []
   for (const name of ['backup1', 'backup2']) {
     const actor = new Actor(stage, name)
-    actor.loop(1 / 10, (again) => { backUp(actor, snapshots, broken, again) })
+    actor.loop(1 / 10, (again) => {
+      backUp(actor, snapshots, broken, again)
+    })
   }
   return snapshots
 }

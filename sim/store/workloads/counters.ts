@@ -13,18 +13,31 @@ export interface Counter {
 
 const CLIENT_COUNT = 3
 
-export function runCounters (stage: Stage): readonly Counter[] {
-  const counters: Counter[] = [[0, 'counter-a'], [0, '{c}counter'], [7, 'counter']].map(([database, key]) => ({ database: Number(database), key: bytesOf(String(key)), raisedCount: 0 }))
+export function runCounters(stage: Stage): readonly Counter[] {
+  const counters: Counter[] = [
+    [0, 'counter-a'],
+    [0, '{c}counter'],
+    [7, 'counter']
+  ].map(([database, key]) => ({ database: Number(database), key: bytesOf(String(key)), raisedCount: 0 }))
   for (let client = 0; client < CLIENT_COUNT; client++) {
     const actor = new Actor(stage, `counter${client}`)
     actor.loop(1 / 15, (again) => {
       const counter = actor.pick(counters)
       const { database, key } = counter
-      const increment: Transaction = { database, checks: [], operations: [{ op: 'add', key, by: 1n }], onFailure: 'abort', idempotencyKey: bytesOf(actor.unique()) }
+      const increment: Transaction = {
+        database,
+        checks: [],
+        operations: [{ op: 'add', key, by: 1n }],
+        onFailure: 'abort',
+        idempotencyKey: bytesOf(actor.unique())
+      }
       actor.insist(increment, ({ answer, through }) => {
         if (answer?.kind === 'committed') counter.raisedCount++
         // A client whose connection broke just before the answer arrived asks again, perhaps much later.
-        if (actor.random.chance(1, 4)) actor.after(actor.pick([1000, 1_000_000]), () => { if (!stage.isClosing) actor.transact(increment, () => {}, through) })
+        if (actor.random.chance(1, 4))
+          actor.after(actor.pick([1000, 1_000_000]), () => {
+            if (!stage.isClosing) actor.transact(increment, () => {}, through)
+          })
         again()
       })
     })

@@ -25,7 +25,7 @@ export class Finale extends Actor {
   #openCount = 0
 
   /** The finale's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all others. */
-  constructor (stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
+  constructor(stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
     super(stage, 'finale')
     this.#scans = scans
     this.#watch = watch
@@ -33,32 +33,53 @@ export class Finale extends Actor {
   }
 
   /** @returns what went wrong, apart from what the checks of the answers find later */
-  async run (counters: readonly Counter[], time: TimeRules, limitMs: number): Promise<{ readonly invariant: string, readonly text: string } | undefined> {
+  async run(
+    counters: readonly Counter[],
+    time: TimeRules,
+    limitMs: number
+  ): Promise<{ readonly invariant: string; readonly text: string } | undefined> {
     const { world, load, clients } = this.stage
     const isAnswered = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
-    const stuck = (): { invariant: string, text: string } => ({ invariant: 'liveness', text: `a calm cluster does not answer: ${clients.lastFailure}` })
+    const stuck = (): { invariant: string; text: string } => ({
+      invariant: 'liveness',
+      text: `a calm cluster does not answer: ${clients.lastFailure}`
+    })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
     this.#setQuietly('read')
-    if (!await isAnswered()) return stuck()
+    if (!(await isAnswered())) return stuck()
     await world.run(QUIET_TTL_MS + READ_LATE_MS_MAX + 2 * time.errorMs + 1)
     this.#read(QUIET_DATABASE, bytesOf('read'))
-    if (!await isAnswered()) return stuck()
+    if (!(await isAnswered())) return stuck()
     if (!load.workloads.includes('scans') && !load.workloads.includes('watches')) return undefined
-    const watcher = load.workloads.includes('watches') ? new StoreWatcher(this.stage, 'quiet watcher', this.#broken, [{ database: QUIET_DATABASE, kind: 'key', key: bytesOf('scanned') }]) : undefined
+    const watcher = load.workloads.includes('watches')
+      ? new StoreWatcher(this.stage, 'quiet watcher', this.#broken, [
+          { database: QUIET_DATABASE, kind: 'key', key: bytesOf('scanned') }
+        ])
+      : undefined
     if (watcher !== undefined) this.#watch(watcher)
     watcher?.connect()
     await world.until(() => watcher === undefined || watcher.hasPosition, limitMs)
     this.#setQuietly('scanned')
-    if (!await isAnswered()) return stuck()
+    if (!(await isAnswered())) return stuck()
     await world.run(QUIET_TTL_MS + SCAN_LATE_MS_MAX + 2 * time.errorMs + 1)
-    const isTold = watcher?.records.some((record) => record.kind === 'event' && record.event.kind === 'changes' && record.event.changes.some(({ kind }) => kind === 'expired'))
+    const isTold = watcher?.records.some(
+      (record) =>
+        record.kind === 'event' &&
+        record.event.kind === 'changes' &&
+        record.event.changes.some(({ kind }) => kind === 'expired')
+    )
     if (load.workloads.includes('scans')) this.#scan(QUIET_DATABASE)
-    if (!await isAnswered()) return stuck()
-    return isTold === false ? { invariant: 'expiry', text: `in a calm cluster, a watcher has not seen a key expire ${SCAN_LATE_MS_MAX} ms after its end` } : undefined
+    if (!(await isAnswered())) return stuck()
+    return isTold === false
+      ? {
+          invariant: 'expiry',
+          text: `in a calm cluster, a watcher has not seen a key expire ${SCAN_LATE_MS_MAX} ms after its end`
+        }
+      : undefined
   }
 
-  #ask (database: number, operation: Operation, over: (call: TransactionCall) => void): void {
+  #ask(database: number, operation: Operation, over: (call: TransactionCall) => void): void {
     this.#openCount++
     const once = operation.op === 'get' ? {} : { idempotencyKey: bytesOf(this.unique()) }
     this.insist({ database, checks: [], operations: [operation], onFailure: 'abort', ...once }, (call) => {
@@ -67,19 +88,27 @@ export class Finale extends Actor {
     })
   }
 
-  #read (database: number, key: Buffer): void {
+  #read(database: number, key: Buffer): void {
     this.#ask(database, { op: 'get', key }, ({ answer }) => {
       const result = answer?.kind === 'committed' ? answer.results?.[0] : undefined
       if (result?.kind === 'value') this.values.set(nameOf(database, textOf(key)), textOf(result.value))
     })
   }
 
-  #setQuietly (key: string): void {
-    this.#ask(QUIET_DATABASE, { op: 'set', key: bytesOf(key), value: bytesOf('soon gone'), expiry: { kind: 'after', ms: QUIET_TTL_MS } }, () => {})
+  #setQuietly(key: string): void {
+    this.#ask(
+      QUIET_DATABASE,
+      { op: 'set', key: bytesOf(key), value: bytesOf('soon gone'), expiry: { kind: 'after', ms: QUIET_TTL_MS } },
+      () => {}
+    )
   }
 
-  #scan (database: number): void {
+  #scan(database: number): void {
     this.#openCount++
-    this.#scans.push(readScan(this, { database, reverse: false, order: 'bytes', withValues: true, limit: 1000 }, 1, () => { this.#openCount-- }))
+    this.#scans.push(
+      readScan(this, { database, reverse: false, order: 'bytes', withValues: true, limit: 1000 }, 1, () => {
+        this.#openCount--
+      })
+    )
   }
 }

@@ -12,7 +12,7 @@ export interface Lock {
   /** The key that the lock protects. */
   readonly guarded: Buffer
   readonly tokens: number[]
-  readonly writes: Array<{ readonly token: number, readonly revision: number }>
+  readonly writes: Array<{ readonly token: number; readonly revision: number }>
 }
 
 const CLIENT_COUNT = 3
@@ -21,10 +21,12 @@ const STEP_COUNT_MAX = 5
 
 class Holder extends Actor {
   /** Tries to take the lock, and works under it. */
-  take (lock: Lock, again: () => void): void {
+  take(lock: Lock, again: () => void): void {
     const { database, key } = lock
     const ttlMs = this.pick([50, 200, 600])
-    const operations: Operation[] = [{ op: 'set', key, value: bytesOf(this.unique()), expiry: { kind: 'after', ms: ttlMs } }]
+    const operations: Operation[] = [
+      { op: 'set', key, value: bytesOf(this.unique()), expiry: { kind: 'after', ms: ttlMs } }
+    ]
     this.transact({ database, checks: [{ kind: 'absent', key }], operations, onFailure: 'abort' }, ({ answer }) => {
       if (answer?.kind !== 'committed') return again()
       lock.tokens.push(answer.revision)
@@ -33,16 +35,28 @@ class Holder extends Actor {
     })
   }
 
-  #work (lock: Lock, held: { readonly token: Revision, readonly ttlMs: number, readonly stepsLeft: number }, again: () => void): void {
+  #work(
+    lock: Lock,
+    held: { readonly token: Revision; readonly ttlMs: number; readonly stepsLeft: number },
+    again: () => void
+  ): void {
     const { database, key, guarded } = lock
     const { token, ttlMs, stepsLeft } = held
     const { totals } = this.stage
     const isPaused = this.random.chance(1, 5)
     const step = stepsLeft === 0 ? 'release' : isPaused || this.random.chance(2, 3) ? 'write' : 'renew'
-    const operation: Operation = step === 'write'
-      ? { op: 'set', key: guarded, value: bytesOf(`${this.unique()} with token ${token}`) }
-      : step === 'renew' ? { op: 'expire', key, expiry: { kind: 'after', ms: ttlMs + stepsLeft } } : { op: 'delete', key }
-    const transaction: Transaction = { database, checks: [{ kind: 'revision', key, revision: token }], operations: [operation], onFailure: 'abort' }
+    const operation: Operation =
+      step === 'write'
+        ? { op: 'set', key: guarded, value: bytesOf(`${this.unique()} with token ${token}`) }
+        : step === 'renew'
+          ? { op: 'expire', key, expiry: { kind: 'after', ms: ttlMs + stepsLeft } }
+          : { op: 'delete', key }
+    const transaction: Transaction = {
+      database,
+      checks: [{ kind: 'revision', key, revision: token }],
+      operations: [operation],
+      onFailure: 'abort'
+    }
     this.after(isPaused ? 2000 * ttlMs : 5000, () => {
       this.transact(transaction, ({ answer }) => {
         if (answer?.kind === 'committed' && step === 'write') lock.writes.push({ token, revision: answer.revision })
@@ -55,7 +69,7 @@ class Holder extends Actor {
   }
 }
 
-export function runLocks (stage: Stage): readonly Lock[] {
+export function runLocks(stage: Stage): readonly Lock[] {
   const locks: Lock[] = [
     { database: 0, key: bytesOf('{job}lock'), guarded: bytesOf('{job}data'), tokens: [], writes: [] },
     { database: 9, key: bytesOf('lock'), guarded: bytesOf('data'), tokens: [], writes: [] }
@@ -63,7 +77,9 @@ export function runLocks (stage: Stage): readonly Lock[] {
   stage.totals.add('locks: writes fenced off', 0)
   for (let client = 0; client < CLIENT_COUNT; client++) {
     const holder = new Holder(stage, `holder${client}`)
-    holder.loop(1 / 10, (again) => { holder.take(holder.pick(locks), again) })
+    holder.loop(1 / 10, (again) => {
+      holder.take(holder.pick(locks), again)
+    })
   }
   return locks
 }

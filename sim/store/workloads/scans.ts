@@ -23,18 +23,24 @@ const STANDING_COUNT = 32
 const PAGE_COUNT_MAX = 3000
 
 /** Reads a scan to its end, and repeats the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
-export function readScan (actor: Actor, request: ScanRequest, pauseUs: number, over: (scan: Scan) => void): Scan {
+export function readScan(actor: Actor, request: ScanRequest, pauseUs: number, over: (scan: Scan) => void): Scan {
   const { stage } = actor
   const scan: Scan = { request, pages: [], isComplete: false }
   const read = (cursor: string | undefined): void => {
     actor.withNode((node) => {
       stage.clients.scan(node, { ...request, cursor }, actor.options(), (call) => {
-        if (call.answer?.kind !== 'page') return actor.after(50_000, () => { read(cursor) })
+        if (call.answer?.kind !== 'page')
+          return actor.after(50_000, () => {
+            read(cursor)
+          })
         const next = call.answer.cursor
         scan.pages.push(call)
         scan.isComplete = next === undefined
         if (scan.isComplete || scan.pages.length >= PAGE_COUNT_MAX) over(scan)
-        else actor.after(stage.isClosing ? 1 : pauseUs, () => { read(next) })
+        else
+          actor.after(stage.isClosing ? 1 : pauseUs, () => {
+            read(next)
+          })
       })
     })
   }
@@ -42,28 +48,45 @@ export function readScan (actor: Actor, request: ScanRequest, pauseUs: number, o
   return scan
 }
 
-function drawScan (actor: Actor): ScanRequest {
+function drawScan(actor: Actor): ScanRequest {
   const { random } = actor
-  const { database, prefix, keys } = random.chance(1, 2) ? { database: 0, prefix: actor.pick(['', '', LOOSE_PREFIX, STANDING_PREFIX, '\xff']), keys: LOOSE_KEYS } : actor.pick(SPACES)
+  const { database, prefix, keys } = random.chance(1, 2)
+    ? { database: 0, prefix: actor.pick(['', '', LOOSE_PREFIX, STANDING_PREFIX, '\xff']), keys: LOOSE_KEYS }
+    : actor.pick(SPACES)
   const [low, high] = [actor.pick(keys), actor.pick(keys)].sort((a, b) => a.compare(b)) as [Buffer, Buffer]
-  const bound = (key: Buffer): KeyBound | undefined => random.chance(1, 5) ? { key, isIncluded: random.chance(1, 2) } : undefined
+  const bound = (key: Buffer): KeyBound | undefined =>
+    random.chance(1, 5) ? { key, isIncluded: random.chance(1, 2) } : undefined
   const order = random.chance(1, 4) ? 'any' : 'bytes'
   return {
-    database, prefix: prefix === '' ? undefined : bytesOf(prefix), lower: bound(low), upper: bound(high), order, reverse: order === 'bytes' && random.chance(1, 3),
-    withValues: random.chance(1, 2), limit: actor.pick(keys === LOOSE_KEYS ? [3, 10, 25, 1000] : [1, 2, 5, 1000])
+    database,
+    prefix: prefix === '' ? undefined : bytesOf(prefix),
+    lower: bound(low),
+    upper: bound(high),
+    order,
+    reverse: order === 'bytes' && random.chance(1, 3),
+    withValues: random.chance(1, 2),
+    limit: actor.pick(keys === LOOSE_KEYS ? [3, 10, 25, 1000] : [1, 2, 5, 1000])
   }
 }
 
-export function runScans (stage: Stage, scans: Scan[]): void {
+export function runScans(stage: Stage, scans: Scan[]): void {
   const filler = new Actor(stage, 'standing')
   const set = (key: string): Operation => ({ op: 'set', key: bytesOf(key), value: bytesOf(filler.uniqueValue()) })
   const fill = (database: number, keys: readonly string[]): void => {
-    filler.after(200_000, () => { filler.transact({ database, checks: [], operations: keys.map(set), onFailure: 'abort' }, () => {}) })
+    filler.after(200_000, () => {
+      filler.transact({ database, checks: [], operations: keys.map(set), onFailure: 'abort' }, () => {})
+    })
   }
   for (let i = 0; i < STANDING_COUNT; i++) fill(0, [`${STANDING_PREFIX}${i}`])
-  for (const { database, prefix } of SPACES) fill(database, ['0', 'a\x00\x00', 'aa', 'c', '\xff\xff'].map((ending) => prefix + ending))
+  for (const { database, prefix } of SPACES)
+    fill(
+      database,
+      ['0', 'a\x00\x00', 'aa', 'c', '\xff\xff'].map((ending) => prefix + ending)
+    )
   for (const name of ['scan1', 'scan2']) {
     const actor = new Actor(stage, name)
-    actor.loop(1 / 15, (again) => { scans.push(readScan(actor, drawScan(actor), actor.pick([100, 20_000, 150_000]), again)) })
+    actor.loop(1 / 15, (again) => {
+      scans.push(readScan(actor, drawScan(actor), actor.pick([100, 20_000, 150_000]), again))
+    })
   }
 }

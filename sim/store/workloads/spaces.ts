@@ -12,15 +12,31 @@ export interface Space {
 /** Endings of keys: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with 0xFF. */
 const ENDINGS = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
 
-const spaceOf = (database: number, prefix: string): Space => ({ database, prefix, keys: ENDINGS.map((ending) => bytesOf(prefix + ending)) })
+const spaceOf = (database: number, prefix: string): Space => ({
+  database,
+  prefix,
+  keys: ENDINGS.map((ending) => bytesOf(prefix + ending))
+})
 
 /** The databases above 0 have the same keys, and 1 and 1025 may share a bucket. */
 export const SPACES: readonly Space[] = [
-  spaceOf(0, '{t1}'), spaceOf(0, '{t2}'), spaceOf(0, '\xff{t3}'), spaceOf(1, ''), spaceOf(2, ''), spaceOf(1025, ''), spaceOf(65_535, '{t1}')
+  spaceOf(0, '{t1}'),
+  spaceOf(0, '{t2}'),
+  spaceOf(0, '\xff{t3}'),
+  spaceOf(1, ''),
+  spaceOf(2, ''),
+  spaceOf(1025, ''),
+  spaceOf(65_535, '{t1}')
 ]
 
 /** Keys of database 0 without a tag, which lie in buckets of their own. */
 export const LOOSE_PREFIX = 'loose/'
-export const LOOSE_KEYS: readonly Buffer[] = [...Array.from({ length: 12 }, (_, i) => `${LOOSE_PREFIX}${i}`), '\x00', '\xff', '\xff\x00\x00\x01a', '\xc3\x28'].map(bytesOf)
+export const LOOSE_KEYS: readonly Buffer[] = [
+  ...Array.from({ length: 12 }, (_, i) => `${LOOSE_PREFIX}${i}`),
+  '\x00',
+  '\xff',
+  '\xff\x00\x00\x01a',
+  '\xc3\x28'
+].map(bytesOf)
 
 export const DATABASES: readonly number[] = [...new Set(SPACES.map(({ database }) => database))]

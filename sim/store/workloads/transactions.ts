@@ -19,44 +19,71 @@ const ADDENDS = [1n, 1n, 5n, -3n, 0n, 2n ** 63n - 1n, -(2n ** 63n)]
 /** Draws transactions. It remembers what it has read, so that its checks often hold. */
 class Writer extends Actor {
   readonly #hasExpiry: boolean
-  readonly #seen = new Map<string, { readonly revision: number, readonly value: Uint8Array, readonly expiresAtMs?: number }>()
+  readonly #seen = new Map<
+    string,
+    { readonly revision: number; readonly value: Uint8Array; readonly expiresAtMs?: number }
+  >()
   readonly #sent = new Set<string>()
 
-  constructor (stage: Stage, name: string, hasExpiry: boolean) {
+  constructor(stage: Stage, name: string, hasExpiry: boolean) {
     super(stage, name)
     this.#hasExpiry = hasExpiry
   }
 
-  send (): void {
+  send(): void {
     const { random } = this
-    const space: Space = random.chance(1, 4) ? { database: 0, prefix: '', keys: [this.pick(LOOSE_KEYS)] } : this.pick(SPACES)
+    const space: Space = random.chance(1, 4)
+      ? { database: 0, prefix: '', keys: [this.pick(LOOSE_KEYS)] }
+      : this.pick(SPACES)
     const drawn = random.chance(1, 3) ? this.#read(space) : this.#write(space)
     this.withNode((node) => {
       const isLocal = isReadOnly(drawn) && drawn.checks.length === 0 && random.chance(1, 6)
       const transaction = isReadOnly(drawn) ? drawn : this.#distinct(drawn, space, node.name)
-      this.stage.clients.transact(node, transaction, { ...this.options(), consistency: isLocal ? 'local' : 'linearizable' }, (call) => { this.#answered(call) })
+      this.stage.clients.transact(
+        node,
+        transaction,
+        { ...this.options(), consistency: isLocal ? 'local' : 'linearizable' },
+        (call) => {
+          this.#answered(call)
+        }
+      )
     })
   }
 
-  #read ({ database, keys }: Space): Transaction {
+  #read({ database, keys }: Space): Transaction {
     const { random } = this
-    const operations = Array.from({ length: this.pick([1, 1, 2, 5]) }, (): Operation => ({ op: 'get', key: this.pick(keys) }))
-    return { database, checks: random.chance(1, 6) ? [this.#check(database, this.pick(keys))] : [], operations, onFailure: 'abort' }
+    const operations = Array.from({ length: this.pick([1, 1, 2, 5]) }, (): Operation => ({
+      op: 'get',
+      key: this.pick(keys)
+    }))
+    return {
+      database,
+      checks: random.chance(1, 6) ? [this.#check(database, this.pick(keys))] : [],
+      operations,
+      onFailure: 'abort'
+    }
   }
 
-  #write ({ database, keys }: Space): Transaction {
+  #write({ database, keys }: Space): Transaction {
     const { random } = this
     const checks = Array.from({ length: this.pick([0, 0, 0, 1, 1, 2]) }, () => this.#check(database, this.pick(keys)))
     const operations = Array.from({ length: this.pick([1, 1, 1, 2, 3, 6]) }, () => this.#operation(this.pick(keys)))
-    const transaction: Transaction = { database, checks, operations, onFailure: random.chance(1, 3) ? 'continue' : 'abort' }
-    return random.chance(1, 8) && !isReadOnly(transaction) ? { ...transaction, idempotencyKey: bytesOf(this.unique()) } : transaction
+    const transaction: Transaction = {
+      database,
+      checks,
+      operations,
+      onFailure: random.chance(1, 3) ? 'continue' : 'abort'
+    }
+    return random.chance(1, 8) && !isReadOnly(transaction)
+      ? { ...transaction, idempotencyKey: bytesOf(this.unique()) }
+      : transaction
   }
 
   /**
    * The checker recognizes a transaction in the logs by its content and its node. If this node has had the same one, a check is added that always
    * holds, and that no other transaction has.
    */
-  #distinct (transaction: Transaction, { keys }: Space, node: string): Transaction {
+  #distinct(transaction: Transaction, { keys }: Space, node: string): Transaction {
     const text = `${node} ${canonical(transaction)}`
     if (!this.#sent.has(text)) {
       this.#sent.add(text)
@@ -68,77 +95,122 @@ class Writer extends Actor {
     return { ...transaction, checks: [...transaction.checks, { kind: 'absent', key: mark }] }
   }
 
-  #check (database: number, key: Buffer): Check {
+  #check(database: number, key: Buffer): Check {
     const seen = this.#seen.get(nameOf(database, textOf(key)))
     const revision = toRevision(seen?.revision ?? 1)
     switch (this.random.below(6)) {
-      case 0: return { kind: 'absent', key }
+      case 0:
+        return { kind: 'absent', key }
       case 1:
-      case 2: return { kind: 'present', key }
-      case 3: return { kind: 'revision', key, revision }
-      case 4: return { kind: 'revision', key, revision, expiresAtMs: seen?.expiresAtMs ?? 'never' }
-      default: return { kind: 'value', key, value: seen?.value ?? bytesOf('') }
+      case 2:
+        return { kind: 'present', key }
+      case 3:
+        return { kind: 'revision', key, revision }
+      case 4:
+        return { kind: 'revision', key, revision, expiresAtMs: seen?.expiresAtMs ?? 'never' }
+      default:
+        return { kind: 'value', key, value: seen?.value ?? bytesOf('') }
     }
   }
 
-  #operation (key: Buffer): Operation {
+  #operation(key: Buffer): Operation {
     const { random } = this
     const expiry = this.#hasExpiry && random.chance(2, 3) ? { expiry: this.#expiry() } : {}
     switch (random.below(this.#hasExpiry ? 12 : 9)) {
-      case 0: return { op: 'get', key }
+      case 0:
+        return { op: 'get', key }
       case 1:
-      case 2: return { op: 'delete', key }
+      case 2:
+        return { op: 'delete', key }
       case 3:
-      case 4: return { op: 'add', key, by: this.pick(ADDENDS), ...expiry }
-      case 5: return { op: 'set', key, value: bytesOf(this.pick(['', '7', '-12', '\xff\x00'])), ...(this.#hasExpiry ? { expiry: 'keep' } : {}) }
+      case 4:
+        return { op: 'add', key, by: this.pick(ADDENDS), ...expiry }
+      case 5:
+        return {
+          op: 'set',
+          key,
+          value: bytesOf(this.pick(['', '7', '-12', '\xff\x00'])),
+          ...(this.#hasExpiry ? { expiry: 'keep' } : {})
+        }
       case 9:
-      case 10: return { op: 'expire', key, expiry: this.#expiry() }
-      case 11: return { op: 'persist', key }
-      default: return { op: 'set', key, value: bytesOf(this.uniqueValue()), ...expiry }
+      case 10:
+        return { op: 'expire', key, expiry: this.#expiry() }
+      case 11:
+        return { op: 'persist', key }
+      default:
+        return { op: 'set', key, value: bytesOf(this.uniqueValue()), ...expiry }
     }
   }
 
-  #expiry (): Expiry {
+  #expiry(): Expiry {
     const ms = this.pick(TTLS_MS)
     if (this.random.chance(4, 5)) return { kind: 'after', ms }
-    return { kind: 'at', ms: Math.round(trueWallMs(this.stage.world.events.nowUs)) + (this.random.chance(1, 4) ? -ms : ms) }
+    return {
+      kind: 'at',
+      ms: Math.round(trueWallMs(this.stage.world.events.nowUs)) + (this.random.chance(1, 4) ? -ms : ms)
+    }
   }
 
-  #answered ({ request, answer, through }: TransactionCall): void {
+  #answered({ request, answer, through }: TransactionCall): void {
     if (answer?.kind === 'committed') {
       for (const [at, result] of (answer.results ?? []).entries()) {
         const operation = request.operations[at]
         if (operation === undefined) continue
         const name = nameOf(request.database, textOf(operation.key))
         if (result.kind === 'value') this.#seen.set(name, result)
-        else if (result.kind === 'set' && operation.op === 'set') this.#seen.set(name, { ...result, revision: answer.revision, value: operation.value })
+        else if (result.kind === 'set' && operation.op === 'set')
+          this.#seen.set(name, { ...result, revision: answer.revision, value: operation.value })
       }
     }
     if (request.idempotencyKey === undefined || this.stage.isClosing || this.random.chance(1, 2)) return
     // The same request again, or now and then another one with the same idempotency key.
-    const other: Operation = { op: 'set', key: (request.operations[0] as Operation).key, value: bytesOf(this.uniqueValue()) }
+    const other: Operation = {
+      op: 'set',
+      key: (request.operations[0] as Operation).key,
+      value: bytesOf(this.uniqueValue())
+    }
     const next = this.random.chance(1, 5) ? { ...request, operations: [other] } : request
-    this.after(100_000, () => { if (!this.stage.isClosing) this.transact(next, (call) => { this.#answered(call) }, through) })
+    this.after(100_000, () => {
+      if (!this.stage.isClosing)
+        this.transact(
+          next,
+          (call) => {
+            this.#answered(call)
+          },
+          through
+        )
+    })
   }
 }
 
 /** One client for both workloads: with `expiry`, most keys get a time to live. */
-export function runTransactions (stage: Stage): void {
+export function runTransactions(stage: Stage): void {
   const writer = new Writer(stage, 'w', stage.load.workloads.includes('expiry'))
-  writer.keepSending(1, () => { writer.send() })
+  writer.keepSending(1, () => {
+    writer.send()
+  })
 }
 
 /** Counts databases, and clears prefixes and databases above 0. With the workload `clears`, also clears database 0 and everything. */
-export function runClears (stage: Stage): void {
+export function runClears(stage: Stage): void {
   const actor = new Actor(stage, 'clear')
   const requests: ClearRequest[] = [
-    ...SPACES.map(({ database, prefix }) => database === 0 ? { database, prefix: bytesOf(prefix) } : { database }),
-    { database: 1, prefix: bytesOf('a') }, { database: 0, prefix: bytesOf(LOOSE_PREFIX) }
+    ...SPACES.map(({ database, prefix }) => (database === 0 ? { database, prefix: bytesOf(prefix) } : { database })),
+    { database: 1, prefix: bytesOf('a') },
+    { database: 0, prefix: bytesOf(LOOSE_PREFIX) }
   ]
-  const wide: ClearRequest[] = stage.load.workloads.includes('clears') ? [{ database: 0 }, { database: 0 }, { database: 'all' }] : requests
+  const wide: ClearRequest[] = stage.load.workloads.includes('clears')
+    ? [{ database: 0 }, { database: 0 }, { database: 'all' }]
+    : requests
   actor.loop(1 / 80, (again) => {
-    actor.withNode((node) => { stage.clients.clear(node, actor.pick(actor.random.chance(1, 2) ? wide : requests), actor.options(), again) })
+    actor.withNode((node) => {
+      stage.clients.clear(node, actor.pick(actor.random.chance(1, 2) ? wide : requests), actor.options(), again)
+    })
   })
   const counter = new Actor(stage, 'count')
-  counter.keepSending(1 / 20, () => { counter.withNode((node) => { stage.clients.countKeys(node, counter.pick(DATABASES), counter.options(), () => {}) }) })
+  counter.keepSending(1 / 20, () => {
+    counter.withNode((node) => {
+      stage.clients.countKeys(node, counter.pick(DATABASES), counter.options(), () => {})
+    })
+  })
 }

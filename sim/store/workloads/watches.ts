@@ -8,11 +8,12 @@ import type { Stage } from './actor.js'
 import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** What a watcher has done or received. */
-export type WatchRecord = { readonly atUs: number, readonly through: string } & (
+export type WatchRecord = { readonly atUs: number; readonly through: string } &
   /** `after` is the index of the record whose position the watch continues from. */
-  | { readonly kind: 'opened', readonly after: number | 'now' | 'start' }
-  | { readonly kind: 'event', readonly event: WatchEvent }
-)
+  (
+    | { readonly kind: 'opened'; readonly after: number | 'now' | 'start' }
+    | { readonly kind: 'event'; readonly event: WatchEvent }
+  )
 
 /** The request of a watcher, and the records of all its connections. */
 export interface WatchStory {
@@ -36,71 +37,94 @@ export class StoreWatcher extends Actor implements WatchStory {
   /** The mean times for which it stays connected and away, and whether each connection begins from now on. */
   protected habits = { staysUs: [200_000, 1_000_000, 4_000_000], pausesUs: [5000, 50_000, 500_000], isForgetful: false }
   /** The positions that it has received, each with the index of its record. */
-  readonly #positions: Array<{ readonly position: string, readonly at: number | 'start' }> = []
+  readonly #positions: Array<{ readonly position: string; readonly at: number | 'start' }> = []
   readonly #broken: (text: string) => void
   #connection: Connection | undefined
   #isStopped = false
 
-  constructor (stage: Stage, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
+  constructor(stage: Stage, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
     super(stage, name)
     const { random } = this
     this.#broken = broken
     this.request = {
       targets: targets ?? Array.from({ length: this.pick([1, 1, 2, 4]) }, () => this.#target()),
-      since: random.chance(1, 3) ? 'start' : undefined, withPrevious: random.chance(1, 2), latestOnly: targets === undefined && random.chance(1, 6)
+      since: random.chance(1, 3) ? 'start' : undefined,
+      withPrevious: random.chance(1, 2),
+      latestOnly: targets === undefined && random.chance(1, 6)
     }
   }
 
-  get hasPosition (): boolean {
+  get hasPosition(): boolean {
     return this.#positions.some(({ at }) => at !== 'start')
   }
 
   /** Undefined while it is not connected. */
-  get node (): VirtualNode | undefined {
+  get node(): VirtualNode | undefined {
     return this.#connection?.node
   }
 
-  #target (): WatchTarget {
+  #target(): WatchTarget {
     const { database, prefix, keys } = this.pick(SPACES)
     switch (this.random.below(6)) {
-      case 0: return { database, kind: 'key', key: this.pick(keys) }
-      case 1: return { database: 0, kind: 'key', key: this.pick(LOOSE_KEYS) }
-      case 2: return { database: 0, kind: 'prefix', key: bytesOf(this.pick(['', '', LOOSE_PREFIX])) }
-      default: return { database, kind: 'prefix', key: bytesOf(prefix + this.pick(['', '', 'a'])) }
+      case 0:
+        return { database, kind: 'key', key: this.pick(keys) }
+      case 1:
+        return { database: 0, kind: 'key', key: this.pick(LOOSE_KEYS) }
+      case 2:
+        return { database: 0, kind: 'prefix', key: bytesOf(this.pick(['', '', LOOSE_PREFIX])) }
+      default:
+        return { database, kind: 'prefix', key: bytesOf(prefix + this.pick(['', '', 'a'])) }
     }
   }
 
-  connect (avoided?: string): void {
+  connect(avoided?: string): void {
     this.withNode((node) => {
       if (this.#isStopped) return
       const { world, totals } = this.stage
       if (this.habits.isForgetful) this.#positions.length = 0
       // Now and then it has lost its newest positions, as a client does that restarts from a saved one.
-      if (!this.stage.isClosing && this.random.chance(1, 6)) this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
+      if (!this.stage.isClosing && this.random.chance(1, 6))
+        this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
       const last = this.#positions.at(-1)
       const since = this.habits.isForgetful ? undefined : this.request.since
       const connection: Connection = { node, handle: undefined, isPaused: false }
       this.#connection = connection
-      this.records.push({ kind: 'opened', after: last?.at ?? (since === undefined ? 'now' : 'start'), atUs: world.events.nowUs, through: node.name })
+      this.records.push({
+        kind: 'opened',
+        after: last?.at ?? (since === undefined ? 'now' : 'start'),
+        atUs: world.events.nowUs,
+        through: node.name
+      })
       if (last !== undefined) totals.add('watches: resumes')
-      connection.handle = node.clientStore?.watch({ ...this.request, since: last?.position ?? since }, { event: (event) => this.#event(connection, event) })
+      connection.handle = node.clientStore?.watch(
+        { ...this.request, since: last?.position ?? since },
+        { event: (event) => this.#event(connection, event) }
+      )
       if (!this.habits.isForgetful) this.#leaveLater(connection)
     }, avoided)
   }
 
-  #leaveLater (connection: Connection): void {
-    this.after(this.pick(this.habits.staysUs), () => { if (!this.stage.isClosing) this.#disconnect(connection) })
+  #leaveLater(connection: Connection): void {
+    this.after(this.pick(this.habits.staysUs), () => {
+      if (!this.stage.isClosing) this.#disconnect(connection)
+    })
   }
 
-  #event (connection: Connection, event: WatchEvent): boolean {
+  #event(connection: Connection, event: WatchEvent): boolean {
     const { world, totals } = this.stage
-    const isUnwanted = connection !== this.#connection || (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
-    if (isUnwanted) this.#broken(`${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`)
+    const isUnwanted =
+      connection !== this.#connection ||
+      (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
+    if (isUnwanted)
+      this.#broken(
+        `${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`
+      )
     // The beginnings that take long are those at which most can go wrong, so it waits for them.
     if (this.habits.isForgetful && this.#positions.length === 0) this.#leaveLater(connection)
     if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
-    if ('position' in event && event.position !== undefined && event.position !== 'start') this.#positions.push({ position: event.position, at: this.records.length })
+    if ('position' in event && event.position !== undefined && event.position !== 'start')
+      this.#positions.push({ position: event.position, at: this.records.length })
     this.records.push({ kind: 'event', event, atUs: world.events.nowUs, through: connection.node.name })
     if (event.kind === 'ended') {
       totals.add('watches: ended by the node')
@@ -116,22 +140,24 @@ export class StoreWatcher extends Actor implements WatchStory {
     return false
   }
 
-  #disconnect (connection: Connection): void {
+  #disconnect(connection: Connection): void {
     if (connection !== this.#connection) return
     connection.handle?.cancel()
     this.#lost(connection)
   }
 
-  #lost ({ node }: Connection): void {
+  #lost({ node }: Connection): void {
     this.#connection = undefined
-    this.after(this.pick(this.habits.pausesUs), () => { this.connect(node.name) })
+    this.after(this.pick(this.habits.pausesUs), () => {
+      this.connect(node.name)
+    })
   }
 
-  nodeEnded (node: VirtualNode): void {
+  nodeEnded(node: VirtualNode): void {
     if (this.#connection?.node === node) this.#lost(this.#connection)
   }
 
-  stop (): void {
+  stop(): void {
     this.#isStopped = true
     if (this.#connection !== undefined) this.#disconnect(this.#connection)
   }
@@ -141,23 +167,36 @@ export class StoreWatcher extends Actor implements WatchStory {
 class Visitor extends StoreWatcher {
   readonly #host: StoreWatcher
 
-  constructor (stage: Stage, broken: (text: string) => void, host: StoreWatcher) {
-    super(stage, 'visitor', broken, DATABASES.map((database) => ({ database, kind: 'prefix', key: bytesOf('') })))
+  constructor(stage: Stage, broken: (text: string) => void, host: StoreWatcher) {
+    super(
+      stage,
+      'visitor',
+      broken,
+      DATABASES.map((database) => ({ database, kind: 'prefix', key: bytesOf('') }))
+    )
     this.#host = host
     this.habits = { staysUs: [150_000], pausesUs: [5000], isForgetful: true }
   }
 
-  override withNode (use: (node: VirtualNode) => void): void {
+  override withNode(use: (node: VirtualNode) => void): void {
     const { node } = this.#host
     if (node?.isOpen === true) use(node)
     else super.withNode(use)
   }
 }
 
-export function runWatches (stage: Stage, broken: (text: string) => void): StoreWatcher[] {
+export function runWatches(stage: Stage, broken: (text: string) => void): StoreWatcher[] {
   const others = Array.from({ length: WATCHER_COUNT }, (_, i) => new StoreWatcher(stage, `watcher${i + 1}`, broken))
-  const host = new StoreWatcher(stage, 'host', broken, SPACES.slice(0, 4).map(({ database, prefix }) => ({ database, kind: 'prefix', key: bytesOf(prefix) })))
+  const host = new StoreWatcher(
+    stage,
+    'host',
+    broken,
+    SPACES.slice(0, 4).map(({ database, prefix }) => ({ database, kind: 'prefix', key: bytesOf(prefix) }))
+  )
   const watchers = [...others, host, new Visitor(stage, broken, host)]
-  for (const watcher of watchers) watcher.after(500_000, () => { watcher.connect() })
+  for (const watcher of watchers)
+    watcher.after(500_000, () => {
+      watcher.connect()
+    })
   return watchers
 }

@@ -3,27 +3,36 @@ import { isUtf8 } from 'node:buffer'
 /** The backslash, control characters, line separators, and the invisible characters that change the direction of text. */
 const UNSAFE = /[\\\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
-const UNESCAPED: Readonly<Record<string, string>> = Object.fromEntries(Object.entries(SHORT).map(([character, escape]) => [escape, character]))
+const UNESCAPED: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(SHORT).map(([character, escape]) => [escape, character])
+)
 
 const hexOf = (bytes: Buffer): string => bytes.toString('hex').replace(/../g, '\\x$&')
 const escapeOf = (character: string): string => SHORT[character] ?? hexOf(Buffer.from(character))
 
 /** Bytes as one line that a terminal only shows. `unescapedBytes` reverts this. If the bytes are not UTF-8, all but ASCII are written `\xNN`. */
-export function escapedText (bytes: Buffer): string {
+export function escapedText(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString().replace(UNSAFE, escapeOf)
   return bytes.toString('latin1').replace(/[^ -~]|\\/g, (byte) => SHORT[byte] ?? hexOf(Buffer.from(byte, 'latin1')))
 }
 
 /** Text that a terminal only shows. Its lines, tabs and backslashes stay. */
-export const harmlessText = (text: string): string => text.replace(UNSAFE, (character) => '\\\n\t'.includes(character) ? character : escapeOf(character))
+export const harmlessText = (text: string): string =>
+  text.replace(UNSAFE, (character) => ('\\\n\t'.includes(character) ? character : escapeOf(character)))
 
 /** One line of JSON. `JSON.stringify` alone leaves the control characters from U+007F on as they are, and some terminals obey them. */
 export const jsonLine = (value: unknown): string =>
-  `${JSON.stringify(value).replace(UNSAFE, (character) => character === '\\' ? character : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`
+  `${JSON.stringify(value).replace(UNSAFE, (character) => (character === '\\' ? character : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`))}\n`
 
 /** The bytes of a text with the escapes `\xNN`, `\n`, `\r`, `\t` and `\\`. Undefined if it has any other backslash. */
-export function unescapedBytes (text: string): Buffer | undefined {
+export function unescapedBytes(text: string): Buffer | undefined {
   const parts = text.split(/(\\x[\da-fA-F]{2}|\\[\\nrt])/) // every second part is an escape
   if (parts.some((part, index) => index % 2 === 0 && part.includes('\\'))) return undefined
-  return Buffer.concat(parts.map((part, index) => index % 2 === 1 && part.startsWith('\\x') ? Buffer.from(part.slice(2), 'hex') : Buffer.from(UNESCAPED[part] ?? part)))
+  return Buffer.concat(
+    parts.map((part, index) =>
+      index % 2 === 1 && part.startsWith('\\x')
+        ? Buffer.from(part.slice(2), 'hex')
+        : Buffer.from(UNESCAPED[part] ?? part)
+    )
+  )
 }

@@ -4,9 +4,11 @@ export const EXIT = { done: 0, failed: 1, missing: 3, conflict: 4, unknown: 5, p
 /** `lock` passes on its command's exit code, so its own are those that few commands use, as with timeout(1) and shells. */
 export const LOCK_EXIT = { lost: 123, busy: 124, failed: 125, cannotRun: 126, notFound: 127, signalBase: 128 } as const
 
-export const EXIT_TEXT = `Exit codes: ${EXIT.done} done, ${EXIT.failed} failed and nothing changed, 2 bad usage, ${EXIT.missing} no such key, ` +
+export const EXIT_TEXT =
+  `Exit codes: ${EXIT.done} done, ${EXIT.failed} failed and nothing changed, 2 bad usage, ${EXIT.missing} no such key, ` +
   `${EXIT.conflict} a condition failed and nothing changed,\n${EXIT.unknown} unknown: the write may or may not take effect, ${EXIT.partly} some operations of a batch that is not atomic failed.\n`
 
-export const LOCK_EXIT_TEXT = `Exit codes: that of COMMAND, or ${LOCK_EXIT.signalBase} + the number of the signal that ended it; ${LOCK_EXIT.lost} the lock was lost, ` +
+export const LOCK_EXIT_TEXT =
+  `Exit codes: that of COMMAND, or ${LOCK_EXIT.signalBase} + the number of the signal that ended it; ${LOCK_EXIT.lost} the lock was lost, ` +
   `${LOCK_EXIT.busy} another still had it\nafter --wait, ${LOCK_EXIT.failed} the cluster failed and COMMAND did not run, ${LOCK_EXIT.cannotRun} COMMAND cannot be run, ` +
   `${LOCK_EXIT.notFound} it was not found, 2 bad usage.\n`

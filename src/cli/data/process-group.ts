@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 /** Whether any process of a POSIX process group has not ended yet. */
-export function isGroupRunning (groupId: number): boolean {
+export function isGroupRunning(groupId: number): boolean {
   try {
     process.kill(-groupId, 0)
   } catch (error) {
@@ -13,7 +13,7 @@ export function isGroupRunning (groupId: number): boolean {
 }
 
 /** The states of a group's processes (proc(5), `/proc/pid/stat`). Empty on a system that does not tell them. */
-function statesOf (groupId: number): string[] {
+function statesOf(groupId: number): string[] {
   const pids = orElse([], () => readdirSync('/proc')).filter((name) => /^\d+$/.test(name))
   return pids.flatMap((pid) => {
     const stat = orElse('', () => readFileSync(`/proc/${pid}/stat`, 'latin1')) // the process may have ended meanwhile
@@ -22,7 +22,7 @@ function statesOf (groupId: number): string[] {
   })
 }
 
-function orElse<Value> (fallback: Value, read: () => Value): Value {
+function orElse<Value>(fallback: Value, read: () => Value): Value {
   try {
     return read()
   } catch {

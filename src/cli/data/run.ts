@@ -14,32 +14,56 @@ import { Streams } from './streams.js'
 import type { Stdio } from './streams.js'
 
 /** Runs `get`, `set`, `del`, `incr`, `scan`, `watch`, `batch` or `lock`. @returns the exit code */
-export async function runDataCommand (command: DataCommand, stdio: Stdio, { token, certificate }: WithToken = {}): Promise<number> {
+export async function runDataCommand(
+  command: DataCommand,
+  stdio: Stdio,
+  { token, certificate }: WithToken = {}
+): Promise<number> {
   const { database = 0, timeoutMs, json } = command
   const urls = command.urls.length > 0 ? command.urls : localUrls()
-  const session: Session = { client: new Client({ urls, token, certificate, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
+  const session: Session = {
+    client: new Client({ urls, token, certificate, timeoutMs }),
+    urls,
+    database,
+    json,
+    streams: new Streams(stdio)
+  }
   try {
     return await runAction(session, command)
   } catch (error) {
     const { code, outcome } = error instanceof ClientError ? error : { code: 'command_failed', outcome: 'unchanged' }
     const message = error instanceof Error ? error.message : String(error)
-    const advice = code === 'unreachable' && outcome === 'unchanged' ? `; give the HTTP address of a running node with --url or ${VARIABLES.urls}` : ''
-    return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, { error: { code, message, outcome } })
+    const advice =
+      code === 'unreachable' && outcome === 'unchanged'
+        ? `; give the HTTP address of a running node with --url or ${VARIABLES.urls}`
+        : ''
+    return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, {
+      error: { code, message, outcome }
+    })
   } finally {
     session.client.close()
   }
 }
 
-function runAction (session: Session, { action, database }: DataCommand): Promise<number> {
+function runAction(session: Session, { action, database }: DataCommand): Promise<number> {
   switch (action.name) {
-    case 'get': return get(session, action)
-    case 'set': return set(session, action)
-    case 'del': return del(session, action)
-    case 'clear': return clear(session, action)
-    case 'incr': return incr(session, action)
-    case 'scan': return scan(session, action)
-    case 'watch': return watch(session, action)
-    case 'batch': return batch(session, action, database)
-    case 'lock': return runLocked(session, action)
+    case 'get':
+      return get(session, action)
+    case 'set':
+      return set(session, action)
+    case 'del':
+      return del(session, action)
+    case 'clear':
+      return clear(session, action)
+    case 'incr':
+      return incr(session, action)
+    case 'scan':
+      return scan(session, action)
+    case 'watch':
+      return watch(session, action)
+    case 'batch':
+      return batch(session, action, database)
+    case 'lock':
+      return runLocked(session, action)
   }
 }

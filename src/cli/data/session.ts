@@ -12,13 +12,20 @@ export interface Session {
 }
 
 /** Says on stderr why a command ends with `exitCode`, and with `--json` also on stdout, in the form of the nodes' errors. */
-export async function refusal ({ json, streams }: Session, exitCode: number, sentence: string, body: JsonObject): Promise<number> {
+export async function refusal(
+  { json, streams }: Session,
+  exitCode: number,
+  sentence: string,
+  body: JsonObject
+): Promise<number> {
   streams.tell(sentence)
   if (json) await streams.print(jsonLine(body)).catch(() => false) // the exit code and stderr have said enough
   return exitCode
 }
 
 /** Prints the answer to a write. If that fails, the exit code must still say that the write was made. */
-export async function printWritten ({ streams }: Session, text: string): Promise<void> {
-  await streams.print(text).catch((error: unknown) => { streams.tell(`the request was carried out, but ${(error as Error).message}`) })
+export async function printWritten({ streams }: Session, text: string): Promise<void> {
+  await streams.print(text).catch((error: unknown) => {
+    streams.tell(`the request was carried out, but ${(error as Error).message}`)
+  })
 }

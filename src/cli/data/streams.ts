@@ -7,7 +7,7 @@ import type { Source } from './read-command.js'
 /** What the commands need of `process`. */
 export interface Stdio {
   readonly stdin: Readable & { readonly isTTY?: boolean }
-  readonly stdout: Writable & { readonly isTTY?: boolean, readonly fd?: number }
+  readonly stdout: Writable & { readonly isTTY?: boolean; readonly fd?: number }
   readonly stderr: Writable
 }
 
@@ -15,12 +15,12 @@ export interface Stdio {
 export class Streams {
   readonly #stdio: Stdio
 
-  constructor (stdio: Stdio) {
+  constructor(stdio: Stdio) {
     this.#stdio = stdio
     for (const stream of [stdio.stdout, stdio.stderr]) stream.on('error', () => {}) // `print` gets the error too
   }
 
-  get isTerminal (): boolean {
+  get isTerminal(): boolean {
     return this.#stdio.stdout.isTTY === true
   }
 
@@ -28,7 +28,7 @@ export class Streams {
    * Writes to stdout, and waits until it has taken the data, so that a slow reader slows the command down.
    * @returns false if the pipe is closed, as with `| head` @throws {Error} if the data cannot be written, as on a full disk
    */
-  print (data: string | Buffer): Promise<boolean> {
+  print(data: string | Buffer): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const { stdout } = this.#stdio
       const done = (error?: NodeJS.ErrnoException | null): void => {
@@ -47,12 +47,12 @@ export class Streams {
   }
 
   /** A sentence on stderr. It may quote keys and values. */
-  tell (sentence: string): void {
+  tell(sentence: string): void {
     this.#stdio.stderr.write(`${harmlessText(sentence)}\n`)
   }
 
   /** @throws {Error} if the source cannot be read, or has more than `sizeBytesMax` */
-  async read ({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
+  async read({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
     const { stdin } = this.#stdio
     if (file === '-' && stdin.isTTY === true) this.tell(`reading ${what} from the terminal; Ctrl-D ends it`)
     const chunks: Buffer[] = []
@@ -64,7 +64,10 @@ export class Streams {
         chunks.push(chunk)
       }
     } catch (cause) {
-      throw new Error(`cannot read ${what} from ${file === '-' ? 'stdin' : `the file "${file}"`}: ${(cause as Error).message}`, { cause })
+      throw new Error(
+        `cannot read ${what} from ${file === '-' ? 'stdin' : `the file "${file}"`}: ${(cause as Error).message}`,
+        { cause }
+      )
     }
     if (sizeBytes > sizeBytesMax) throw new Error(`${what} has more than the ${sizeBytesMax} bytes that are allowed`)
     return Buffer.concat(chunks)

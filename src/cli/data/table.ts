@@ -7,19 +7,27 @@ export class Table {
   readonly #widths: number[]
 
   /** @param widths the least widths of the first columns */
-  constructor (header: readonly string[], widths: readonly number[] = []) {
+  constructor(header: readonly string[], widths: readonly number[] = []) {
     this.#header = header
     this.#widths = [...widths]
   }
 
   /** The lines of these rows; the first time with the header. */
-  text (rows: ReadonlyArray<readonly string[]>): string {
+  text(rows: ReadonlyArray<readonly string[]>): string {
     const all = this.#header === undefined ? rows : [this.#header, ...rows]
     this.#header = undefined
-    for (const row of all) row.forEach((cell, column) => { this.#widths[column] = Math.max(this.#widths[column] ?? 0, cell.length > WIDTH_MAX ? 0 : cell.length) })
-    return all.map((row) => {
-      const lastColumn = row.findLastIndex((cell) => cell !== '')
-      return `${row.slice(0, lastColumn + 1).map((cell, column) => column === lastColumn ? cell : cell.padEnd(this.#widths[column] ?? 0)).join('  ')}\n`
-    }).join('')
+    for (const row of all)
+      row.forEach((cell, column) => {
+        this.#widths[column] = Math.max(this.#widths[column] ?? 0, cell.length > WIDTH_MAX ? 0 : cell.length)
+      })
+    return all
+      .map((row) => {
+        const lastColumn = row.findLastIndex((cell) => cell !== '')
+        return `${row
+          .slice(0, lastColumn + 1)
+          .map((cell, column) => (column === lastColumn ? cell : cell.padEnd(this.#widths[column] ?? 0)))
+          .join('  ')}\n`
+      })
+      .join('')
   }
 }

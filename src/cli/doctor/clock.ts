@@ -11,35 +11,72 @@ const ASK_MS_MAX = 2000
 const FAR_MS = 2000
 export const SET_THE_CLOCK = 'Set the clock, and keep it right with NTP: timedatectl set-ntp true'
 
-export const distanceText = (aheadMs: number): string => `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+export const distanceText = (aheadMs: number): string =>
+  `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 /** Whether a clock is certainly far from another. @param errorMs how uncertain the measurement is */
 export const isFar = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > FAR_MS
 
 /** Compares this machine's clock with those of running nodes. If none runs, it asks systemd whether NTP has set the clock. */
-export async function clockDiagnosis (others: ReadonlyArray<Endpoint & { readonly name: string }>, machine: Machine): Promise<Diagnosis> {
-  const readings = (await Promise.all(others.map(async (other) => (await clockAt(other, machine)).map((reading) => ({ ...reading, name: other.name }))))).flat()
+export async function clockDiagnosis(
+  others: ReadonlyArray<Endpoint & { readonly name: string }>,
+  machine: Machine
+): Promise<Diagnosis> {
+  const readings = (
+    await Promise.all(
+      others.map(async (other) => (await clockAt(other, machine)).map((reading) => ({ ...reading, name: other.name })))
+    )
+  ).flat()
   const far = readings.filter(({ aheadMs, errorMs }) => isFar(aheadMs, errorMs))
   if (far[0] !== undefined) {
-    return warning('clock_skew', `This machine's clock is ${distanceText(far[0].aheadMs)} that of ${far[0].name}${far.length > 1 ? `, and far from ${far.length - 1} more` : ''}.`, `Find out which one is wrong. ${SET_THE_CLOCK}`)
+    return warning(
+      'clock_skew',
+      `This machine's clock is ${distanceText(far[0].aheadMs)} that of ${far[0].name}${far.length > 1 ? `, and far from ${far.length - 1} more` : ''}.`,
+      `Find out which one is wrong. ${SET_THE_CLOCK}`
+    )
   }
-  if (readings.length > 0) return ok('clock', `This machine's clock agrees with ${someOf(readings.map(({ name }) => name))}.`)
+  if (readings.length > 0)
+    return ok('clock', `This machine's clock agrees with ${someOf(readings.map(({ name }) => name))}.`)
   const answer = await new Promise<string>((resolve) => {
-    execFile('timedatectl', ['show', '--property=NTPSynchronized', '--value'], { timeout: ASK_MS_MAX }, (_error, out) => { resolve(out.trim()) })
+    execFile(
+      'timedatectl',
+      ['show', '--property=NTPSynchronized', '--value'],
+      { timeout: ASK_MS_MAX },
+      (_error, out) => {
+        resolve(out.trim())
+      }
+    )
   })
   if (answer === 'yes') return ok('clock', 'The clock is synchronized by NTP.')
-  if (answer === 'no') return warning('clock_unsynchronized', 'The clock is not synchronized by NTP, so keys may expire early or late.', SET_THE_CLOCK)
-  return skipped('clock', 'There is no running node to compare the clock with, and timedatectl does not say whether NTP runs.')
+  if (answer === 'no')
+    return warning(
+      'clock_unsynchronized',
+      'The clock is not synchronized by NTP, so keys may expire early or late.',
+      SET_THE_CLOCK
+    )
+  return skipped(
+    'clock',
+    'There is no running node to compare the clock with, and timedatectl does not say whether NTP runs.'
+  )
 }
 
 /** By how much this machine's clock is ahead of the `Date` header of a node, which counts whole seconds. Empty if there is no such answer. */
-function clockAt ({ host, port }: Endpoint, machine: Machine): Promise<Array<{ readonly aheadMs: number, readonly errorMs: number }>> {
+function clockAt(
+  { host, port }: Endpoint,
+  machine: Machine
+): Promise<Array<{ readonly aheadMs: number; readonly errorMs: number }>> {
   const askedMs = machine.timeMs()
   return new Promise((resolve) => {
     get({ host, port, path: '/livez', agent: false, signal: AbortSignal.timeout(ASK_MS_MAX) }, (response) => {
       const [dateMs, nowMs] = [Date.parse(response.headers.date ?? ''), machine.timeMs()]
       response.destroy()
-      resolve(Number.isNaN(dateMs) ? [] : [{ aheadMs: (askedMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - askedMs) / 2 }])
-    }).on('error', () => { resolve([]) })
+      resolve(
+        Number.isNaN(dateMs)
+          ? []
+          : [{ aheadMs: (askedMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - askedMs) / 2 }]
+      )
+    }).on('error', () => {
+      resolve([])
+    })
   })
 }

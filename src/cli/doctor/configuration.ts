@@ -12,28 +12,62 @@ const { ok, warning, critical } = diagnosesOf('configuration')
 /** With fewer descriptors, a node serves fewer than about 1,600 clients at once, and LevelDB keeps fewer tables open than it may. */
 const DESCRIPTORS_MIN = 4096
 
-export const invalid = (problem: ConfigProblem): Diagnosis => critical('configuration_invalid', formatProblem(problem), 'Correct this: the node does not start with it.')
+export const invalid = (problem: ConfigProblem): Diagnosis =>
+  critical('configuration_invalid', formatProblem(problem), 'Correct this: the node does not start with it.')
 
 /** Names each file with a secret in it that is not private. */
 export const secretFileDiagnoses = (paths: readonly string[], machine: Machine): Diagnosis[] =>
-  [...new Set(paths)].filter((path) => machine.isExposed(path)).map((path) => warning('secret_exposed',
-    `${path} holds a secret, but other users have permissions for it.`, `Let the node's user own it, and run: chmod go= ${shellText(path)}`))
+  [...new Set(paths)]
+    .filter((path) => machine.isExposed(path))
+    .map((path) =>
+      warning(
+        'secret_exposed',
+        `${path} holds a secret, but other users have permissions for it.`,
+        `Let the node's user own it, and run: chmod go= ${shellText(path)}`
+      )
+    )
 
 /** Looks at settings that are valid for what is unwise. */
-export function * configurationDiagnoses (settings: StartSettings, file: string | undefined, machine: Machine): Iterable<Diagnosis> {
+export function* configurationDiagnoses(
+  settings: StartSettings,
+  file: string | undefined,
+  machine: Machine
+): Iterable<Diagnosis> {
   const { name, secret, fallback, invite, isInsecure, listen, tls, memoryBytes } = settings
-  yield ok('configuration', file === undefined ? 'The flags and environment variables are valid.' : `${file} is valid for ${name}.`)
+  yield ok(
+    'configuration',
+    file === undefined ? 'The flags and environment variables are valid.' : `${file} is valid for ${name}.`
+  )
   const memory = chooseMemory(memoryBytes, machine.containerBytes)
   if (!memory.ok) yield invalid(memory.problem)
-  else if (memory.warning !== undefined) yield warning('memory_above_limit', 'The node may use more memory than its container allows.', memory.warning)
-  if (isInsecure) yield warning('insecure', '--insecure lets every client read, write and administer.', 'Leave it out, and give clients tokens (docs/security.md).')
+  else if (memory.warning !== undefined)
+    yield warning('memory_above_limit', 'The node may use more memory than its container allows.', memory.warning)
+  if (isInsecure)
+    yield warning(
+      'insecure',
+      '--insecure lets every client read, write and administer.',
+      'Leave it out, and give clients tokens (docs/security.md).'
+    )
   if (secret === undefined && invite === undefined && !listen.every(isLoopbackMultiaddr)) {
-    yield warning('no_secret', 'There is no secret, so unless the cluster needs invites, any machine that reaches the port for nodes can join and read all data.', 'Set one with --secret-file (docs/the-secret.md).')
+    yield warning(
+      'no_secret',
+      'There is no secret, so unless the cluster needs invites, any machine that reaches the port for nodes can join and read all data.',
+      'Set one with --secret-file (docs/the-secret.md).'
+    )
   }
-  if (fallback !== undefined) yield warning('secret_changing', 'A change of the cluster\'s secret is not finished.', 'Finish it, and remove the fallback (docs/the-secret.md).')
+  if (fallback !== undefined)
+    yield warning(
+      'secret_changing',
+      "A change of the cluster's secret is not finished.",
+      'Finish it, and remove the fallback (docs/the-secret.md).'
+    )
   const expiry = tls && new CredentialsWatcher(tls, () => {}, silentLogger).report().warning
   if (expiry !== undefined) yield warning('certificate', 'The TLS certificate needs attention.', expiry)
   if (machine.descriptorsMax < DESCRIPTORS_MIN) {
-    yield warning('few_descriptors', `A process may open only ${machine.descriptorsMax} files, which limits the number of clients.`, 'Raise the limit: ulimit -n 65536, or LimitNOFILE=65536 with systemd.')
+    yield warning(
+      'few_descriptors',
+      `A process may open only ${machine.descriptorsMax} files, which limits the number of clients.`,
+      'Raise the limit: ulimit -n 65536, or LimitNOFILE=65536 with systemd.'
+    )
   }
 }

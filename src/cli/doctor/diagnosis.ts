@@ -3,7 +3,7 @@ import { type Outcome, PLUGIN_EXIT, oneLine } from '../check.js'
 import { countText, jsonText } from '../text.js'
 
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const
-export type Area = typeof AREAS[number]
+export type Area = (typeof AREAS)[number]
 
 /** The result of one look. `skipped` means that it could not be taken, which does not count as a problem. */
 export interface Diagnosis {
@@ -19,21 +19,31 @@ export interface Diagnosis {
 type Maker = (code: string, what: string, next?: string) => Diagnosis
 
 /** Short ways to write the diagnoses of one area. */
-export function diagnosesOf (area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
-  const maker = (severity: Diagnosis['severity']): Maker => (code, what, next = '') => ({ area, code, severity, what, next })
+export function diagnosesOf(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
+  const maker =
+    (severity: Diagnosis['severity']): Maker =>
+    (code, what, next = '') => ({ area, code, severity, what, next })
   return { ok: maker('ok'), skipped: maker('skipped'), warning: maker('warning'), critical: maker('critical') }
 }
 
 /** The report by area, with the exit code of `gokeydb check`. */
-export function reportOf (found: readonly Diagnosis[], json: boolean): Outcome {
+export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
   const checks = AREAS.flatMap((area) => found.filter((each) => each.area === area))
-  const [critical = 0, warnings = 0] = ['critical', 'warning'].map((wanted) => checks.filter(({ severity }) => severity === wanted).length)
+  const [critical = 0, warnings = 0] = ['critical', 'warning'].map(
+    (wanted) => checks.filter(({ severity }) => severity === wanted).length
+  )
   const status = critical > 0 ? 'critical' : warnings > 0 ? 'warning' : 'ok'
-  const counts = [...critical > 0 ? [countText(critical, 'critical problem')] : [], ...warnings > 0 ? [countText(warnings, 'warning')] : []]
+  const counts = [
+    ...(critical > 0 ? [countText(critical, 'critical problem')] : []),
+    ...(warnings > 0 ? [countText(warnings, 'warning')] : [])
+  ]
   const summary = status === 'ok' ? 'No problem was found.' : `Found ${counts.join(' and ')}.`
   const lines = checks.flatMap(({ area, severity, what, next }) => [
     `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}${oneLine(what)}`,
-    ...next === '' ? [] : [`${' '.repeat(25)}-> ${oneLine(next)}`]
+    ...(next === '' ? [] : [`${' '.repeat(25)}-> ${oneLine(next)}`])
   ])
-  return { text: json ? jsonText({ status, summary, checks }) : `${lines.join('\n')}\n\n${summary}\n`, code: PLUGIN_EXIT[status] }
+  return {
+    text: json ? jsonText({ status, summary, checks }) : `${lines.join('\n')}\n\n${summary}\n`,
+    code: PLUGIN_EXIT[status]
+  }
 }

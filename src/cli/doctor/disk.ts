@@ -19,43 +19,102 @@ const ENTRIES_SHOWN_MAX = 10
 export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
   Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
 
-export function * diskDiagnoses (directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
+export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
   if (facts === undefined) {
-    yield critical('disk_hangs', `${directory} did not answer within ${EXAMINE_MS_MAX / 1000} s.`, 'Check the disk and the kernel\'s log.')
+    yield critical(
+      'disk_hangs',
+      `${directory} did not answer within ${EXAMINE_MS_MAX / 1000} s.`,
+      "Check the disk and the kernel's log."
+    )
     return
   }
   if ('unusable' in facts) {
-    yield critical('directory_unusable', `This user cannot keep data in ${directory}: ${facts.unusable}.`, facts.advice ?? 'Run this as the node\'s user, give the directory to that user, or choose another one with --data.')
+    yield critical(
+      'directory_unusable',
+      `This user cannot keep data in ${directory}: ${facts.unusable}.`,
+      facts.advice ?? "Run this as the node's user, give the directory to that user, or choose another one with --data."
+    )
     return
   }
-  const { exists, isLost, isKeyExposed, exposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts
-  if (isLost) yield critical('data_lost', `${directory} belonged to a node, but its database is gone.`, 'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).')
-  else yield ok('directory', exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`)
-  if (facts.log !== undefined) yield * logDiagnoses(`${directory}/log`, facts.log)
-  if (isKeyExposed) yield warning('key_exposed', 'Other users can read the node\'s key, which makes them administrators.', `chmod 600 ${directory}/identity.key`)
+  const { exists, isLost, isKeyExposed, exposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } =
+    facts
+  if (isLost)
+    yield critical(
+      'data_lost',
+      `${directory} belonged to a node, but its database is gone.`,
+      'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).'
+    )
+  else
+    yield ok(
+      'directory',
+      exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`
+    )
+  if (facts.log !== undefined) yield* logDiagnoses(`${directory}/log`, facts.log)
+  if (isKeyExposed)
+    yield warning(
+      'key_exposed',
+      "Other users can read the node's key, which makes them administrators.",
+      `chmod 600 ${directory}/identity.key`
+    )
   if (exposed.length > 0) yield dataExposed(directory, exposed)
-  if (fileSystem === 'memory') yield warning('disk_in_memory', `${directory} is in memory, so a reboot loses its data.`, 'Choose a directory on a disk with --data.')
-  if (fileSystem === 'network') yield warning('disk_on_network', `${directory} is on a network file system, whose locks and fsync may not be reliable.`, 'Use a local disk or a block device.')
+  if (fileSystem === 'memory')
+    yield warning(
+      'disk_in_memory',
+      `${directory} is in memory, so a reboot loses its data.`,
+      'Choose a directory on a disk with --data.'
+    )
+  if (fileSystem === 'network')
+    yield warning(
+      'disk_on_network',
+      `${directory} is on a network file system, whose locks and fsync may not be reliable.`,
+      'Use a local disk or a block device.'
+    )
   const room = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
-  if (availableBytes < reserveBytes) yield critical('no_room', room, 'Free disk space: a node takes no new values without its reserve.')
-  else if (availableBytes < Math.max(2 * reserveBytes, Math.min(LOW_SHARE * capacityBytes, LOW_BYTES_MAX))) yield warning('little_room', room, 'Free disk space soon, or add nodes.')
+  if (availableBytes < reserveBytes)
+    yield critical('no_room', room, 'Free disk space: a node takes no new values without its reserve.')
+  else if (availableBytes < Math.max(2 * reserveBytes, Math.min(LOW_SHARE * capacityBytes, LOW_BYTES_MAX)))
+    yield warning('little_room', room, 'Free disk space soon, or add nodes.')
   else yield ok('room', room)
   const medianMs = syncMs[syncMs.length >> 1]
   if (medianMs === undefined) return
   const times = `An fsync takes ${medianMs.toFixed(1)} ms; the slowest of ${syncMs.length} took ${syncMs.at(-1)?.toFixed(1)} ms.`
-  yield medianMs < SYNC_SLOW_MS ? ok('fsync', times) : warning('fsync_slow', times, 'Every write waits that long. Use an SSD, and keep other heavy writers off it.')
+  yield medianMs < SYNC_SLOW_MS
+    ? ok('fsync', times)
+    : warning('fsync_slow', times, 'Every write waits that long. Use an SSD, and keep other heavy writers off it.')
 }
 
-function dataExposed (directory: string, exposed: readonly string[]): Diagnosis {
-  const names = exposed.slice(0, ENTRIES_SHOWN_MAX).map((name) => name === '.' ? 'the directory itself' : name)
+function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
+  const names = exposed.slice(0, ENTRIES_SHOWN_MAX).map((name) => (name === '.' ? 'the directory itself' : name))
   const all = listText(exposed.length > names.length ? [...names, `${exposed.length - names.length} more`] : names)
-  return warning('data_exposed', `In ${directory}, other users have permissions for ${all}.`, `chmod -R go= ${shellText(directory)}`)
+  return warning(
+    'data_exposed',
+    `In ${directory}, other users have permissions for ${all}.`,
+    `chmod -R go= ${shellText(directory)}`
+  )
 }
 
 /** These are only warnings, because it takes the database to tell whether a file is needed. */
-function * logDiagnoses (folder: string, { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts): Iterable<Diagnosis> {
+function* logDiagnoses(
+  folder: string,
+  { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts
+): Iterable<Diagnosis> {
   const replace = 'replace this node (docs/when-a-machine-is-lost.md).'
-  if (fileCount === 0) yield warning('log_missing', `${folder} is missing or empty. It holds data, not messages.`, `Put it back, or ${replace}`)
-  if (damaged !== undefined) yield warning('log_damaged', `${damaged} is damaged at its beginning${others.length > 0 ? `, like ${others.length} more` : ''}.`, `Check the disk. If the node reports damage too, ${replace}`)
-  if (isElsewhere) yield warning('log_elsewhere', `${folder} is on a file system of its own, whose free space the node does not watch.`, 'Stop the node, and move the whole data directory to one file system.')
+  if (fileCount === 0)
+    yield warning(
+      'log_missing',
+      `${folder} is missing or empty. It holds data, not messages.`,
+      `Put it back, or ${replace}`
+    )
+  if (damaged !== undefined)
+    yield warning(
+      'log_damaged',
+      `${damaged} is damaged at its beginning${others.length > 0 ? `, like ${others.length} more` : ''}.`,
+      `Check the disk. If the node reports damage too, ${replace}`
+    )
+  if (isElsewhere)
+    yield warning(
+      'log_elsewhere',
+      `${folder} is on a file system of its own, whose free space the node does not watch.`,
+      'Stop the node, and move the whole data directory to one file system.'
+    )
 }

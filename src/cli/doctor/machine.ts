@@ -9,19 +9,21 @@ export interface LogFacts {
 }
 
 /** What `examineDirectory` of the storage room finds. It documents the fields. */
-export type DirectoryFacts = { readonly unusable: string, readonly advice?: string } | {
-  readonly exists: boolean
-  readonly holder: number | undefined
-  readonly isLost: boolean
-  readonly log: LogFacts | undefined
-  readonly isKeyExposed: boolean
-  readonly exposed: readonly string[]
-  readonly availableBytes: number
-  readonly capacityBytes: number
-  readonly reserveBytes: number
-  readonly fileSystem: 'memory' | 'network' | undefined
-  readonly syncMs: readonly number[]
-}
+export type DirectoryFacts =
+  | { readonly unusable: string; readonly advice?: string }
+  | {
+      readonly exists: boolean
+      readonly holder: number | undefined
+      readonly isLost: boolean
+      readonly log: LogFacts | undefined
+      readonly isKeyExposed: boolean
+      readonly exposed: readonly string[]
+      readonly availableBytes: number
+      readonly capacityBytes: number
+      readonly reserveBytes: number
+      readonly fileSystem: 'memory' | 'network' | undefined
+      readonly syncMs: readonly number[]
+    }
 
 /** What the doctor needs to know of this process and its machine. */
 export interface Machine {
@@ -32,16 +34,19 @@ export interface Machine {
   readonly descriptorsMax: number
   readonly readFile: ReadFile
   /** In ms since 1970. */
-  timeMs (): number
-  examine (directory: string): Promise<DirectoryFacts>
+  timeMs(): number
+  examine(directory: string): Promise<DirectoryFacts>
   /** Whether the mode of a file gives other users any permission. False if it cannot be found. */
-  isExposed (path: string): boolean
+  isExposed(path: string): boolean
   /** The peer id of the key in a data directory, if it has one that can be read. */
-  peerOf (directory: string): Promise<string | undefined>
+  peerOf(directory: string): Promise<string | undefined>
   /** Whether the node at each address has the secret, or the fallback. It gets no connection by this. */
-  tryHandshakes (multiaddrs: readonly string[], secrets: Pick<StartSettings, 'secret' | 'fallback'>): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
+  tryHandshakes(
+    multiaddrs: readonly string[],
+    secrets: Pick<StartSettings, 'secret' | 'fallback'>
+  ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
   /** Reads the command's token and client certificate. @param withKey whether `--data` names a key, rather than a node's future directory */
-  present (withKey: boolean): Promise<WithToken>
+  present(withKey: boolean): Promise<WithToken>
   /** Makes proofs of the key in a data directory. Rejects if it has none. */
-  keyProofs (directory: string): Promise<() => string>
+  keyProofs(directory: string): Promise<() => string>
 }

@@ -19,44 +19,61 @@ export interface Endpoint {
 }
 
 /** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
-export function endpointOf (multiaddr: string): Endpoint {
+export function endpointOf(multiaddr: string): Endpoint {
   const [, , host = '', , port = '0'] = multiaddr.split('/')
   return { host, port: Number(port) }
 }
 
 export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
 
-export const someOf = (names: readonly string[]): string => names.length > NAMED_MAX ? `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more` : listText(names)
+export const someOf = (names: readonly string[]): string =>
+  names.length > NAMED_MAX
+    ? `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more`
+    : listText(names)
 
 /** `refused`: the machine is there, and nothing listens. `unnamed`: the host name is not known. */
 export type Dialled = 'open' | 'refused' | 'unnamed' | 'silent'
 
 /** Opens a TCP connection, and closes it again. */
-export function dial (endpoint: Endpoint): Promise<Dialled> {
+export function dial(endpoint: Endpoint): Promise<Dialled> {
   return new Promise((resolve) => {
     const end = (result: Dialled): void => {
       socket.destroy()
       resolve(result)
     }
-    const socket = connect({ ...endpoint, signal: AbortSignal.timeout(DIAL_MS_MAX) }, () => { end('open') })
-    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => { end(code === 'ECONNREFUSED' ? 'refused' : ['ENOTFOUND', 'EAI_AGAIN'].includes(code) ? 'unnamed' : 'silent') })
+    const socket = connect({ ...endpoint, signal: AbortSignal.timeout(DIAL_MS_MAX) }, () => {
+      end('open')
+    })
+    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => {
+      end(code === 'ECONNREFUSED' ? 'refused' : ['ENOTFOUND', 'EAI_AGAIN'].includes(code) ? 'unnamed' : 'silent')
+    })
   })
 }
 
 /** Listens at an address for a moment. @returns the system's code if that fails */
-function tryListening (endpoint: Endpoint): Promise<string | undefined> {
+function tryListening(endpoint: Endpoint): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const server: Server = createServer((socket) => { socket.destroy() })
-    server.on('error', ({ code, message }: NodeJS.ErrnoException) => { resolve(code ?? message) })
-    server.listen(endpoint, () => { server.close(() => { resolve(undefined) }) })
+    const server: Server = createServer((socket) => {
+      socket.destroy()
+    })
+    server.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+      resolve(code ?? message)
+    })
+    server.listen(endpoint, () => {
+      server.close(() => {
+        resolve(undefined)
+      })
+    })
   })
 }
 
 /** Whether a node that does not run yet could open its ports. */
-export async function portDiagnoses ({ httpHost, httpPort, redisPort, listen }: StartSettings): Promise<Diagnosis[]> {
+export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: StartSettings): Promise<Diagnosis[]> {
   const wanted = [
     { purpose: 'clients', flag: '--port', host: httpHost, port: httpPort },
-    ...redisPort === undefined ? [] : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }],
+    ...(redisPort === undefined
+      ? []
+      : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }]),
     ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...endpointOf(multiaddr) }))
   ]
   const ifNode = `If that is the node to examine, run "gokeydb doctor ${endpointText({ host: dialableIp(httpHost), port: httpPort })}".`
@@ -65,53 +82,150 @@ export async function portDiagnoses ({ httpHost, httpPort, redisPort, listen }: 
     const code = await tryListening({ host, port })
     const at = `${endpointText({ host, port })}, for ${purpose},`
     if (code === undefined) found.push(ports.ok('port', `${at} is free.`))
-    else if (code === 'EADDRINUSE') found.push(ports.critical('port_in_use', `${at} is used by another process.`, `${ifNode} If not, stop that process ("ss -ltnp" names it), or choose another port with ${flag}.`))
-    else if (code === 'EACCES') found.push(ports.critical('port_forbidden', `${at} is not allowed to this user.`, `Choose a port above 1023 with ${flag}.`))
-    else found.push(ports.critical('address_foreign', `${at} is not an address of this machine (${code}).`, 'Run this on the node\'s own machine, or correct network.hosts or --bind. Behind NAT, use --bind 0.0.0.0 and --announce.'))
+    else if (code === 'EADDRINUSE')
+      found.push(
+        ports.critical(
+          'port_in_use',
+          `${at} is used by another process.`,
+          `${ifNode} If not, stop that process ("ss -ltnp" names it), or choose another port with ${flag}.`
+        )
+      )
+    else if (code === 'EACCES')
+      found.push(
+        ports.critical('port_forbidden', `${at} is not allowed to this user.`, `Choose a port above 1023 with ${flag}.`)
+      )
+    else
+      found.push(
+        ports.critical(
+          'address_foreign',
+          `${at} is not an address of this machine (${code}).`,
+          "Run this on the node's own machine, or correct network.hosts or --bind. Behind NAT, use --bind 0.0.0.0 and --announce."
+        )
+      )
   }
   return found
 }
 
 /** What can be said before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any use to them. */
-export async function reachDiagnoses (settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
+export async function reachDiagnoses(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
   const { name, nodes, join, listen, announce } = settings
-  const others = [...nodes.filter((node) => node.name !== name), ...join.map((multiaddr) => ({ name: undefined, multiaddr }))].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
+  const others = [
+    ...nodes.filter((node) => node.name !== name),
+    ...join.map((multiaddr) => ({ name: undefined, multiaddr }))
+  ].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
   if (others.length === 0) return [reach.ok('alone', 'No other node is named, so there is none to reach.')]
-  const dialled = await Promise.all(others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
-    const endpoint = endpointOf(multiaddr)
-    return { multiaddr, label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`, result: await dial(endpoint) }
-  }))
-  const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) => dialled.flatMap(({ label, result }) => result === wanted ? label : []))
-  const found = await handshakeDiagnoses(dialled.filter(({ result }) => result === 'open'), settings, machine)
+  const dialled = await Promise.all(
+    others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
+      const endpoint = endpointOf(multiaddr)
+      return {
+        multiaddr,
+        label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`,
+        result: await dial(endpoint)
+      }
+    })
+  )
+  const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) =>
+    dialled.flatMap(({ label, result }) => (result === wanted ? label : []))
+  )
+  const found = await handshakeDiagnoses(
+    dialled.filter(({ result }) => result === 'open'),
+    settings,
+    machine
+  )
   // The nodes of a file start in any order, but a node without a file has to find a running one.
-  if (refused.length > 0 && nodes.length === 0 && open.length === 0) found.push(reach.warning('peers_down', `No node listens at ${someOf(refused)}.`, 'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'))
+  if (refused.length > 0 && nodes.length === 0 && open.length === 0)
+    found.push(
+      reach.warning(
+        'peers_down',
+        `No node listens at ${someOf(refused)}.`,
+        'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'
+      )
+    )
   else if (refused.length > 0) found.push(reach.skipped('peers_not_started', `Not started yet: ${someOf(refused)}.`))
-  if (unnamed.length > 0) found.push(reach.warning('peers_unnamed', `The host name is not known for ${someOf(unnamed)}.`, 'Correct the name, or add it to DNS.'))
-  if (silent.length > 0) found.push(reach.warning('peers_silent', `No answer comes from ${someOf(silent)}.`, 'Check that the machines are up, and that firewalls allow those ports.'))
+  if (unnamed.length > 0)
+    found.push(
+      reach.warning(
+        'peers_unnamed',
+        `The host name is not known for ${someOf(unnamed)}.`,
+        'Correct the name, or add it to DNS.'
+      )
+    )
+  if (silent.length > 0)
+    found.push(
+      reach.warning(
+        'peers_silent',
+        `No answer comes from ${someOf(silent)}.`,
+        'Check that the machines are up, and that firewalls allow those ports.'
+      )
+    )
   const own = announce.length > 0 ? announce : listen
-  const isSpread = others.some(({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost')
+  const isSpread = others.some(
+    ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost'
+  )
   if (isSpread && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
     const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
-    found.push(reach.critical('loopback_only', `Nodes on other machines cannot connect to this one at ${at}.`, 'Use an address that they reach, with --bind, --listen or --announce.'))
+    found.push(
+      reach.critical(
+        'loopback_only',
+        `Nodes on other machines cannot connect to this one at ${at}.`,
+        'Use an address that they reach, with --bind, --listen or --announce.'
+      )
+    )
   } else {
-    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node shows only while it runs.', 'Run this command again then.'))
+    found.push(
+      reach.skipped(
+        'reached_by_others',
+        'Whether the others reach this node shows only while it runs.',
+        'Run this command again then.'
+      )
+    )
   }
   return found
 }
 
 /** An open port may still belong to another program, or to a node with another secret. */
-async function handshakeDiagnoses (open: ReadonlyArray<{ readonly multiaddr: string, readonly label: string }>, settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
+async function handshakeDiagnoses(
+  open: ReadonlyArray<{ readonly multiaddr: string; readonly label: string }>,
+  settings: StartSettings,
+  machine: Machine
+): Promise<Diagnosis[]> {
   if (open.length === 0) return []
-  const outcomes = await machine.tryHandshakes(open.map(({ multiaddr }) => multiaddr), settings)
-  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unanswered'].map((wanted) => open.flatMap(({ label }, at) => outcomes[at] === wanted ? label : []))
+  const outcomes = await machine.tryHandshakes(
+    open.map(({ multiaddr }) => multiaddr),
+    settings
+  )
+  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unanswered'].map((wanted) =>
+    open.flatMap(({ label }, at) => (outcomes[at] === wanted ? label : []))
+  )
   const found: Diagnosis[] = []
-  if (accepting.length > 0) found.push(reach.ok('peers', `This machine can connect to ${someOf(accepting)}${settings.secret === undefined ? '' : ', with this node\'s secret'}.`))
+  if (accepting.length > 0)
+    found.push(
+      reach.ok(
+        'peers',
+        `This machine can connect to ${someOf(accepting)}${settings.secret === undefined ? '' : ", with this node's secret"}.`
+      )
+    )
   if (refusing.length > 0) {
-    const what = settings.secret === undefined ? `This node has no secret, but one is needed for ${someOf(refusing)}.` : `This node's secret is refused by ${someOf(refusing)}.`
-    found.push((accepting.length > 0 ? reach.warning : reach.critical)('secret_refused', what, 'Give all nodes the same secret. To change it without a stop, follow docs/the-secret.md.'))
+    const what =
+      settings.secret === undefined
+        ? `This node has no secret, but one is needed for ${someOf(refusing)}.`
+        : `This node's secret is refused by ${someOf(refusing)}.`
+    found.push(
+      (accepting.length > 0 ? reach.warning : reach.critical)(
+        'secret_refused',
+        what,
+        'Give all nodes the same secret. To change it without a stop, follow docs/the-secret.md.'
+      )
+    )
   }
   if (others.length > 0) {
-    found.push(reach.warning('peers_no_handshake', `The port is open, but no node answers at ${someOf(others)}.`, 'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'))
+    found.push(
+      reach.warning(
+        'peers_no_handshake',
+        `The port is open, but no node answers at ${someOf(others)}.`,
+        'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'
+      )
+    )
   }
   return found
 }

@@ -17,14 +17,14 @@ export interface Status {
   readonly version: string
   readonly multiaddrs: readonly string[]
   readonly time?: { readonly estimateMs: number }
-  readonly storage?: { readonly freeBytes: number | null, readonly room: string }
+  readonly storage?: { readonly freeBytes: number | null; readonly room: string }
 }
 
 /** A node's status, and by how much this machine's clock is ahead of the cluster's time. */
 export interface Contact {
   readonly node: NodeClient
   readonly status: Status
-  readonly clock: { readonly aheadMs: number, readonly errorMs: number } | undefined
+  readonly clock: { readonly aheadMs: number; readonly errorMs: number } | undefined
 }
 
 /** One member in `GET /v1/members?verbose`. */
@@ -41,89 +41,179 @@ interface Member {
 
 /** Findings of `/v1/health` that belong to an area of their own. */
 const AREA_BY_CODE: Readonly<Record<string, Area>> = {
-  disk_full: 'disk', disk_short: 'disk', disk_hangs: 'disk', writes_refused: 'disk', clock_skew: 'clock', members_separated: 'reachability', cut_off: 'reachability',
-  out_of_reach: 'reachability', mixed_versions: 'versions', level_held_back: 'versions', certificate: 'configuration', certificate_reload: 'configuration'
+  disk_full: 'disk',
+  disk_short: 'disk',
+  disk_hangs: 'disk',
+  writes_refused: 'disk',
+  clock_skew: 'clock',
+  members_separated: 'reachability',
+  cut_off: 'reachability',
+  out_of_reach: 'reachability',
+  mixed_versions: 'versions',
+  level_held_back: 'versions',
+  certificate: 'configuration',
+  certificate_reload: 'configuration'
 }
 
-const isStatus = (body: unknown): body is Status => isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
+const isStatus = (body: unknown): body is Status =>
+  isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
 
 /** @throws {Error} if no node answers, or it refuses */
-export async function contact (node: NodeClient, machine: Machine): Promise<Contact> {
+export async function contact(node: NodeClient, machine: Machine): Promise<Contact> {
   const askedMs = machine.timeMs()
   const { status, body } = await node.ask('/status', 'GET', ASK_MS_MAX)
   if (status !== 200 || !isStatus(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
   const nowMs = machine.timeMs()
-  return { node, status: body, clock: body.time && { aheadMs: (askedMs + nowMs) / 2 - body.time.estimateMs, errorMs: (nowMs - askedMs) / 2 } }
+  return {
+    node,
+    status: body,
+    clock: body.time && { aheadMs: (askedMs + nowMs) / 2 - body.time.estimateMs, errorMs: (nowMs - askedMs) / 2 }
+  }
 }
 
 /** Asks a running node about itself and its cluster. */
-export async function runningDiagnoses (reached: Contact, machine: Machine): Promise<Diagnosis[]> {
+export async function runningDiagnoses(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
   const { node, status } = reached
-  const failed = (error: unknown): Diagnosis[] => [diagnosesOf('cluster').warning('no_answer', messageOf(error), 'Run this again, or ask another node.')]
+  const failed = (error: unknown): Diagnosis[] => [
+    diagnosesOf('cluster').warning('no_answer', messageOf(error), 'Run this again, or ask another node.')
+  ]
   const parts = await Promise.all([
-    node.ask('/v1/health', 'GET', ASK_MS_MAX).then((answer) => {
-      const { findings, summary } = healthIn(answer, node)
-      return findings.length === 0 ? [diagnosesOf('cluster').ok('cluster', summary)] : findings.map((finding: Finding) => ({ area: AREA_BY_CODE[finding.code] ?? 'cluster', ...finding }))
-    }).catch(failed),
-    node.members<Member>('?verbose').then(async (members) => [...await reachDiagnoses(reached, members), ...versionDiagnoses(status, members, machine)]).catch(failed),
-    node.ask('/readyz?verbose', 'GET', ASK_MS_MAX).then(({ body }) => notesIn(body)).catch(failed)
+    node
+      .ask('/v1/health', 'GET', ASK_MS_MAX)
+      .then((answer) => {
+        const { findings, summary } = healthIn(answer, node)
+        return findings.length === 0
+          ? [diagnosesOf('cluster').ok('cluster', summary)]
+          : findings.map((finding: Finding) => ({ area: AREA_BY_CODE[finding.code] ?? 'cluster', ...finding }))
+      })
+      .catch(failed),
+    node
+      .members<Member>('?verbose')
+      .then(async (members) => [
+        ...(await reachDiagnoses(reached, members)),
+        ...versionDiagnoses(status, members, machine)
+      ])
+      .catch(failed),
+    node
+      .ask('/readyz?verbose', 'GET', ASK_MS_MAX)
+      .then(({ body }) => notesIn(body))
+      .catch(failed)
   ])
   const found = parts.flat()
   const isFine = (area: Area): boolean => !found.some((each) => each.area === area)
   const { freeBytes, room } = status.storage ?? {}
   return [
     diagnosesOf('ports').ok('running', `${status.name} runs, and answers at ${node.url}.`),
-    ...room === 'ample' && typeof freeBytes === 'number' ? [diagnosesOf('disk').ok('node_room', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)] : [],
+    ...(room === 'ample' && typeof freeBytes === 'number'
+      ? [diagnosesOf('disk').ok('node_room', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)]
+      : []),
     ...clockDiagnoses(reached, isFine('clock')),
     ...found
   ]
 }
 
-function clockDiagnoses ({ clock }: Contact, doMembersAgree: boolean): Diagnosis[] {
+function clockDiagnoses({ clock }: Contact, doMembersAgree: boolean): Diagnosis[] {
   const { ok, warning } = diagnosesOf('clock')
   if (clock === undefined) return []
-  if (isFar(clock.aheadMs, clock.errorMs)) return [warning('clock_skew', `This machine's clock is ${distanceText(clock.aheadMs)} the cluster's time.`, SET_THE_CLOCK)]
+  if (isFar(clock.aheadMs, clock.errorMs))
+    return [
+      warning('clock_skew', `This machine's clock is ${distanceText(clock.aheadMs)} the cluster's time.`, SET_THE_CLOCK)
+    ]
   return doMembersAgree ? [ok('clock', 'The clocks of this machine and of the connected members agree.')] : []
 }
 
 /** A node can be ready although the cluster does not follow its file, or has lost writes that it holds. Only its readiness checks say so. */
-function notesIn (body: unknown): Diagnosis[] {
+function notesIn(body: unknown): Diagnosis[] {
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
   return checks.filter(isObject).flatMap(({ name, detail }) => {
-    if (name === 'configuration') return diagnosesOf('configuration').warning('file_not_followed', `${String(detail)}.`, '"gokeydb config" shows what the cluster follows, and why.')
-    return name === 'history' ? diagnosesOf('cluster').warning('history_lost', 'This node has writes that the masters lack.', String(detail)) : []
+    if (name === 'configuration')
+      return diagnosesOf('configuration').warning(
+        'file_not_followed',
+        `${String(detail)}.`,
+        '"gokeydb config" shows what the cluster follows, and why.'
+      )
+    return name === 'history'
+      ? diagnosesOf('cluster').warning('history_lost', 'This node has writes that the masters lack.', String(detail))
+      : []
   })
 }
 
-async function reachDiagnoses ({ node, status: { name, multiaddrs } }: Contact, members: readonly Member[]): Promise<Diagnosis[]> {
+async function reachDiagnoses(
+  { node, status: { name, multiaddrs } }: Contact,
+  members: readonly Member[]
+): Promise<Diagnosis[]> {
   const { ok, skipped, warning } = diagnosesOf('reachability')
-  if (members.some(({ self, memberId }) => self && memberId === null)) return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
+  if (members.some(({ self, memberId }) => self && memberId === null))
+    return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
   if (others.length === 0) return [ok('alone', `${name} is the only member.`)]
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
   const answering = others.filter((member) => member.answer === 'given' && !blocked.includes(member.name))
   const found: Diagnosis[] = []
   const addresses = someOf(multiaddrs.map((each) => endpointText(endpointOf(each))))
-  if (blocked.length > 0) found.push(warning('not_reached', `${someOf(blocked)} cannot connect to ${name}.`, `Allow connections to ${addresses} in the firewalls, or announce another address with --announce.`))
-  if (answering.length > 0) found.push(ok('reached_by_others', `${name} exchanges messages with ${answering.length} of ${countText(others.length, 'other member')}.`))
+  if (blocked.length > 0)
+    found.push(
+      warning(
+        'not_reached',
+        `${someOf(blocked)} cannot connect to ${name}.`,
+        `Allow connections to ${addresses} in the firewalls, or announce another address with --announce.`
+      )
+    )
+  if (answering.length > 0)
+    found.push(
+      ok(
+        'reached_by_others',
+        `${name} exchanges messages with ${answering.length} of ${countText(others.length, 'other member')}.`
+      )
+    )
   // Nodes use a connection in both directions, so a port that is blocked one way only shows when it is dialled.
-  const dialled = await Promise.all(members.filter(({ health }) => health === 'alive').slice(0, DIALS_MAX).map(async (member) => {
-    const endpoints = member.multiaddrs.filter((each) => isLoopback(node.url) || !isLoopbackMultiaddr(each)).map(endpointOf)
-    const results = await Promise.all(endpoints.map(dial))
-    return endpoints[0] === undefined || results.includes('open') ? [] : [`${member.name} (${endpointText(endpoints[0])})`]
-  }))
+  const dialled = await Promise.all(
+    members
+      .filter(({ health }) => health === 'alive')
+      .slice(0, DIALS_MAX)
+      .map(async (member) => {
+        const endpoints = member.multiaddrs
+          .filter((each) => isLoopback(node.url) || !isLoopbackMultiaddr(each))
+          .map(endpointOf)
+        const results = await Promise.all(endpoints.map(dial))
+        return endpoints[0] === undefined || results.includes('open')
+          ? []
+          : [`${member.name} (${endpointText(endpoints[0])})`]
+      })
+  )
   const closed = dialled.flat()
   if (closed.length > 0) {
-    found.push(warning('announced_unreachable', `This machine cannot connect to the address that is announced by ${someOf(closed)}.`, 'That is fine on a client\'s machine. On a member\'s, check the firewalls and --announce.'))
+    found.push(
+      warning(
+        'announced_unreachable',
+        `This machine cannot connect to the address that is announced by ${someOf(closed)}.`,
+        "That is fine on a client's machine. On a member's, check the firewalls and --announce."
+      )
+    )
   }
   return found
 }
 
-function versionDiagnoses ({ name, version }: Status, members: readonly Member[], machine: Machine): Diagnosis[] {
+function versionDiagnoses({ name, version }: Status, members: readonly Member[], machine: Machine): Diagnosis[] {
   const { ok, warning } = diagnosesOf('versions')
   const told = members.flatMap((member) => member.version ?? [])
   return [
-    ...told.every((each) => each === version) ? [ok('members_version', told.length > 1 ? `The ${told.length} members that answered run ${version}.` : `${name} runs ${version}.`)] : [],
-    ...version === machine.version ? [] : [warning('version_differs', `This program is version ${machine.version}, and ${name} runs ${version}.`, 'If it was just installed, restart the node (docs/upgrade.md).')]
+    ...(told.every((each) => each === version)
+      ? [
+          ok(
+            'members_version',
+            told.length > 1 ? `The ${told.length} members that answered run ${version}.` : `${name} runs ${version}.`
+          )
+        ]
+      : []),
+    ...(version === machine.version
+      ? []
+      : [
+          warning(
+            'version_differs',
+            `This program is version ${machine.version}, and ${name} runs ${version}.`,
+            'If it was just installed, restart the node (docs/upgrade.md).'
+          )
+        ])
   ]
 }

@@ -13,11 +13,15 @@ const FIGURES_EVERY_MS = 1000
 /** The pause in ms before the next node is tried. */
 const RETRY_MS = 250
 
-const isOverview = (body: unknown): body is Json<Overview> => isObject(body) && isHealth(body['health']) && Array.isArray(body['members']) && Array.isArray(body['partitions'])
+const isOverview = (body: unknown): body is Json<Overview> =>
+  isObject(body) && isHealth(body['health']) && Array.isArray(body['members']) && Array.isArray(body['partitions'])
 const isActivity = (body: unknown): body is Json<Activity> =>
-  isObject(body) && isObject(body['total']) && ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
+  isObject(body) &&
+  isObject(body['total']) &&
+  ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
 
-const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error => refusalOf(body) ?? node.unexpectedAnswer(status)
+const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error =>
+  refusalOf(body) ?? node.unexpectedAnswer(status)
 
 /** Keeps a picture of the cluster up to date, through any member that answers. */
 export class Follower {
@@ -27,7 +31,7 @@ export class Follower {
   #node: NodeClient
   #changed: () => void = () => {}
 
-  constructor (url: string, presented: WithToken) {
+  constructor(url: string, presented: WithToken) {
     this.#firstUrl = url
     this.#presented = presented
     this.#node = new NodeClient(url, 'top', [], presented)
@@ -35,7 +39,7 @@ export class Follower {
   }
 
   /** Takes one picture. @throws {Error} if the node does not answer, or refuses */
-  async look (): Promise<void> {
+  async look(): Promise<void> {
     const answer = await this.#node.ask('/v1/overview')
     if (answer.status !== 200 || !isOverview(answer.body)) throw problemIn(answer, this.#node)
     this.#update({ overview: answer.body })
@@ -43,17 +47,17 @@ export class Follower {
   }
 
   /** Follows the cluster until the process ends. */
-  async follow (changed: () => void): Promise<never> {
+  async follow(changed: () => void): Promise<never> {
     this.#changed = changed
     return await Promise.race([this.#followOverview(), this.#followFigures()])
   }
 
-  #update (change: Partial<Picture>): void {
+  #update(change: Partial<Picture>): void {
     this.picture = { ...this.picture, ...change }
     this.#changed()
   }
 
-  async #followOverview (): Promise<never> {
+  async #followOverview(): Promise<never> {
     for (;;) {
       const { url } = this.#node
       const reason = await this.#readEvents().catch(messageOf)
@@ -66,10 +70,12 @@ export class Follower {
   }
 
   /** @returns why the stream has ended. Undefined if only its credential has: a signature lasts a minute, and the next request has a new one */
-  async #readEvents (): Promise<string | undefined> {
+  async #readEvents(): Promise<string | undefined> {
     const node = this.#node
     const abort = new AbortController()
-    const watchdog = setTimeout(() => { abort.abort() }, SILENCE_MS_MAX)
+    const watchdog = setTimeout(() => {
+      abort.abort()
+    }, SILENCE_MS_MAX)
     try {
       const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
       if (response.statusCode !== 200) throw problemIn(await answerOf(response), node)
@@ -79,7 +85,8 @@ export class Follower {
         const events = parser.push(text as string)
         const overview = parseObject(events.findLast(({ name }) => name === 'message')?.data ?? '')
         if (isOverview(overview)) this.#update({ url: node.url, overview, trouble: undefined })
-        if (events.some(({ name, data }) => name === 'ended' && errorIn(parseObject(data))?.code === 'unauthorized')) return undefined
+        if (events.some(({ name, data }) => name === 'ended' && errorIn(parseObject(data))?.code === 'unauthorized'))
+          return undefined
       }
       return 'it has ended the stream'
     } catch (error) {
@@ -90,19 +97,26 @@ export class Follower {
     }
   }
 
-  async #followFigures (): Promise<never> {
+  async #followFigures(): Promise<never> {
     for (;;) {
       await sleep(FIGURES_EVERY_MS)
       if (this.picture.trouble === undefined) await this.#readFigures()
     }
   }
 
-  async #readFigures (): Promise<void> {
+  async #readFigures(): Promise<void> {
     const node = this.#node
     const state = this.picture.overview?.plan?.state
     const [activity, plan] = await Promise.all([
-      node.ask('/v1/activity', 'GET', SILENCE_MS_MAX).then((answer) => isActivity(answer.body) ? answer.body : problemIn(answer, node).message, messageOf),
-      state === 'running' || state === 'cancelling' ? node.ask(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(({ body }) => body, () => undefined) : undefined
+      node
+        .ask('/v1/activity', 'GET', SILENCE_MS_MAX)
+        .then((answer) => (isActivity(answer.body) ? answer.body : problemIn(answer, node).message), messageOf),
+      state === 'running' || state === 'cancelling'
+        ? node.ask(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
+            ({ body }) => body,
+            () => undefined
+          )
+        : undefined
     ])
     if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isUnderWay(plan) ? plan : undefined })
   }

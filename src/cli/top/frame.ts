@@ -31,24 +31,27 @@ type Section = readonly Line[]
 const HOT_ROWS_MAX = 10
 
 /** The lines of one frame, at most `rows` of at most `columns` characters. No line has a control character. */
-export function frameOf (picture: Picture, { columns, rows }: Size): Line[] {
+export function frameOf(picture: Picture, { columns, rows }: Size): Line[] {
   const { overview, activity } = picture
   const figures = typeof activity === 'string' ? undefined : activity
   const sections = [
     header(picture),
-    ...overview === undefined ? [] : [findings(overview, columns), nodes(overview, figures)],
-    ...figures === undefined ? [] : [hotKeys(figures), slowKeys(figures), hotPartitions(figures, overview)]
+    ...(overview === undefined ? [] : [findings(overview, columns), nodes(overview, figures)]),
+    ...(figures === undefined ? [] : [hotKeys(figures), slowKeys(figures), hotPartitions(figures, overview)])
   ]
-  return fitted(sections.filter(({ length }) => length > 0), rows).map((line) => ({ ...line, text: cut(oneLine(line.text), columns) }))
+  return fitted(
+    sections.filter(({ length }) => length > 0),
+    rows
+  ).map((line) => ({ ...line, text: cut(oneLine(line.text), columns) }))
 }
 
-function cut (text: string, columns: number): string {
+function cut(text: string, columns: number): string {
   const characters = Array.from(text)
   return characters.length <= columns ? text : `${characters.slice(0, Math.max(0, columns - 1)).join('')}…`
 }
 
 /** The header stays whole. The other sections get a row each in turn, so that 50 nodes leave room for the keys. */
-function fitted ([first = [], ...sections]: readonly Section[], rows: number): Line[] {
+function fitted([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length
   // A section needs an empty line, and a heading with at least one row to be worth showing.
   const counts = sections.map(({ length }) => {
@@ -67,33 +70,49 @@ function fitted ([first = [], ...sections]: readonly Section[], rows: number): L
   const shown = sections.flatMap((section, at): Line[] => {
     const count = counts[at] ?? 0
     if (count === 0) return []
-    return [{ text: '' }, ...count === section.length ? section : [...section.slice(0, count - 1), { text: `… and ${countText(section.length - count + 1, 'more line')}` }]]
+    return [
+      { text: '' },
+      ...(count === section.length
+        ? section
+        : [...section.slice(0, count - 1), { text: `… and ${countText(section.length - count + 1, 'more line')}` }])
+    ]
   })
   return [...first, ...shown].slice(0, rows)
 }
 
-function header ({ url, overview, activity, plan, trouble }: Picture): Section {
+function header({ url, overview, activity, plan, trouble }: Picture): Section {
   const lost: Line[] = trouble === undefined ? [] : [{ text: `NO CONTACT: ${trouble}`, style: 'critical' }]
   if (overview === undefined) return [{ text: `Connecting to ${url}` }, ...lost]
   const { clusterName, node, version, members, partitions, health } = overview
   const rates = typeof activity === 'string' ? `No rates: ${activity}` : totalText(activity.total)
   const moving = partitions.filter(({ arriving }) => arriving.length > 0).length
   return [
-    { text: `${clusterName}: ${countText(members.length, 'node')}, ${countText(partitions.length, 'partition')}${moving === 0 ? '' : ` (${moving} being copied)`}, as seen by ${node} (${version}) at ${url}` },
+    {
+      text: `${clusterName}: ${countText(members.length, 'node')}, ${countText(partitions.length, 'partition')}${moving === 0 ? '' : ` (${moving} being copied)`}, as seen by ${node} (${version}) at ${url}`
+    },
     ...lost,
-    trouble === undefined ? { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status } : { text: `Last known: ${health.summary}` },
+    trouble === undefined
+      ? { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status }
+      : { text: `Last known: ${health.summary}` },
     { text: rates },
-    ...plan === undefined ? [] : [{ text: `Plan: ${plan.partitions.from} to ${countText(plan.partitions.to, 'partition')}, ${waitOf(plan) || progressOf(plan)}` }]
+    ...(plan === undefined
+      ? []
+      : [
+          {
+            text: `Plan: ${plan.partitions.from} to ${countText(plan.partitions.to, 'partition')}, ${waitOf(plan) || progressOf(plan)}`
+          }
+        ])
   ]
 }
 
-function findings ({ health }: Json<Overview>, columns: number): Section {
+function findings({ health }: Json<Overview>, columns: number): Section {
   return health.findings.flatMap(({ severity, what, next }): Line[] => [
-    ...wrapped(what, columns).map((text) => ({ text, style: severity })), ...wrapped(next, columns - 2).map((text) => ({ text: `  ${text}` }))
+    ...wrapped(what, columns).map((text) => ({ text, style: severity })),
+    ...wrapped(next, columns - 2).map((text) => ({ text: `  ${text}` }))
   ])
 }
 
-function wrapped (text: string, columns: number): string[] {
+function wrapped(text: string, columns: number): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {
     const last = lines.at(-1)
@@ -103,45 +122,102 @@ function wrapped (text: string, columns: number): string[] {
   return lines
 }
 
-const rateText = (perSecond: number | undefined): string => perSecond === undefined ? '-' : perSecond >= 10 || perSecond === 0 ? perSecond.toFixed(0) : perSecond.toFixed(perSecond < 0.1 ? 2 : 1)
+const rateText = (perSecond: number | undefined): string =>
+  perSecond === undefined
+    ? '-'
+    : perSecond >= 10 || perSecond === 0
+      ? perSecond.toFixed(0)
+      : perSecond.toFixed(perSecond < 0.1 ? 2 : 1)
 const msText = (ms: number): string => ms.toFixed(ms >= 100 ? 0 : ms >= 1 ? 1 : 2)
-const latencyText = (latency: Json<Rates>['readMs'] | undefined): string => latency === null || latency === undefined ? '-' : `${msText(latency.p50)}/${msText(latency.p99)}`
+const latencyText = (latency: Json<Rates>['readMs'] | undefined): string =>
+  latency === null || latency === undefined ? '-' : `${msText(latency.p50)}/${msText(latency.p99)}`
 
 const totalText = ({ readsPerSecond, writesPerSecond, failuresPerSecond, readMs, writeMs }: Json<Rates>): string =>
   `${rateText(readsPerSecond)} reads/s (${latencyText(readMs)} ms), ${rateText(writesPerSecond)} writes/s (${latencyText(writeMs)} ms), ${rateText(failuresPerSecond)} failures/s; p50/p99`
 
-function table (heading: readonly string[], rows: ReadonlyArray<readonly string[]>, styleOf: (row: number) => Line['style'] = () => undefined): Section {
+function table(
+  heading: readonly string[],
+  rows: ReadonlyArray<readonly string[]>,
+  styleOf: (row: number) => Line['style'] = () => undefined
+): Section {
   if (rows.length === 0) return []
-  return alignedText([heading, ...rows.map((row) => row.map(oneLine))]).trimEnd().split('\n').map((text, at) => {
-    const style = at === 0 ? 'heading' : styleOf(at - 1)
-    return style === undefined ? { text } : { text, style }
-  })
+  return alignedText([heading, ...rows.map((row) => row.map(oneLine))])
+    .trimEnd()
+    .split('\n')
+    .map((text, at) => {
+      const style = at === 0 ? 'heading' : styleOf(at - 1)
+      return style === undefined ? { text } : { text, style }
+    })
 }
 
 /** Members in trouble come first, so that they are seen on a small screen. */
-function nodes ({ members }: Json<Overview>, activity: Json<Activity> | undefined): Section {
-  const sorted = [...members].sort((a, b) => Number(a.health === 'alive') - Number(b.health === 'alive') || a.name.localeCompare(b.name, 'en', { numeric: true }))
+function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined): Section {
+  const sorted = [...members].sort(
+    (a, b) =>
+      Number(a.health === 'alive') - Number(b.health === 'alive') ||
+      a.name.localeCompare(b.name, 'en', { numeric: true })
+  )
   const rows = sorted.map(({ name, self, health, leaving, revoked, masters, replicas }) => {
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
     return [
-      `${name}${self ? ' *' : ''}`, revoked ? 'revoked' : leaving && health === 'alive' ? 'leaving' : health, String(masters), String(replicas),
-      rateText(rates?.readsPerSecond), rateText(rates?.writesPerSecond), rateText(rates?.failuresPerSecond), latencyText(rates?.readMs), latencyText(rates?.writeMs)
+      `${name}${self ? ' *' : ''}`,
+      revoked ? 'revoked' : leaving && health === 'alive' ? 'leaving' : health,
+      String(masters),
+      String(replicas),
+      rateText(rates?.readsPerSecond),
+      rateText(rates?.writesPerSecond),
+      rateText(rates?.failuresPerSecond),
+      latencyText(rates?.readMs),
+      latencyText(rates?.writeMs)
     ]
   })
-  return table(['NODE', 'STATE', 'MASTERS', 'COPIES', 'READS/S', 'WRITES/S', 'FAILS/S', 'READ MS', 'WRITE MS'], rows, (row) => sorted[row]?.health === 'alive' ? undefined : 'warning')
+  return table(
+    ['NODE', 'STATE', 'MASTERS', 'COPIES', 'READS/S', 'WRITES/S', 'FAILS/S', 'READ MS', 'WRITE MS'],
+    rows,
+    (row) => (sorted[row]?.health === 'alive' ? undefined : 'warning')
+  )
 }
 
-const keyText = ({ key, keyEncoding }: Json<ActiveKey>): string => escapedText(Buffer.from(key, keyEncoding === 'base64' ? 'base64' : 'utf8'))
+const keyText = ({ key, keyEncoding }: Json<ActiveKey>): string =>
+  escapedText(Buffer.from(key, keyEncoding === 'base64' ? 'base64' : 'utf8'))
 
 const hotKeys = ({ hotKeys: keys }: Json<Activity>): Section =>
-  table(['PER S', 'PARTITION', 'DB', 'HOT KEY'], keys.slice(0, HOT_ROWS_MAX).map((key) => [rateText(key.perSecond), String(key.partition), String(key.db), keyText(key)]))
+  table(
+    ['PER S', 'PARTITION', 'DB', 'HOT KEY'],
+    keys
+      .slice(0, HOT_ROWS_MAX)
+      .map((key) => [rateText(key.perSecond), String(key.partition), String(key.db), keyText(key)])
+  )
 
 const slowKeys = ({ slowKeys: keys }: Json<Activity>): Section =>
-  table(['MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'], keys.slice(0, HOT_ROWS_MAX).map((key) => [msText(key.ms), key.kind, key.node, `${Math.round(key.agoSeconds)}s`, String(key.db), keyText(key)]))
+  table(
+    ['MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'],
+    keys
+      .slice(0, HOT_ROWS_MAX)
+      .map((key) => [
+        msText(key.ms),
+        key.kind,
+        key.node,
+        `${Math.round(key.agoSeconds)}s`,
+        String(key.db),
+        keyText(key)
+      ])
+  )
 
-function hotPartitions ({ hotPartitions: hot, slowPartitions: slow }: Json<Activity>, overview: Json<Overview> | undefined): Section {
-  return table(['HOT PARTITION', 'PER S', 'MASTER', 'MEAN/MAX MS'], hot.slice(0, HOT_ROWS_MAX).map(({ partition, perSecond }) => {
-    const times = slow.find((each) => each.partition === partition)
-    return [String(partition), rateText(perSecond), overview?.partitions[partition]?.master ?? '-', times === undefined ? '-' : `${msText(times.meanMs)}/${msText(times.maxMs)}`]
-  }))
+function hotPartitions(
+  { hotPartitions: hot, slowPartitions: slow }: Json<Activity>,
+  overview: Json<Overview> | undefined
+): Section {
+  return table(
+    ['HOT PARTITION', 'PER S', 'MASTER', 'MEAN/MAX MS'],
+    hot.slice(0, HOT_ROWS_MAX).map(({ partition, perSecond }) => {
+      const times = slow.find((each) => each.partition === partition)
+      return [
+        String(partition),
+        rateText(perSecond),
+        overview?.partitions[partition]?.master ?? '-',
+        times === undefined ? '-' : `${msText(times.meanMs)}/${msText(times.maxMs)}`
+      ]
+    })
+  )
 }

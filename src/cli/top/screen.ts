@@ -17,7 +17,7 @@ export class Screen {
   #drawn = ''
 
   /** @param quit called for `q`, Ctrl-C and signals, and if the terminal is gone */
-  constructor (frame: (size: Size) => readonly Line[], quit: () => void) {
+  constructor(frame: (size: Size) => readonly Line[], quit: () => void) {
     this.#frame = frame
     this.#quit = quit
     process.on('exit', this.leave)
@@ -34,9 +34,14 @@ export class Screen {
     const rows = process.stdout.rows || 24
     const lines = this.#frame({ columns: process.stdout.columns || 80, rows: Math.max(1, rows - 1) })
     const hasColours = (process.env['NO_COLOR'] ?? '') === ''
-    const styled = lines.map(({ text, style }) => style === undefined || (!hasColours && style !== 'heading') ? text : `${CSI}${STYLES[style]}m${text}${CSI}0m`)
+    const styled = lines.map(({ text, style }) =>
+      style === undefined || (!hasColours && style !== 'heading') ? text : `${CSI}${STYLES[style]}m${text}${CSI}0m`
+    )
     // Each line is cleared before it is written: clearing after a full line would take its last character.
-    const body = Array.from({ length: rows }, (_, row) => `${CSI}${row + 1};1H${CSI}2K${styled[row] ?? (row === rows - 1 ? 'q quits' : '')}`).join('')
+    const body = Array.from(
+      { length: rows },
+      (_, row) => `${CSI}${row + 1};1H${CSI}2K${styled[row] ?? (row === rows - 1 ? 'q quits' : '')}`
+    ).join('')
     if (body !== this.#drawn) process.stdout.write(body)
     this.#drawn = body
   }

@@ -16,15 +16,16 @@ const NAME = 1
 const TEXT = 2
 /** For each byte, whether it may occur in a header's name (`NAME`) and in other text (`TEXT`). */
 const classes = new Uint8Array(256)
-for (let byte = 0x20; byte < 0x7f; byte++) classes[byte] = /[A-Za-z0-9_-]/.test(String.fromCharCode(byte)) ? NAME | TEXT : TEXT
+for (let byte = 0x20; byte < 0x7f; byte++)
+  classes[byte] = /[A-Za-z0-9_-]/.test(String.fromCharCode(byte)) ? NAME | TEXT : TEXT
 
 /** Whether a byte is printable ASCII. This parser accepts such bytes in header values and, except for the space, in request targets. */
-export function isTextByte (byte: number): boolean {
+export function isTextByte(byte: number): boolean {
   return classes[byte] !== 0
 }
 
 /** Bytes that are accepted here in header names. */
-export function isNameByte (byte: number): boolean {
+export function isNameByte(byte: number): boolean {
   return classes[byte] === (NAME | TEXT)
 }
 
@@ -32,18 +33,18 @@ export function isNameByte (byte: number): boolean {
  * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left to node:http, and its `Host`
  * header is then validated in ../router.ts.
  */
-export function isPlainHost (bytes: Buffer, start: number, end: number): boolean {
+export function isPlainHost(bytes: Buffer, start: number, end: number): boolean {
   let at = start
   while (at < end && (bytes[at] === DOT || isNameByte(bytes[at] as number))) at++
   return at === end || (bytes[at] === COLON && readLength(bytes, at + 1, end) >= 0)
 }
 
 /** Parses a decimal length. Returns -1 if it has too many digits, or contains a character that is not a digit. */
-export function readLength (bytes: Buffer, start: number, end: number): number {
+export function readLength(bytes: Buffer, start: number, end: number): number {
   if (end - start > LENGTH_DIGITS_MAX) return -1
   let length = 0
   for (let at = start; at < end; at++) {
-    const digit = bytes[at] as number - ZERO
+    const digit = (bytes[at] as number) - ZERO
     if (digit < 0 || digit > 9) return -1
     length = length * 10 + digit
   }
@@ -51,14 +52,15 @@ export function readLength (bytes: Buffer, start: number, end: number): number {
 }
 
 /** Compares the bytes at `start` with `expected`, as far as they have arrived. */
-export function match (bytes: Buffer, start: number, expected: Buffer): ParseResult {
+export function match(bytes: Buffer, start: number, expected: Buffer): ParseResult {
   const size = Math.min(expected.length, bytes.length - start)
   for (let at = 0; at < size; at++) if (bytes[start + at] !== expected[at]) return 'unsupported'
   return size === expected.length ? 'plain' : 'unfinished'
 }
 
 /** Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked them with `isNameByte`. */
-export function isNameAt (bytes: Buffer, start: number, lowerCase: Buffer): boolean {
-  for (let at = 0; at < lowerCase.length; at++) if (((bytes[start + at] as number) | LOWER_CASE) !== lowerCase[at]) return false
+export function isNameAt(bytes: Buffer, start: number, lowerCase: Buffer): boolean {
+  for (let at = 0; at < lowerCase.length; at++)
+    if (((bytes[start + at] as number) | LOWER_CASE) !== lowerCase[at]) return false
   return true
 }

@@ -31,9 +31,9 @@ export interface FastConnections {
   readonly headWriter: HeadWriter
   readonly largeRequests: LargeRequestRoom
   readonly other: OtherProtocol | undefined
-  forget (connection: FastConnection): void
+  forget(connection: FastConnection): void
   /** Hands a connection over to node:http, with the input that was not processed. */
-  handOver (connection: FastConnection, unread: Buffer): void
+  handOver(connection: FastConnection, unread: Buffer): void
 }
 
 /**
@@ -72,7 +72,7 @@ export class FastConnection {
   /** When its first bytes came, if they do not tell yet which protocol it is. */
   #undecidedSinceMs = Infinity
 
-  constructor (record: Connection, front: FastConnections) {
+  constructor(record: Connection, front: FastConnections) {
     this.record = record
     this.#socket = record.socket
     this.#front = front
@@ -83,22 +83,22 @@ export class FastConnection {
   }
 
   /** Whether a client can still get answers. */
-  get open (): boolean {
+  get open(): boolean {
     return this.#socket.writable
   }
 
   /** Whether no request or answer is in progress. */
-  get #isIdle (): boolean {
+  get #isIdle(): boolean {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
   }
 
   /** Takes the input that was read before this object had the socket. */
-  begin (unread: Buffer): void {
+  begin(unread: Buffer): void {
     this.#onData(unread)
   }
 
   /** Called every `checkIntervalMs`. Hands slow requests over to node:http, and closes connections that have been idle for too long. */
-  tick (): void {
+  tick(): void {
     keepOpen(this.record)
     const { options } = this.#front.shared
     const quietMs = performance.now() - this.record.activeAtMs
@@ -111,7 +111,7 @@ export class FastConnection {
   }
 
   /** Sends all answers up to the first unanswered request. */
-  sendAnswered (): void {
+  sendAnswered(): void {
     const exchanges = this.#exchanges
     while (exchanges[0]?.answer !== undefined) {
       const { answer, isLast } = exchanges[0]
@@ -131,7 +131,9 @@ export class FastConnection {
     else this.#read(bytes, this.record.activeAtMs)
   }
 
-  readonly #onDrain = (): void => { if (this.#paused) this.#resume() }
+  readonly #onDrain = (): void => {
+    if (this.#paused) this.#resume()
+  }
   readonly #onSlice = (): void => {
     if (!this.#paused || this.#socket.destroyed) return
     this.#resume()
@@ -150,7 +152,7 @@ export class FastConnection {
   }
 
   /** Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request. */
-  #read (bytes: Buffer, nowMs = performance.now()): void {
+  #read(bytes: Buffer, nowMs = performance.now()): void {
     const { slice } = this.#front.shared.gate.limits
     this.#endLarge()
     if (slice.isOver && bytes.length > 0) {
@@ -163,14 +165,14 @@ export class FastConnection {
   }
 
   /** Counts the time of the requests so far. @returns whether those that follow have to wait for another slice */
-  #isOutOfTime (): boolean {
+  #isOutOfTime(): boolean {
     const { slice } = this.#front.shared.gate.limits
     this.#sinceMs = slice.spend(this.#sinceMs)
     if (slice.isOver) this.record.slot.awaitSlice(this.#onSlice, 'shed')
     return slice.isOver
   }
 
-  #parse (bytes: Buffer): void {
+  #parse(bytes: Buffer): void {
     const { headReader, shared } = this.#front
     this.#unread = undefined
     if (shared.connections.hasGivenUp) {
@@ -180,7 +182,8 @@ export class FastConnection {
     if (this.#other !== undefined && !this.#isHttp(this.#other, bytes.subarray(afterLineEnds(bytes, 0)))) return
     let next = 0
     for (let at = afterLineEnds(bytes, 0); at < bytes.length && this.open && !this.record.closing; at = next) {
-      if (this.#exchanges.length === PIPELINED_REQUESTS_MAX || this.#socket.writableNeedDrain) return this.#pause(bytes.subarray(at))
+      if (this.#exchanges.length === PIPELINED_REQUESTS_MAX || this.#socket.writableNeedDrain)
+        return this.#pause(bytes.subarray(at))
       const found = headReader.read(bytes, at)
       if (found !== 'plain') return this.#awaitRest(bytes.subarray(at), found === 'unfinished', headReader.bodyEnd - at)
       next = afterLineEnds(bytes, headReader.bodyEnd)
@@ -197,22 +200,25 @@ export class FastConnection {
    * Waits, once, for the rest of a request, or leaves it to node:http.
    * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
    */
-  #awaitRest (begun: Buffer, isSmall: boolean, sizeBytes: number): void {
+  #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
     const room = this.#front.largeRequests
     const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(room, sizeBytes)
     if (this.#wasUnfinished || !(isSmall || isLarge)) return this.#handOver(begun)
     this.#wasUnfinished = true
-    if (isLarge) this.#large = new LargeRequest(room, sizeBytes, () => { this.#read(this.#unread ?? NOTHING) })
+    if (isLarge)
+      this.#large = new LargeRequest(room, sizeBytes, () => {
+        this.#read(this.#unread ?? NOTHING)
+      })
     this.#unread = this.#large?.add(begun) ?? begun
   }
 
-  #endLarge (): void {
+  #endLarge(): void {
     this.#large?.end()
     this.#large = undefined
   }
 
   /** Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol has taken the connection. */
-  #isHttp (other: OtherProtocol, bytes: Buffer): boolean {
+  #isHttp(other: OtherProtocol, bytes: Buffer): boolean {
     if (bytes.length === 0) return false
     const isOther = this.#front.headReader.read(bytes, 0) !== 'plain' && other.claims(bytes)
     if (isOther === undefined) {
@@ -227,15 +233,18 @@ export class FastConnection {
     return isOther === false
   }
 
-  #leave (): void {
+  #leave(): void {
     this.#incoming.release()
     this.#socket.off('end', this.#onEnd).off('drain', this.#onDrain).off('close', this.#onClose)
   }
 
-  #begin (bytes: Buffer): void {
+  #begin(bytes: Buffer): void {
     const { headReader, shared } = this.#front
     const { path, hasBody } = headReader.route
-    const query = headReader.queryStart === headReader.queryEnd ? NOTHING : bytes.subarray(headReader.queryStart, headReader.queryEnd)
+    const query =
+      headReader.queryStart === headReader.queryEnd
+        ? NOTHING
+        : bytes.subarray(headReader.queryStart, headReader.queryEnd)
     const body = hasBody ? bytes.subarray(headReader.bodyStart, headReader.bodyEnd) : NOTHING
     const exchange = new FastExchange(this, shared, headReader, query, body)
     this.#exchanges.push(exchange)
@@ -243,12 +252,13 @@ export class FastConnection {
       if (path === '/get') getValue(exchange, query)
       else if (path === '/v1/batch') batch(exchange, query)
       else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
-      else if (exchange.reserveBodyBytes(body.length)) this.#set(exchange, query, headReader.header('content-type'), body)
+      else if (exchange.reserveBodyBytes(body.length))
+        this.#set(exchange, query, headReader.header('content-type'), body)
     })
     if (exchange.isLast) this.#isCloseRequested = true // a later request would get no answer
   }
 
-  #set (exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
+  #set(exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
     const { shared } = this.#front
     const inQuery = parseSetQuery(query, shared.options.timeoutMsDefault)
     if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
@@ -258,7 +268,7 @@ export class FastConnection {
     setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), inQuery)
   }
 
-  #pause (unread: Buffer): void {
+  #pause(unread: Buffer): void {
     // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http could not take the connection.
     const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
@@ -267,7 +277,7 @@ export class FastConnection {
     if (givesBack) this.#socket.unshift(unread)
   }
 
-  #resume (): void {
+  #resume(): void {
     const unread = this.#unread
     this.#paused = false
     this.#socket.resume()
@@ -275,20 +285,20 @@ export class FastConnection {
   }
 
   /** Ends the connection after the client has closed its sending side and all answers are sent. An incomplete last request gets an error. */
-  #endOwnSide (): void {
+  #endOwnSide(): void {
     if (this.#unread === undefined) this.#socket.end()
     else endWithError(this.#socket, cutShort, this.#front.shared)
   }
 
   /** Hands the connection over to node:http once all requests before `unread` are answered. */
-  #handOver (unread: Buffer): void {
+  #handOver(unread: Buffer): void {
     if (this.#exchanges.length > 0) return this.#pause(unread)
     if (this.#isHalfClosed) return endWithError(this.#socket, cutShort, this.#front.shared)
     this.#leave()
     this.#front.handOver(this, unread)
   }
 
-  #send (answer: Answer, isLast: boolean): void {
+  #send(answer: Answer, isLast: boolean): void {
     const { body, large } = answer
     const socket = this.#socket
     const more = this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
@@ -311,7 +321,7 @@ export class FastConnection {
   }
 
   /** Combines everything that is sent in this tick of the event loop into one write. */
-  #cork (): void {
+  #cork(): void {
     this.#corked = true
     this.#socket.cork()
     process.nextTick(() => {
@@ -322,7 +332,7 @@ export class FastConnection {
 }
 
 /** Skips the line end that old clients send after a body (RFC 9112 section 2.2). */
-function afterLineEnds (bytes: Buffer, start: number): number {
+function afterLineEnds(bytes: Buffer, start: number): number {
   let at = start
   while (bytes[at] === CR || bytes[at] === LF) at++
   return at

@@ -6,7 +6,7 @@ import type { HeadReader, HeaderName } from './head.js'
 /** Sends answers in the order of their requests. */
 interface AnswerQueue {
   readonly record: Connection
-  sendAnswered (): void
+  sendAnswered(): void
 }
 
 /** A request that was read without node:http, and its answer. */
@@ -21,7 +21,7 @@ export class FastExchange extends BaseExchange {
   readonly #query: Buffer
   readonly #head: HeadReader
 
-  constructor (queue: AnswerQueue, shared: HttpShared, head: HeadReader, query: Buffer, body: Buffer) {
+  constructor(queue: AnswerQueue, shared: HttpShared, head: HeadReader, query: Buffer, body: Buffer) {
     super(head.route.method, head.route.path, queue.record, shared, queue.record.activeAtMs)
     this.isLast = head.isLast
     this.hasTerms = head.hasTerms
@@ -31,31 +31,31 @@ export class FastExchange extends BaseExchange {
     this.#query = query
   }
 
-  protected override get url (): string {
+  protected override get url(): string {
     return this.#query.length === 0 ? this.path : `${this.path}?${this.#query.toString('latin1')}`
   }
 
   /** Works only until the next request is read. */
-  override header (name: HeaderName): string | undefined {
+  override header(name: HeaderName): string | undefined {
     return this.#head.header(name)
   }
 
   /** Works only until the next request is read. */
-  override get isForwarded (): boolean {
+  override get isForwarded(): boolean {
     return this.#head.isForwarded
   }
 
   /** A request with a repeated header is left to node:http. */
-  override isRepeated (): boolean {
+  override isRepeated(): boolean {
     return false
   }
 
   /** Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequest`, so it is smaller than any route's limit. */
-  override withBody (_sizeBytesMax: number, use: (body: Buffer) => void): void {
+  override withBody(_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)
   }
 
-  protected override send (answer: Answer | undefined): void {
+  protected override send(answer: Answer | undefined): void {
     this.answer = answer
     this.isLast ||= this.isSurplus
     this.#queue.sendAnswered()

@@ -33,7 +33,7 @@ export class FastFront implements FastConnections {
   #checkTimer: NodeJS.Timeout | undefined
 
   /** @param toNodeHttp gives node:http a socket as if it had just been accepted */
-  constructor (shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
+  constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
     this.shared = shared
     this.other = other
     this.largeRequests = { freeBytes: shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0 }
@@ -43,29 +43,34 @@ export class FastFront implements FastConnections {
   }
 
   /** Starts to read a connection that was just accepted. `unread` is the input that was read from it already. */
-  open (record: Connection, unread: Buffer): void {
+  open(record: Connection, unread: Buffer): void {
     if (this.#checkTimer === undefined) {
-      this.#checkTimer = setInterval(() => { this.#tick() }, this.shared.options.checkIntervalMs).unref()
+      this.#checkTimer = setInterval(() => {
+        this.#tick()
+      }, this.shared.options.checkIntervalMs).unref()
     }
     const connection = new FastConnection(record, this)
     this.#connections.add(connection)
     if (unread.length > 0) connection.begin(unread)
   }
 
-  forget (connection: FastConnection): void {
+  forget(connection: FastConnection): void {
     this.#connections.delete(connection)
   }
 
-  handOver (connection: FastConnection, unread: Buffer): void {
+  handOver(connection: FastConnection, unread: Buffer): void {
     this.forget(connection)
     const { record } = connection
     const { socket } = record
     keepOpen(record)
-    record.isIdle = () => record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
-    feedNodeHttp(record, unread, this.shared.gate.limits, () => { this.#toNodeHttp(socket) })
+    record.isIdle = () =>
+      record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
+    feedNodeHttp(record, unread, this.shared.gate.limits, () => {
+      this.#toNodeHttp(socket)
+    })
   }
 
-  #tick (): void {
+  #tick(): void {
     const { connections, options } = this.shared
     // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from the count at once. Such a
     // connection stays open if a request has just arrived on it. Checking afterwards could stop the timer while that connection still needs it.

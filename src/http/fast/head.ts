@@ -28,10 +28,16 @@ export interface FastRoute {
   readonly pathEnd: number
 }
 
-function fastRoute (start: string, path: string): FastRoute {
+function fastRoute(start: string, path: string): FastRoute {
   const method = start.slice(0, start.indexOf(' '))
   const queryAt = start.indexOf('?')
-  return { method, path, hasBody: method === 'POST' || method === 'PUT', start: Buffer.from(start), pathEnd: queryAt < 0 ? start.length : queryAt }
+  return {
+    method,
+    path,
+    hasBody: method === 'POST' || method === 'PUT',
+    start: Buffer.from(start),
+    pathEnd: queryAt < 0 ? start.length : queryAt
+  }
 }
 
 /** The most frequent ones come first. */
@@ -39,7 +45,10 @@ const ROUTES = [
   fastRoute('GET /get?', '/get'),
   fastRoute('POST /set', '/set'),
   fastRoute('POST /v1/batch', '/v1/batch'),
-  ...['PUT', 'GET', 'DELETE'].flatMap((method) => [fastRoute(`${method} /v1/kv/`, KEY_PATH), fastRoute(`${method} /v1/kv?key=`, '/v1/kv')])
+  ...['PUT', 'GET', 'DELETE'].flatMap((method) => [
+    fastRoute(`${method} /v1/kv/`, KEY_PATH),
+    fastRoute(`${method} /v1/kv?key=`, '/v1/kv')
+  ])
 ]
 
 const VERSION = Buffer.from(' HTTP/1.')
@@ -94,7 +103,7 @@ type ConnectionOption = 'keep' | 'close' | 'nothing'
 const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
 
 /** Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory options. */
-function connectionOptionOf (connection: string): ConnectionOption | undefined {
+function connectionOptionOf(connection: string): ConnectionOption | undefined {
   if (connection === 'keep-alive') return 'keep'
   if (connection === 'close') return 'close'
   let option: ConnectionOption = 'nothing'
@@ -116,17 +125,20 @@ export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((nam
 
 interface KnownHeader {
   readonly name: Buffer
-  readonly meaning: typeof meanings[HeaderName]
+  readonly meaning: (typeof meanings)[HeaderName]
   /** Its index in the arrays of `HeadReader`. */
   readonly index: number
 }
 
-const indexes = Object.fromEntries(Object.keys(meanings).map((name, index) => [name, index])) as Readonly<Record<HeaderName, number>>
-const { 'host': HOST, 'accept-language': LANGUAGE, 'sec-fetch-mode': MODE } = indexes
+const indexes = Object.fromEntries(Object.keys(meanings).map((name, index) => [name, index])) as Readonly<
+  Record<HeaderName, number>
+>
+const { host: HOST, 'accept-language': LANGUAGE, 'sec-fetch-mode': MODE } = indexes
 
 /** The headers in `meanings`, indexed by the length of their names. The length alone rules out most unknown headers. */
 const knownByLength: Array<KnownHeader[] | undefined> = Array.from({ length: 64 }, () => undefined)
-for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
+for (const [index, [name, meaning]] of Object.entries(meanings).entries())
+  (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
 
 /**
  * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the head and a small body
@@ -135,7 +147,10 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (know
 const UNFINISHED_BYTES_MAX = 4096
 
 /** The values of `Content-Type` and `Accept` that most clients send. Comparing bytes is quicker than making a new string for each request. */
-const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*/*'].map((text) => ({ text, bytes: Buffer.from(text) }))
+const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*/*'].map((text) => ({
+  text,
+  bytes: Buffer.from(text)
+}))
 
 /** Parses the heads (request line and headers) of requests, one after another. The fields describe the last head. */
 export class HeadReader {
@@ -169,26 +184,29 @@ export class HeadReader {
    * @param sizeBytesMax heads of this size or larger are left to node:http. It might still accept them, because it measures a head as slightly
    * smaller than this parser does
    */
-  constructor (sizeBytesMax: number) {
+  constructor(sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
   }
 
   /** The value of a header in the last head, or undefined if the head does not have it. */
-  header (name: HeaderName): string | undefined {
+  header(name: HeaderName): string | undefined {
     const index = indexes[name]
     const end = this.#ends[index] as number
     if (end === 0) return undefined
     const start = this.#starts[index] as number
-    for (const { text, bytes } of usualValues) if (bytes.length === end - start && match(this.#bytes, start, bytes) === 'plain') return text
+    for (const { text, bytes } of usualValues)
+      if (bytes.length === end - start && match(this.#bytes, start, bytes) === 'plain') return text
     return this.#bytes.toString('latin1', start, end)
   }
 
-  read (bytes: Buffer, start: number): ParseResult {
+  read(bytes: Buffer, start: number): ParseResult {
     const found = this.#read(bytes, start)
-    return found === 'unfinished' && Math.max(this.bodyEnd, bytes.length) - start > UNFINISHED_BYTES_MAX ? 'unsupported' : found
+    return found === 'unfinished' && Math.max(this.bodyEnd, bytes.length) - start > UNFINISHED_BYTES_MAX
+      ? 'unsupported'
+      : found
   }
 
-  #read (bytes: Buffer, start: number): ParseResult {
+  #read(bytes: Buffer, start: number): ParseResult {
     this.#bytes = bytes
     for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0 // quicker than `fill`, which calls into C++
     this.#bodySizeBytes = -1
@@ -209,11 +227,11 @@ export class HeadReader {
     return this.bodyEnd <= bytes.length ? 'plain' : 'unfinished'
   }
 
-  #has (index: number): boolean {
+  #has(index: number): boolean {
     return this.#ends[index] !== 0
   }
 
-  #readRoute (bytes: Buffer, start: number): ParseResult {
+  #readRoute(bytes: Buffer, start: number): ParseResult {
     for (const route of ROUTES) {
       const found = match(bytes, start, route.start)
       if (found === 'unsupported') continue
@@ -223,12 +241,14 @@ export class HeadReader {
     return 'unsupported'
   }
 
-  #readLine (bytes: Buffer, start: number): ParseResult {
+  #readLine(bytes: Buffer, start: number): ParseResult {
     const found = this.#readRoute(bytes, start)
     if (found !== 'plain') return found
     let at = start + this.route.pathEnd
     this.keyStart = at
-    if (this.route.path === KEY_PATH) while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at] as number)) at++
+    if (this.route.path === KEY_PATH)
+      while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at] as number))
+        at++
     this.keyEnd = at
     if (bytes[at] === QUESTION_MARK) at++
     else if (at < bytes.length && bytes[at] !== SPACE) return 'unsupported'
@@ -243,7 +263,7 @@ export class HeadReader {
     return this.#isHttp10 || bytes[at] === ONE ? match(bytes, at + 1, LINE_END) : 'unsupported'
   }
 
-  #readHeaders (bytes: Buffer, start: number): ParseResult {
+  #readHeaders(bytes: Buffer, start: number): ParseResult {
     const size = bytes.length
     for (let at = start; at + 1 < size; at += 2) {
       if (bytes[at] === CR) {
@@ -268,15 +288,17 @@ export class HeadReader {
   }
 
   /** Records a known header. Returns false if it makes the request `unsupported`. */
-  #note (known: readonly KnownHeader[], bytes: Buffer, nameStart: number, start: number, end: number): boolean {
+  #note(known: readonly KnownHeader[], bytes: Buffer, nameStart: number, start: number, end: number): boolean {
     for (const { name, meaning, index } of known) {
       if (!isNameAt(bytes, nameStart, name)) continue
       if (start === end || bytes[start] === SPACE || bytes[end - 1] === SPACE || this.#ends[index] !== 0) return false
       this.#starts[index] = start
       this.#ends[index] = end
       switch (meaning) {
-        case 'unsupported': return false
-        case 'text': return true
+        case 'unsupported':
+          return false
+        case 'text':
+          return true
         case 'term': {
           this.hasTerms = true
           return true
@@ -285,14 +307,17 @@ export class HeadReader {
           this.isForwarded = true
           return true
         }
-        case 'host': return isPlainHost(bytes, start, end)
-        case 'type': return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
+        case 'host':
+          return isPlainHost(bytes, start, end)
+        case 'type':
+          return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
         case 'connection': {
           this.#connection = connectionOptionOf(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined
         }
         // Java's HTTP client sends `Upgrade: h2c` (an offer to switch to HTTP/2) with each request, and node:http ignores the offer.
-        case 'upgrade': return end - start === 3 && bytes.toString('latin1', start, end) === 'h2c'
+        case 'upgrade':
+          return end - start === 3 && bytes.toString('latin1', start, end) === 'h2c'
         case 'length': {
           this.#bodySizeBytes = readLength(bytes, start, end)
           return this.#bodySizeBytes >= 0

@@ -16,31 +16,35 @@ export class LargeRequest {
   #immediate: NodeJS.Immediate | undefined
   #length = 0
 
-  static fits (room: LargeRequestRoom, sizeBytes: number): boolean {
+  static fits(room: LargeRequestRoom, sizeBytes: number): boolean {
     return sizeBytes <= Math.min(REQUEST_BYTES_MAX, room.freeBytes)
   }
 
   /** `end` must follow. @param onSlow is called if it does not in time */
-  constructor (room: LargeRequestRoom, sizeBytes: number, onSlow: () => void) {
+  constructor(room: LargeRequestRoom, sizeBytes: number, onSlow: () => void) {
     this.#room = room
     room.freeBytes -= sizeBytes
     this.#bytes = Buffer.allocUnsafeSlow(sizeBytes)
     // The sockets are read once more, so that a client does not seem slow because this process was busy.
-    this.#timer = setTimeout(() => { this.#immediate = setImmediate(onSlow) }, ARRIVAL_MS_MAX)
+    this.#timer = setTimeout(() => {
+      this.#immediate = setImmediate(onSlow)
+    }, ARRIVAL_MS_MAX)
   }
 
-  get isComplete (): boolean {
+  get isComplete(): boolean {
     return this.#length === this.#bytes.length
   }
 
   /** @returns all input so far, with whatever follows the request */
-  add (chunk: Buffer): Buffer {
+  add(chunk: Buffer): Buffer {
     const copiedBytes = chunk.copy(this.#bytes, this.#length)
     this.#length += copiedBytes
-    return copiedBytes === chunk.length ? this.#bytes.subarray(0, this.#length) : Buffer.concat([this.#bytes, chunk.subarray(copiedBytes)])
+    return copiedBytes === chunk.length
+      ? this.#bytes.subarray(0, this.#length)
+      : Buffer.concat([this.#bytes, chunk.subarray(copiedBytes)])
   }
 
-  end (): void {
+  end(): void {
     clearTimeout(this.#timer)
     clearImmediate(this.#immediate)
     this.#room.freeBytes += this.#bytes.length

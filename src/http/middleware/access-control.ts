@@ -19,18 +19,21 @@ export class AccessControl implements Middleware {
   readonly #needOf: (method: string, path: string) => Need
   readonly #apis = new WeakMap<Client, WeakMap<Principal, NodeApi>>()
   /** Most requests have the principal of the one before. */
-  #last: { readonly principal: Principal, readonly client: Client, readonly api: NodeApi } | undefined
+  #last: { readonly principal: Principal; readonly client: Client; readonly api: NodeApi } | undefined
 
-  constructor (gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
+  constructor(gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
     this.#gate = gate
     this.#api = api
     this.#needOf = needOf
   }
 
-  onRequest (request: ArrivingRequest): KvErrorDetail | undefined {
+  onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     const { method, path, caller } = request
     const need = this.#needOf(method, path)
-    const principal = this.#gate.identify(caller, { secret: secretIn(request.header('authorization')), isForwarded: request.isForwarded })
+    const principal = this.#gate.identify(caller, {
+      secret: secretIn(request.header('authorization')),
+      isForwarded: request.isForwarded
+    })
     if (!(principal instanceof Principal)) {
       if (need === 'nothing') return undefined
       if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
@@ -43,14 +46,19 @@ export class AccessControl implements Middleware {
     const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
     if (excess !== undefined) return excess
     request.api = this.#apiOf(principal, request.client)
-    return need === 'admin' ? principal.adminProblem() : principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
+    return need === 'admin'
+      ? principal.adminProblem()
+      : principal.hasRight(need)
+        ? undefined
+        : principal.forbidden(`${need} anything`)
   }
 
-  onAnswer (request: AnsweredRequest): void {
-    if (request.act !== undefined) this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
+  onAnswer(request: AnsweredRequest): void {
+    if (request.act !== undefined)
+      this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
   }
 
-  #apiOf (principal: Principal, client: Client): NodeApi {
+  #apiOf(principal: Principal, client: Client): NodeApi {
     if (principal !== this.#last?.principal || client !== this.#last.client) {
       const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
       const api = apis.get(principal) ?? guardedApi(this.#api, principal, client, this.#gate.limits.slice)
@@ -62,7 +70,7 @@ export class AccessControl implements Middleware {
 }
 
 /** Another scheme than `Bearer` is meant for a proxy, or is a mistake. It counts as no token. */
-function secretIn (header: string | undefined): string | undefined {
+function secretIn(header: string | undefined): string | undefined {
   if (header === undefined) return undefined
   if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)
   return BEARER.test(header) ? header.replace(BEARER, '') : undefined

@@ -12,17 +12,35 @@ export class AccessLog implements Middleware {
   readonly #quiet: QuietLog
   readonly #level: 'debug' | 'info'
 
-  constructor (log: Logger, quiet: QuietLog, level: 'debug' | 'info' = 'debug') {
+  constructor(log: Logger, quiet: QuietLog, level: 'debug' | 'info' = 'debug') {
     this.#log = log
     this.#quiet = quiet
     this.#level = level
   }
 
-  onAnswer ({ method, path, principal, client, clientAddress, status, bodyBytes, answerBytes, durationMs }: AnsweredRequest): void {
+  onAnswer({
+    method,
+    path,
+    principal,
+    client,
+    clientAddress,
+    status,
+    bodyBytes,
+    answerBytes,
+    durationMs
+  }: AnsweredRequest): void {
     const fields = {
-      method, path: quote(withoutSecrets(path)), who: principal.name, clientAddress, status, bodyBytes, answerBytes, durationMs: Math.round(durationMs * 1000) / 1000
+      method,
+      path: quote(withoutSecrets(path)),
+      who: principal.name,
+      clientAddress,
+      status,
+      bodyBytes,
+      answerBytes,
+      durationMs: Math.round(durationMs * 1000) / 1000
     }
-    if (client.name === ANONYMOUS.name || REFUSALS.has(status)) this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
+    if (client.name === ANONYMOUS.name || REFUSALS.has(status))
+      this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
     else this.#log[this.#level]('http request', fields)
   }
 }

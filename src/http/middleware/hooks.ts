@@ -29,14 +29,14 @@ export interface ArrivingRequest extends RequestInfo {
   /** Whose limits the request counts against, from `countAgainstLimits` on. */
   readonly client: Client
   /** Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that exceeds a limit. */
-  countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined
+  countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
   /**
    * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a header that is not a `HeaderName`,
    * add it to `meanings` in `src/http/fast/head.ts`.
    */
-  header (name: HeaderName): string | undefined
+  header(name: HeaderName): string | undefined
   /** Adds headers to the answer, even if it is an error. The list is flat: `addHeaders('Vary', 'Origin', 'Retry-After', 1)`. */
-  addHeaders (...headers: Header[]): void
+  addHeaders(...headers: Header[]): void
 }
 
 /** A request whose answer is decided. */
@@ -61,9 +61,9 @@ export interface Middleware {
    * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined. `onRequest` of later middleware
    * is not called for a refused request.
    */
-  onRequest? (request: ArrivingRequest): KvErrorDetail | undefined
+  onRequest?(request: ArrivingRequest): KvErrorDetail | undefined
   /** Called exactly once for each request when its answer is decided, even if the request was refused or malformed. */
-  onAnswer? (request: AnsweredRequest): void
+  onAnswer?(request: AnsweredRequest): void
 }
 
 /** Calls the middleware for every request of a server. */
@@ -71,13 +71,13 @@ export class MiddlewareChain {
   readonly #onRequest: ReadonlyArray<Required<Pick<Middleware, 'onRequest'>>>
   readonly #onAnswer: ReadonlyArray<Required<Pick<Middleware, 'onAnswer'>>>
 
-  constructor (middleware: readonly Middleware[]) {
+  constructor(middleware: readonly Middleware[]) {
     this.#onRequest = middleware.filter((each): each is Required<Middleware> => each.onRequest !== undefined)
     this.#onAnswer = middleware.filter((each): each is Required<Middleware> => each.onAnswer !== undefined)
   }
 
   /** Why the request is refused, or undefined if it is accepted. */
-  refusal (request: ArrivingRequest): KvErrorDetail | undefined {
+  refusal(request: ArrivingRequest): KvErrorDetail | undefined {
     for (const each of this.#onRequest) {
       const detail = each.onRequest(request)
       if (detail !== undefined) return detail
@@ -85,7 +85,7 @@ export class MiddlewareChain {
     return undefined
   }
 
-  answered (request: AnsweredRequest): void {
+  answered(request: AnsweredRequest): void {
     for (const each of this.#onAnswer) each.onAnswer(request)
   }
 }

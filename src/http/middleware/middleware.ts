@@ -18,6 +18,13 @@ export interface MiddlewareSettings {
  * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs here. The server appends
  * `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these counts for `/status`.
  */
-export function middlewareOf ({ origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings, log: Logger, quiet: QuietLog): readonly Middleware[] {
-  return [new WebPages(origins, [advertisedHost]), ...hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, quiet, hasAccessLog ? 'info' : 'debug')] : []]
+export function middlewareOf(
+  { origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings,
+  log: Logger,
+  quiet: QuietLog
+): readonly Middleware[] {
+  return [
+    new WebPages(origins, [advertisedHost]),
+    ...(hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, quiet, hasAccessLog ? 'info' : 'debug')] : [])
+  ]
 }

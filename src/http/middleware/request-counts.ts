@@ -9,11 +9,11 @@ export class RequestCounts implements Middleware {
   /** Malformed requests and unknown paths, counted together: a client could invent any number of paths. */
   readonly #others = none()
 
-  constructor (paths: Iterable<string>) {
+  constructor(paths: Iterable<string>) {
     this.#byPath = new Map(Array.from(paths, (path) => [path, none()] as const))
   }
 
-  onAnswer ({ path, status, answerBytes, durationMs }: AnsweredRequest): void {
+  onAnswer({ path, status, answerBytes, durationMs }: AnsweredRequest): void {
     const counts = this.#byPath.get(path) ?? this.#others
     if (status < 400) counts['2xx']++ // 304 is a success too
     else if (status < 500) counts['4xx']++
@@ -23,12 +23,12 @@ export class RequestCounts implements Middleware {
   }
 
   /** The counts of all paths. */
-  all (): ReadonlyMap<string, Readonly<RouteCounts>> {
+  all(): ReadonlyMap<string, Readonly<RouteCounts>> {
     return new Map([...this.#byPath, ['other', this.#others]])
   }
 
   /** The counts of each path that has had a request. */
-  report (): Readonly<Record<string, Readonly<RouteCounts>>> {
+  report(): Readonly<Record<string, Readonly<RouteCounts>>> {
     const used = [...this.all()].filter(([, counts]) => counts['2xx'] + counts['4xx'] + counts['5xx'] > 0)
     return Object.fromEntries(used.map(([path, counts]) => [path, { ...counts, totalMs: Math.round(counts.totalMs) }]))
   }

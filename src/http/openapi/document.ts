@@ -18,30 +18,45 @@ const anyError: Response = {
 const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> =>
   Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]))
 
-const headOf = (get: Operation): Operation =>
-  ({ ...get, operationId: `${get.operationId}Head`, summary: `${get.summary}: only the headers`, responses: mapValues(get.responses, ({ content: _content, ...rest }) => rest) })
+const headOf = (get: Operation): Operation => ({
+  ...get,
+  operationId: `${get.operationId}Head`,
+  summary: `${get.summary}: only the headers`,
+  responses: mapValues(get.responses, ({ content: _content, ...rest }) => rest)
+})
 
 /** Adds the error that every operation can have, and `HEAD` wherever `GET` is not a watch. */
-function complete (byMethod: Paths[string]): Paths[string] {
-  const all = mapValues(byMethod, (operation): Operation => ({ ...operation, responses: { ...operation.responses, default: anyError } }))
+function complete(byMethod: Paths[string]): Paths[string] {
+  const all = mapValues(byMethod, (operation): Operation => ({
+    ...operation,
+    responses: { ...operation.responses, default: anyError }
+  }))
   return all.get === undefined || all.get.operationId === 'watch' ? all : { ...all, head: headOf(all.get) }
 }
 
 /** `/openapi.json`. `test/http/openapi.test.ts` holds it against the router and against the answers of a real node. */
-export function openApiDocument (): object {
+export function openApiDocument(): object {
   return {
     openapi: '3.1.0',
     info: {
       title: 'GoKeyDB',
       version: VERSION,
-      description: 'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
+      description:
+        'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
       license: { name: 'MIT', identifier: 'MIT' }
     },
     paths: mapValues({ ...storePaths, ...snapshotPaths, ...clusterPaths, ...overviewPaths, ...labPaths }, complete),
     security: [{ token: [] }, {}],
     components: {
       schemas: { ...storeSchemas, ...clusterSchemas, ...overviewSchemas, ...labSchemas },
-      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'From "gokeydb token create". Health checks need none, and by default nor do clients on the node\'s machine.' } }
+      securitySchemes: {
+        token: {
+          type: 'http',
+          scheme: 'bearer',
+          description:
+            'From "gokeydb token create". Health checks need none, and by default nor do clients on the node\'s machine.'
+        }
+      }
     }
   }
 }

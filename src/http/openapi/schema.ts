@@ -2,7 +2,8 @@
 
 export type Schema = Readonly<Record<string, unknown>>
 
-const described = (schema: Schema, description: string | undefined): Schema => description === undefined ? schema : { ...schema, description }
+const described = (schema: Schema, description: string | undefined): Schema =>
+  description === undefined ? schema : { ...schema, description }
 
 export const text = (description?: string): Schema => described({ type: 'string' }, description)
 export const whole = (description?: string): Schema => described({ type: 'integer', minimum: 0 }, description)
@@ -16,9 +17,14 @@ export const orNull = (schema: Schema): Schema => anyOf(schema, { type: 'null' }
 export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${name}` })
 
 /** An object. A field whose name ends with `?` may be absent. */
-export function object (fields: Readonly<Record<string, Schema>>, description?: string): Schema {
-  const properties = Object.fromEntries(Object.entries(fields).map(([name, schema]) => [name.replace(/\?$/, ''), schema]))
-  return described({ type: 'object', properties, required: Object.keys(fields).filter((name) => !name.endsWith('?')) }, description)
+export function object(fields: Readonly<Record<string, Schema>>, description?: string): Schema {
+  const properties = Object.fromEntries(
+    Object.entries(fields).map(([name, schema]) => [name.replace(/\?$/, ''), schema])
+  )
+  return described(
+    { type: 'object', properties, required: Object.keys(fields).filter((name) => !name.endsWith('?')) },
+    description
+  )
 }
 
 export interface Parameter {
@@ -31,8 +37,15 @@ export interface Parameter {
   readonly example?: unknown
 }
 
-const parameterIn = (place: Parameter['in']) => (name: string, schema: Schema, example: unknown, description: string): Parameter =>
-  ({ name, in: place, description, schema, ...example === undefined ? {} : { example } })
+const parameterIn =
+  (place: Parameter['in']) =>
+  (name: string, schema: Schema, example: unknown, description: string): Parameter => ({
+    name,
+    in: place,
+    description,
+    schema,
+    ...(example === undefined ? {} : { example })
+  })
 
 export const required = (parameter: Parameter): Parameter => ({ ...parameter, required: true })
 export const inQuery = parameterIn('query')
@@ -40,11 +53,13 @@ export const inHeader = parameterIn('header')
 export const inPath: typeof inQuery = (...given) => required(parameterIn('path')(...given))
 
 /** The forms of a body, by media type. */
-export type Content = Readonly<Record<string, { readonly schema?: Schema, readonly example?: unknown, readonly 'x-itemSchema'?: Schema }>>
+export type Content = Readonly<
+  Record<string, { readonly schema?: Schema; readonly example?: unknown; readonly 'x-itemSchema'?: Schema }>
+>
 
 export interface Response {
   readonly description: string
-  readonly headers?: Readonly<Record<string, { readonly description: string, readonly schema: Schema }>>
+  readonly headers?: Readonly<Record<string, { readonly description: string; readonly schema: Schema }>>
   readonly content?: Content
 }
 
@@ -53,13 +68,21 @@ export interface Operation {
   readonly summary: string
   readonly description?: string
   readonly parameters?: readonly Parameter[]
-  readonly requestBody?: { readonly description?: string, readonly required: boolean, readonly content: Content }
+  readonly requestBody?: { readonly description?: string; readonly required: boolean; readonly content: Content }
   readonly responses: Readonly<Record<string, Response>>
 }
 
 /** Operations by path and by method in lower case. */
 export type Paths = Readonly<Record<string, Readonly<Record<string, Operation>>>>
 
-export const jsonAnswer = (description: string, schema: Schema): Response => ({ description, content: { 'application/json': { schema } } })
+export const jsonAnswer = (description: string, schema: Schema): Response => ({
+  description,
+  content: { 'application/json': { schema } }
+})
 
-export const timeout = inQuery('timeout', { type: 'integer', minimum: 1, maximum: 60_000 }, 10_000, 'The deadline in ms. The default is 5000.')
+export const timeout = inQuery(
+  'timeout',
+  { type: 'integer', minimum: 1, maximum: 60_000 },
+  10_000,
+  'The deadline in ms. The default is 5000.'
+)

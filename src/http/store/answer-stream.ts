@@ -16,16 +16,16 @@ export class Piece {
   /** The client that it counts for meanwhile: that of the first of those streams. */
   client: Client | undefined
 
-  constructor (bytes: Buffer) {
+  constructor(bytes: Buffer) {
     this.content = bytes.length < LARGE_ANSWER_BYTES_MIN ? bytes.toString('latin1') : bytes
   }
 }
 
 export interface StreamOwner {
   /** The stream was full, and has room again. */
-  onRoom (): void
+  onRoom(): void
   /** The request has failed after its answer had begun, for example because the server stops. The owner has to end the stream. */
-  onFail (detail: KvErrorDetail): void
+  onFail(detail: KvErrorDetail): void
 }
 
 /**
@@ -38,12 +38,12 @@ const TURN_STREAMS_MAX = 16
 const unflushed = new Set<AnswerStream>()
 let isFlushDue = false
 
-function flushSoon (): void {
+function flushSoon(): void {
   if (!isFlushDue) setImmediate(flushSome)
   isFlushDue = true
 }
 
-function flushSome (): void {
+function flushSome(): void {
   isFlushDue = false
   let count = 0
   for (const stream of unflushed) {
@@ -62,28 +62,30 @@ export class AnswerStream {
   #text = ''
   #wasFull = false
 
-  constructor (exchange: Exchange, headers: CommonHeaders, owner: StreamOwner) {
+  constructor(exchange: Exchange, headers: CommonHeaders, owner: StreamOwner) {
     this.#exchange = exchange
     this.#owner = owner
-    exchange.beginStream(headers, (detail) => { owner.onFail(detail) })
+    exchange.beginStream(headers, (detail) => {
+      owner.onFail(detail)
+    })
   }
 
   /** Whether the owner may write more. If not, `onRoom` will be called. */
-  hasRoom (): boolean {
+  hasRoom(): boolean {
     if (this.#text.length >= FULL_BYTES) this.flush()
     this.#wasFull = this.#exchange.response.writableLength >= FULL_BYTES
     return !this.#wasFull
   }
 
   /** @param latin1 bytes, one in each character */
-  writeText (latin1: string): void {
+  writeText(latin1: string): void {
     flushSoon()
     unflushed.add(this)
     this.#text += latin1
   }
 
   /** Writes text whose only use is to break a silence. Not while earlier bytes wait: they would pile up, and hide that the client reads nothing. */
-  writeIfIdle (latin1: string): void {
+  writeIfIdle(latin1: string): void {
     if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
   }
 
@@ -91,13 +93,17 @@ export class AnswerStream {
    * @param before Latin-1 text that precedes the piece
    * @returns false, and writes nothing, if the server holds too many bytes of answers
    */
-  write (piece: Piece, before = ''): boolean {
+  write(piece: Piece, before = ''): boolean {
     const { content } = piece
     if (typeof content === 'string') {
       this.writeText(before + content)
       return true
     }
-    const { client, shared: { answers }, request: { socket } } = this.#exchange
+    const {
+      client,
+      shared: { answers },
+      request: { socket }
+    } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true
     if (piece.holderCount === 0) {
@@ -105,7 +111,9 @@ export class AnswerStream {
       piece.client = client
     }
     piece.holderCount++
-    const release = (): void => { if (onClose.delete(release) && --piece.holderCount === 0) answers.release(piece.client ?? client, content.length) }
+    const release = (): void => {
+      if (onClose.delete(release) && --piece.holderCount === 0) answers.release(piece.client ?? client, content.length)
+    }
     onClose.add(release)
     this.#text += before
     this.flush()
@@ -116,7 +124,7 @@ export class AnswerStream {
     return true
   }
 
-  flush (): void {
+  flush(): void {
     unflushed.delete(this)
     if (this.#text === '') return
     const text = this.#text
@@ -125,18 +133,25 @@ export class AnswerStream {
   }
 
   /** Ends the answer. If it is not `complete`, the connection is closed in mid-answer, so that even a client that reads no error notices. */
-  end (how: 'complete' | 'broken'): void {
+  end(how: 'complete' | 'broken'): void {
     this.flush()
-    const { response, request: { socket }, shared } = this.#exchange
+    const {
+      response,
+      request: { socket },
+      shared
+    } = this.#exchange
     this.#exchange.abandon(200)
     // node:http treats a connection as idle once its answer has ended, and might close it before the kernel has everything.
     response.write('', () => {
-      if (how === 'complete') response.end(() => { if (shared.stopping && this.#exchange.isNewest) socket.destroySoon() })
+      if (how === 'complete')
+        response.end(() => {
+          if (shared.stopping && this.#exchange.isNewest) socket.destroySoon()
+        })
       else socket.destroySoon()
     })
   }
 
-  #send (content: string | Buffer, onSent: () => void): void {
+  #send(content: string | Buffer, onSent: () => void): void {
     const { response } = this.#exchange
     if (this.#exchange.settled) return
     this.#exchange.answerBytes += content.length
@@ -148,6 +163,9 @@ export class AnswerStream {
   }
 
   readonly #onSent = (): void => {
-    if (this.#wasFull && !this.#exchange.settled && this.hasRoom()) this.#exchange.run(() => { this.#owner.onRoom() })
+    if (this.#wasFull && !this.#exchange.settled && this.hasRoom())
+      this.#exchange.run(() => {
+        this.#owner.onRoom()
+      })
   }
 }

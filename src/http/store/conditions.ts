@@ -16,7 +16,10 @@ const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
  * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision, such as a proxy's `"2-gzip"`.
  * `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it, because a client would answer a 412 by trying again for ever.
  */
-export function revisionsIn (exchange: BaseExchange, name: 'If-Match' | 'If-None-Match'): Revisions | undefined | Refusal {
+export function revisionsIn(
+  exchange: BaseExchange,
+  name: 'If-Match' | 'If-None-Match'
+): Revisions | undefined | Refusal {
   const text = exchange.header(name === 'If-Match' ? 'if-match' : 'if-none-match')
   if (text === undefined || text === '*') return text
   const revisions: number[] = []
@@ -26,20 +29,23 @@ export function revisionsIn (exchange: BaseExchange, name: 'If-Match' | 'If-None
     const found = TAG.exec(text)
     const tag = found?.[1] ?? found?.[2] ?? ''
     if (/^[0-9]+$/.test(tag) && Number.isSafeInteger(Number(tag))) revisions.push(Number(tag))
-    else if (found === null || name === 'If-Match') return badValue(name, '* or a revision in quotes, such as "7"', text)
+    else if (found === null || name === 'If-Match')
+      return badValue(name, '* or a revision in quotes, such as "7"', text)
     end = TAG.lastIndex
   } while (end < text.length)
   return revisions
 }
 
 /** @param revision 0 if the key is absent */
-export const matches = (revisions: Revisions, revision: number): boolean => revisions === '*' ? revision > 0 : revisions.includes(revision)
+export const matches = (revisions: Revisions, revision: number): boolean =>
+  revisions === '*' ? revision > 0 : revisions.includes(revision)
 
 /** The check that a key is at a revision. A failed check reports 0 for an absent key, so a client that tries again with 0 means "still absent". */
-export const revisionCheck = (key: Uint8Array, revision: number): Check => revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
+export const revisionCheck = (key: Uint8Array, revision: number): Check =>
+  revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
 
 /** The checks that the headers of a write ask for. */
-export function checksOf (exchange: BaseExchange, key: Uint8Array): Check[] | Refusal {
+export function checksOf(exchange: BaseExchange, key: Uint8Array): Check[] | Refusal {
   const checks: Check[] = []
   const match = revisionsIn(exchange, 'If-Match')
   if (match instanceof Refusal) return match
@@ -53,7 +59,7 @@ export function checksOf (exchange: BaseExchange, key: Uint8Array): Check[] | Re
 }
 
 /** The bytes of the header `Idempotency-Key`, or undefined if the request does not have it. */
-export function idempotencyKeyOf (exchange: BaseExchange): Buffer | undefined | Refusal {
+export function idempotencyKeyOf(exchange: BaseExchange): Buffer | undefined | Refusal {
   const text = exchange.header('idempotency-key')
   if (text === undefined) return undefined
   if (exchange.isRepeated('idempotency-key')) return badRequest('Idempotency-Key', 'comes twice')
@@ -62,8 +68,10 @@ export function idempotencyKeyOf (exchange: BaseExchange): Buffer | undefined | 
 }
 
 /** Refuses the conditional headers, for a route whose request is not about one key. */
-export function refuseConditions (exchange: BaseExchange, instead: string): Refusal | undefined {
+export function refuseConditions(exchange: BaseExchange, instead: string): Refusal | undefined {
   if (!exchange.hasTerms) return undefined
   if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)
-  return exchange.header('if-none-match') === undefined ? undefined : badRequest('If-None-Match', `has no meaning here; ${instead}`)
+  return exchange.header('if-none-match') === undefined
+    ? undefined
+    : badRequest('If-None-Match', `has no meaning here; ${instead}`)
 }

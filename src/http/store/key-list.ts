@@ -20,13 +20,14 @@ const KEPT_PAGE_COUNT_MAX = 16
 /** After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written anew. */
 const GAP_KEY_COUNT_MAX = 128
 
-function sizeGuess (keys: readonly ScannedKey[]): number {
+function sizeGuess(keys: readonly ScannedKey[]): number {
   let sizeBytes = 256
-  for (const { key, value, expiresAtMs } of keys) sizeBytes += OBJECT_BYTES + key.length + (value?.length ?? 0) + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES)
+  for (const { key, value, expiresAtMs } of keys)
+    sizeBytes += OBJECT_BYTES + key.length + (value?.length ?? 0) + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES)
   return sizeBytes
 }
 
-function writeKey (json: JsonWriter, { key, revision, value, expiresAtMs }: ScannedKey, end: Literal): void {
+function writeKey(json: JsonWriter, { key, revision, value, expiresAtMs }: ScannedKey, end: Literal): void {
   json.literal(KEY).string(key, 'keyEncoding').literal(REVISION).whole(revision)
   if (value !== undefined) json.literal(VALUE).string(value, 'encoding')
   if (expiresAtMs !== undefined) json.literal(EXPIRES_AT).whole(expiresAtMs)
@@ -34,7 +35,7 @@ function writeKey (json: JsonWriter, { key, revision, value, expiresAtMs }: Scan
 }
 
 /** A line for each key. */
-export function keyLines (keys: readonly ScannedKey[]): Buffer {
+export function keyLines(keys: readonly ScannedKey[]): Buffer {
   const json = new JsonWriter(sizeGuess(keys))
   for (const found of keys) writeKey(json, found, END_OF_LINE)
   return json.bytes
@@ -48,7 +49,8 @@ interface WrittenPage {
 }
 
 /** The keys hold about as many bytes again as their JSON has. */
-const memoryOf = ({ keys, bytes }: WrittenPage): number => SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
+const memoryOf = ({ keys, bytes }: WrittenPage): number =>
+  SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
 
 /**
  * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key until that key changes. So the
@@ -62,12 +64,12 @@ export class PageWriter {
   readonly #seen = new WeakSet<ScannedKey>()
 
   /** @param bytesMax the most memory for kept pages */
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
   /** The caller must not change the result, nor `keys` afterwards. */
-  write (keys: readonly ScannedKey[], cursor: string | undefined): Buffer {
+  write(keys: readonly ScannedKey[], cursor: string | undefined): Buffer {
     const sample = keys.length < KEPT_KEY_COUNT_MIN ? undefined : keys[keys.length >> 1]
     const before = sample && this.#kept.find((page) => page.keys.includes(sample))
     const page = writePage(keys, cursor, before)
@@ -77,18 +79,25 @@ export class PageWriter {
     return page.bytes
   }
 
-  #keep (page: WrittenPage, replaced: WrittenPage | undefined): void {
+  #keep(page: WrittenPage, replaced: WrittenPage | undefined): void {
     if (memoryOf(page) > this.#bytesMax) return
     let sizeBytes = 0
-    this.#kept = [page, ...this.#kept.filter((other) => other !== replaced)]
-      .filter((each, at) => at < KEPT_PAGE_COUNT_MAX && (sizeBytes += memoryOf(each)) <= this.#bytesMax)
+    this.#kept = [page, ...this.#kept.filter((other) => other !== replaced)].filter(
+      (each, at) => at < KEPT_PAGE_COUNT_MAX && (sizeBytes += memoryOf(each)) <= this.#bytesMax
+    )
   }
 }
 
 /** @param before an earlier page, from which the keys that both have are copied */
-function writePage (keys: readonly ScannedKey[], cursor: string | undefined, before: WrittenPage | undefined): WrittenPage {
+function writePage(
+  keys: readonly ScannedKey[],
+  cursor: string | undefined,
+  before: WrittenPage | undefined
+): WrittenPage {
   const end = cursor === undefined ? '}' : `,"cursor":${JSON.stringify(cursor)}}`
-  const json = new JsonWriter(before === undefined ? sizeGuess(keys) + end.length : Math.ceil(before.bytes.length * 1.02)).ascii(PAGE_START)
+  const json = new JsonWriter(
+    before === undefined ? sizeGuess(keys) + end.length : Math.ceil(before.bytes.length * 1.02)
+  ).ascii(PAGE_START)
   const starts = new Uint32Array(keys.length + 1)
   for (let at = 0, oldAt = 0; at < keys.length;) {
     const found = keys[at] as ScannedKey
@@ -100,14 +109,23 @@ function writePage (keys: readonly ScannedKey[], cursor: string | undefined, bef
     }
     const from = before.starts[first] as number
     const shift = json.size - from
-    for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];) starts[at++] = (before.starts[oldAt++] as number) + shift
+    for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
+      starts[at++] = (before.starts[oldAt++] as number) + shift
     json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',') // the last key has a bracket in place of its comma
   }
   starts[keys.length] = json.size
-  return { keys, starts, bytes: json.back(keys.length === 0 ? 0 : 1).ascii(']').text(end).bytes }
+  return {
+    keys,
+    starts,
+    bytes: json
+      .back(keys.length === 0 ? 0 : 1)
+      .ascii(']')
+      .text(end).bytes
+  }
 }
 
-function indexNear (keys: readonly ScannedKey[], wanted: ScannedKey, from: number): number {
-  for (let at = from, end = Math.min(keys.length, from + GAP_KEY_COUNT_MAX); at < end; at++) if (keys[at] === wanted) return at
+function indexNear(keys: readonly ScannedKey[], wanted: ScannedKey, from: number): number {
+  for (let at = from, end = Math.min(keys.length, from + GAP_KEY_COUNT_MAX); at < end; at++)
+    if (keys[at] === wanted) return at
   return -1
 }

@@ -28,7 +28,7 @@ export const namesKey = (query: string): boolean => /(?:^|&)key=/.test(query)
  * `GET`, `HEAD`, `PUT` and `DELETE` of `/v1/kv/{key}` and `/v1/kv?key=…`
  * @param inPath the key in the path, still escaped. Empty if there is none
  */
-export function keyRequest (exchange: BaseExchange, inPath: Buffer, query: Buffer): void {
+export function keyRequest(exchange: BaseExchange, inPath: Buffer, query: Buffer): void {
   const { method } = exchange
   const fields = parseForm(query, method === 'PUT' ? putFields : method === 'DELETE' ? deleteFields : getFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
@@ -43,7 +43,7 @@ export function keyRequest (exchange: BaseExchange, inPath: Buffer, query: Buffe
   else get(exchange, { database, key, timeoutMs }, fields[3], fields[4])
 }
 
-function keyOf (inPath: Buffer, inQuery: Buffer | undefined): Buffer | Refusal {
+function keyOf(inPath: Buffer, inQuery: Buffer | undefined): Buffer | Refusal {
   if (inPath.length === 0) return checkKey(inQuery)
   if (inQuery !== undefined) return badRequest('key', 'comes twice, in the path and in the query')
   const key = unescapePath(inPath, 'key')
@@ -51,10 +51,12 @@ function keyOf (inPath: Buffer, inQuery: Buffer | undefined): Buffer | Refusal {
 }
 
 /** The body is the value, whatever its `Content-Type` says. */
-function put (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, ttl: Buffer | undefined): void {
+function put(exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, ttl: Buffer | undefined): void {
   const expiry = encodingProblem(exchange.header('content-encoding')) ?? checkTtl(ttl)
   if (expiry instanceof Refusal) return exchange.fail(expiry.detail)
-  exchange.withBody(VALUE_BYTES_MAX, (value) => { writeKey(exchange, database, setOperation(key, value, expiry), timeoutMs) })
+  exchange.withBody(VALUE_BYTES_MAX, (value) => {
+    writeKey(exchange, database, setOperation(key, value, expiry), timeoutMs)
+  })
 }
 
 interface ConditionalForm extends ReadForm {
@@ -62,7 +64,12 @@ interface ConditionalForm extends ReadForm {
   readonly noneMatch: Revisions | undefined
 }
 
-function get (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, consistencyText: Buffer | undefined, wait: Buffer | undefined): void {
+function get(
+  exchange: BaseExchange,
+  { database, key, timeoutMs }: KeyRequest,
+  consistencyText: Buffer | undefined,
+  wait: Buffer | undefined
+): void {
   const consistency = checkConsistency(consistencyText)
   if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
   const waitMs = wait === undefined ? undefined : checkSeconds('wait', wait, WAIT_MS_MAX)
@@ -71,9 +78,19 @@ function get (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, 
   if (match instanceof Refusal) return exchange.fail(match.detail)
   const noneMatch = revisionsIn(exchange, 'If-None-Match')
   if (noneMatch instanceof Refusal) return exchange.fail(noneMatch.detail)
-  const form: ConditionalForm = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local', match, noneMatch }
+  const form: ConditionalForm = {
+    key,
+    json: wantsJson(exchange.header('accept')),
+    local: consistency === 'local',
+    match,
+    noneMatch
+  }
   const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
-  const answer = (given: KvAnswer): void => { exchange.run(() => { answerConditionally(exchange, form, given) }) }
+  const answer = (given: KvAnswer): void => {
+    exchange.run(() => {
+      answerConditionally(exchange, form, given)
+    })
+  }
   exchange.runInOrder(key, () => {
     if (waitMs === undefined) readKey(exchange.api, database, key, options, answer)
     // Without `If-None-Match`, the client waits for the key to exist.
@@ -81,9 +98,11 @@ function get (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, 
   })
 }
 
-function answerConditionally (exchange: BaseExchange, form: ConditionalForm, answer: KvAnswer): void {
+function answerConditionally(exchange: BaseExchange, form: ConditionalForm, answer: KvAnswer): void {
   if (answer.kind !== 'value') return answerGet(exchange, form, answer)
-  if (form.match !== undefined && !matches(form.match, answer.revision)) return exchange.fail(failedCondition(0, form.key, answer.revision))
-  if (form.noneMatch === undefined || !matches(form.noneMatch, answer.revision)) return answerGet(exchange, form, answer)
+  if (form.match !== undefined && !matches(form.match, answer.revision))
+    return exchange.fail(failedCondition(0, form.key, answer.revision))
+  if (form.noneMatch === undefined || !matches(form.noneMatch, answer.revision))
+    return answerGet(exchange, form, answer)
   exchange.succeedEmpty(['Cache-Control', 'no-store', ...valueHeaders(form, answer)], 304)
 }

@@ -14,17 +14,27 @@ const invalidReasons: Readonly<Record<InvalidReason, string>> = {
   answer_too_large: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
 }
 
-export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({ code: 'operation_invalid', operation, reason: invalidReasons[reason] })
+export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
+  code: 'operation_invalid',
+  operation,
+  reason: invalidReasons[reason]
+})
 
 /** @param revision the key's present revision, or 0 if it is absent */
-export function failedCondition (check: number, key: Uint8Array, revision: number): KvErrorDetail {
+export function failedCondition(check: number, key: Uint8Array, revision: number): KvErrorDetail {
   return { code: 'condition_failed', check, key: `"${quote(Buffer.from(key).toString())}"`, revision }
 }
 
-export function errorOf ({ checks }: Pick<Transaction, 'checks'>, answer: Exclude<TransactionAnswer, { kind: 'committed' }>): KvErrorDetail {
+export function errorOf(
+  { checks }: Pick<Transaction, 'checks'>,
+  answer: Exclude<TransactionAnswer, { kind: 'committed' }>
+): KvErrorDetail {
   switch (answer.kind) {
-    case 'failed': return answer.detail
-    case 'conflict': return failedCondition(answer.check, checks[answer.check]?.key ?? new Uint8Array(0), answer.revision)
-    case 'invalid': return invalidOperation(answer.operation, answer.reason)
+    case 'failed':
+      return answer.detail
+    case 'conflict':
+      return failedCondition(answer.check, checks[answer.check]?.key ?? new Uint8Array(0), answer.revision)
+    case 'invalid':
+      return invalidOperation(answer.operation, answer.reason)
   }
 }

@@ -22,9 +22,14 @@ export interface Wait {
 }
 
 /** Whether what a local read has found differs from what the client knows, but may only do so because the replica lags. */
-function mayBeOlder (found: KvAnswer, known: Revisions): boolean {
+function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
   if (found.kind === 'missing') return !matches(known, 0)
-  return found.kind === 'value' && known !== '*' && !known.includes(found.revision) && known.some((revision) => revision > found.revision)
+  return (
+    found.kind === 'value' &&
+    known !== '*' &&
+    !known.includes(found.revision) &&
+    known.some((revision) => revision > found.revision)
+  )
 }
 
 /**
@@ -47,13 +52,13 @@ export class WaitingRead {
   readonly #timers = new Set<NodeJS.Timeout>()
   #endTimer: NodeJS.Timeout | undefined
 
-  constructor (exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
+  constructor(exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
     this.#exchange = exchange
     this.#wait = wait
     this.#answer = answer
   }
 
-  start (): void {
+  start(): void {
     const exchange = this.#exchange
     if (!exchange.shared.lasting.enter(exchange, this.#finish)) return
     this.#after(this.#wait.waitMs, this.#finish)
@@ -62,7 +67,12 @@ export class WaitingRead {
       clearTimeout(this.#endTimer)
       this.#watch?.cancel()
     })
-    exchange.whenDisconnected(() => {}, () => { this.#after(HALF_CLOSED_MS_MAX, this.#finish) })
+    exchange.whenDisconnected(
+      () => {},
+      () => {
+        this.#after(HALF_CLOSED_MS_MAX, this.#finish)
+      }
+    )
     this.#read(this.#wait.options)
   }
 
@@ -71,7 +81,7 @@ export class WaitingRead {
     if (this.#found !== undefined && !this.#isReading) this.#answer(this.#found)
   }
 
-  #after (ms: number, step: () => void): void {
+  #after(ms: number, step: () => void): void {
     const timer = setTimeout(() => {
       this.#timers.delete(timer)
       this.#exchange.run(step)
@@ -80,56 +90,75 @@ export class WaitingRead {
   }
 
   /** Only the first read may be local. One after a change might not see that change yet, and nothing would make this class read again. */
-  #read (options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
+  #read(options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
     if (this.#exchange.settled) return
     this.#isOutdated = this.#isReading
     if (this.#isReading) return
     this.#isReading = true
     const { database, key, known } = this.#wait
     const isFirst = this.#found === undefined
-    readKey(this.#exchange.api, database, key, options, this.#exchange.awaitAnswer((found) => {
-      this.#isReading = false
-      if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
-      if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0)) return this.#answer(found)
-      this.#found = found
-      this.#readAtEnd(found.kind === 'value' ? found.expiresAtMs : undefined)
-      if (isFirst) this.#beginWatch()
-      else if (this.#isOutdated) this.#read()
-    }))
+    readKey(
+      this.#exchange.api,
+      database,
+      key,
+      options,
+      this.#exchange.awaitAnswer((found) => {
+        this.#isReading = false
+        if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
+        if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0))
+          return this.#answer(found)
+        this.#found = found
+        this.#readAtEnd(found.kind === 'value' ? found.expiresAtMs : undefined)
+        if (isFirst) this.#beginWatch()
+        else if (this.#isOutdated) this.#read()
+      })
+    )
   }
 
   /** If the estimate is wrong, the read comes too early or too late, and the watch tells of the end. */
-  #readAtEnd (expiresAtMs = Infinity): void {
+  #readAtEnd(expiresAtMs = Infinity): void {
     clearTimeout(this.#endTimer)
     const { timeMs } = this.#exchange.shared.options
     if (timeMs === undefined) return
     const ms = expiresAtMs + END_MARGIN_MS - timeMs()
     if (ms <= 0 || ms > this.#wait.waitMs || this.#exchange.settled) return
-    this.#endTimer = setTimeout(() => { this.#exchange.run(() => { this.#read() }) }, ms)
+    this.#endTimer = setTimeout(() => {
+      this.#exchange.run(() => {
+        this.#read()
+      })
+    }, ms)
   }
 
-  #beginWatch (): void {
+  #beginWatch(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
     const { database, key } = this.#wait
     this.#hasWatchBegun = false
-    const watch = exchange.api.store.watch({ targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true }, {
-      event: (event) => {
-        exchange.run(() => { this.#onEvent(event) })
-        return true
+    const watch = exchange.api.store.watch(
+      { targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true },
+      {
+        event: (event) => {
+          exchange.run(() => {
+            this.#onEvent(event)
+          })
+          return true
+        }
       }
-    })
+    )
     if (exchange.settled) watch.cancel()
     else this.#watch = watch
   }
 
-  #onEvent (event: WatchEvent): void {
+  #onEvent(event: WatchEvent): void {
     if (event.kind !== 'ended') {
       if (event.kind === 'mark' && this.#hasWatchBegun) return
       this.#hasWatchBegun = true
       this.#read()
     } else if (event.detail.code === 'stopping') this.#finish()
     else if (!this.#hasWatchBegun) this.#exchange.fail(event.detail)
-    else this.#after(WATCH_AGAIN_MS, () => { this.#beginWatch() })
+    else
+      this.#after(WATCH_AGAIN_MS, () => {
+        this.#beginWatch()
+      })
   }
 }

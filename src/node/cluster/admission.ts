@@ -7,7 +7,7 @@ export type Presence =
   | { readonly kind: 'running' }
   | { readonly kind: 'awaited' }
   /** If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is undefined. */
-  | { readonly kind: 'gone', readonly needed: string | undefined }
+  | { readonly kind: 'gone'; readonly needed: string | undefined }
 
 /** A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the cluster needs none. */
 export interface Joining {
@@ -18,8 +18,8 @@ export interface Joining {
 
 /** The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes to the cluster map. */
 export type Admission =
-  | { readonly kind: 'propose', readonly command: MapCommand }
-  | { readonly kind: 'refuse', readonly code: RefusalCode, readonly reason: string }
+  | { readonly kind: 'propose'; readonly command: MapCommand }
+  | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: string }
   /** The map lists the peer already. */
   | { readonly kind: 'nothing' }
 
@@ -27,20 +27,38 @@ export type Admission =
  * Decides whether a peer becomes a member. A node that has lost its disk returns with the same name and a new peer id. It then replaces the old
  * member as soon as an operator has declared that member lost, or the member has been absent for `awaitedMs`.
  */
-export function admissionOf (map: ClusterMap, { name, peer, invite }: Joining, presenceOf: (member: MemberId) => Presence, awaitedMs: number): Admission {
+export function admissionOf(
+  map: ClusterMap,
+  { name, peer, invite }: Joining,
+  presenceOf: (member: MemberId) => Presence,
+  awaitedMs: number
+): Admission {
   const holder = memberByName(map, name)
   const isHeld = holder?.peer !== undefined && holder.peer !== peer
   if (isHeld) {
     const held = `${name} is the name of peer ${holder.peer}`
     const taken = (reason: string): Admission => ({ kind: 'refuse', code: 'name_taken', reason })
     const presence = presenceOf(holder.id)
-    if (presence.kind === 'running') return taken(`${held}, which is running: start this node under another name, unless that peer has only just failed; then wait, because this node keeps asking`)
+    if (presence.kind === 'running')
+      return taken(
+        `${held}, which is running: start this node under another name, unless that peer has only just failed; then wait, because this node keeps asking`
+      )
     if (!holder.leaving) {
-      if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node replaces that peer after ${awaitedMs / 1000} s, or as soon as the peer is declared gone: gokeydb leave HOST:PORT -node=${name}. Either way the cluster needs a quorum; if it has none, "gokeydb members" says what to do`)
-      return presence.needed === undefined ? { kind: 'propose', command: { kind: 'lose', member: holder.id } } : taken(`${held}: ${presence.needed}`)
+      if (presence.kind === 'awaited')
+        return taken(
+          `${held}, which cannot be reached; this node replaces that peer after ${awaitedMs / 1000} s, or as soon as the peer is declared gone: gokeydb leave HOST:PORT -node=${name}. Either way the cluster needs a quorum; if it has none, "gokeydb members" says what to do`
+        )
+      return presence.needed === undefined
+        ? { kind: 'propose', command: { kind: 'lose', member: holder.id } }
+        : taken(`${held}: ${presence.needed}`)
     }
   }
-  const command: MapCommand = { kind: holder === undefined || isHeld ? 'admit' : 'bind', name, peer, ...invite === undefined ? {} : { invite } }
+  const command: MapCommand = {
+    kind: holder === undefined || isHeld ? 'admit' : 'bind',
+    name,
+    peer,
+    ...(invite === undefined ? {} : { invite })
+  }
   const { outcome } = applyMapCommand(map, command)
   if (typeof outcome === 'object') return { kind: 'refuse', code: outcome.refused, reason: outcome.reason }
   return outcome === 'changed' ? { kind: 'propose', command } : { kind: 'nothing' }

@@ -21,7 +21,12 @@ export interface AdmitterParts {
 }
 
 /** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
-export function admit ({ cluster, owner, system, handshakes, exchange, levels, entry }: AdmitterParts, peer: PeerId, name: NodeName, nowMs: number): void {
+export function admit(
+  { cluster, owner, system, handshakes, exchange, levels, entry }: AdmitterParts,
+  peer: PeerId,
+  name: NodeName,
+  nowMs: number
+): void {
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined
@@ -31,7 +36,7 @@ export function admit ({ cluster, owner, system, handshakes, exchange, levels, e
     return
   }
   const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
-  const joining = { name, peer, ...invite === undefined ? {} : { invite } }
+  const joining = { name, peer, ...(invite === undefined ? {} : { invite }) }
   if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(joining)
   if (map === undefined) return
   if (memberByPeer(map, peer) !== undefined) {

@@ -27,10 +27,12 @@ const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math
  * The median of `offsets`, which come from some of `memberCount` clocks, if no minority of those clocks can have decided it; otherwise undefined.
  * That is so if the wrong clocks are a minority even among those that were heard, or if more than half of all clocks agree.
  */
-export function trustedMedian (offsets: readonly number[], memberCount: number): number | undefined {
+export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
   const sorted = [...offsets].sort((a, b) => a - b)
   const majority = Math.floor(memberCount / 2) + 1
-  const isTrusted = sorted.length > 2 * (memberCount - majority) || sorted.some((low, at) => (sorted[at + majority - 1] ?? Infinity) - low <= AGREE_MS)
+  const isTrusted =
+    sorted.length > 2 * (memberCount - majority) ||
+    sorted.some((low, at) => (sorted[at + majority - 1] ?? Infinity) - low <= AGREE_MS)
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]]
   return isTrusted && low !== undefined && high !== undefined ? (low + high) / 2 : undefined
 }
@@ -44,7 +46,7 @@ export class ClusterTime implements TimeEstimate {
   readonly #log: Logger
   readonly #options: Pick<NodeOptions, 'peer' | 'tuning'>
   /** The clocks of connected peers. Those of peers that are not members do not count, but their nodes may be members in the next map. */
-  readonly #readings = new Map<PeerId, { readonly offsetMs: number, readonly atMs: number }>()
+  readonly #readings = new Map<PeerId, { readonly offsetMs: number; readonly atMs: number }>()
   #members: ReadonlySet<PeerId> = new Set()
   #ownOffsetMs: number
   #offsetMs: number
@@ -55,62 +57,78 @@ export class ClusterTime implements TimeEstimate {
   /** The estimate needs no turn of its own: an idle node has one at least every second. */
   readonly nextDeadlineMs = Infinity
 
-  constructor (clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>) {
+  constructor(clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>) {
     this.#clock = clock
     this.#log = log
     this.#options = options
     this.#ownOffsetMs = this.#offsetMs = clock.offsetMs()
   }
 
-  get isKnown (): boolean {
+  get isKnown(): boolean {
     this.#readOwnClock()
     return this.#source !== 'guess'
   }
 
-  timeMs (nowMs: number): number {
+  timeMs(nowMs: number): number {
     this.#readOwnClock()
     return clamp(nowMs + this.#offsetMs)
   }
 
   /** The number of peers whose clocks are kept. */
-  get readingCount (): number {
+  get readingCount(): number {
     return this.#readings.size
   }
 
-  report (nowMs: number): TimeReport {
+  report(nowMs: number): TimeReport {
     const aheadMs = Math.round(this.#ownOffsetMs - this.#offsetMs)
     return {
-      estimateMs: clamp(nowMs + this.#offsetMs), source: this.#source, clocks: this.#memberOffsets().length, ownClockAheadMs: aheadMs,
-      warning: this.#isFar ? `the clock of this node is ${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} those of most members: set it, for instance with NTP` : undefined
+      estimateMs: clamp(nowMs + this.#offsetMs),
+      source: this.#source,
+      clocks: this.#memberOffsets().length,
+      ownClockAheadMs: aheadMs,
+      warning: this.#isFar
+        ? `the clock of this node is ${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} those of most members: set it, for instance with NTP`
+        : undefined
     }
   }
 
   /** By how many ms the clock of this node or of a connected peer is ahead of the estimate. Undefined if that clock has not been heard. */
-  clockAheadMs (peer: PeerId): number | undefined {
+  clockAheadMs(peer: PeerId): number | undefined {
     const offsetMs = peer === this.#options.peer ? this.#ownOffsetMs : this.#readings.get(peer)?.offsetMs
     return offsetMs === undefined ? undefined : offsetMs - this.#offsetMs
   }
 
   /** The value of `askedMs` for a handshake or a ping that is sent now. */
-  question (nowMs: number): { readonly askedMs?: number } {
+  question(nowMs: number): { readonly askedMs?: number } {
     return nowMs < 0 ? {} : { askedMs: Math.floor(nowMs) }
   }
 
   /** The value of `clock` for the answer to a handshake or a ping. There is none if the peer has not asked. */
-  answer (askedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
+  answer(askedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
     if (askedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
-    return { clock: { askedMs, clockMs: clamp(nowMs + this.#ownOffsetMs), ...this.#source === 'median' && estimateMs > 0 ? { estimateMs } : {} } }
+    return {
+      clock: {
+        askedMs,
+        clockMs: clamp(nowMs + this.#ownOffsetMs),
+        ...(this.#source === 'median' && estimateMs > 0 ? { estimateMs } : {})
+      }
+    }
   }
 
   /** A connected peer of this cluster has answered. */
-  heard (peer: PeerId, { askedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
+  heard(peer: PeerId, { askedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (askedMs > nowMs || nowMs - askedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
     // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's jitter moves nothing.
     const offsetOf = (timeMs: number, expectedMs: number): number =>
-      expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - askedMs ? expectedMs : timeMs + 0.5 - (askedMs + nowMs) / 2
-    this.#readings.set(peer, { offsetMs: offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs), atMs: nowMs })
+      expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - askedMs
+        ? expectedMs
+        : timeMs + 0.5 - (askedMs + nowMs) / 2
+    this.#readings.set(peer, {
+      offsetMs: offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs),
+      atMs: nowMs
+    })
     this.#update()
     // A member that heard enough clocks earlier knows the time, even if the clocks that run now are too few to tell.
     if (this.#source !== 'guess' || estimateMs === undefined || !this.#members.has(peer)) return
@@ -119,23 +137,27 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** The peer's clock stops counting: it may be set right, or wrong, while it cannot be heard. */
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#readings.delete(peer)
   }
 
-  mapChanged (map: ClusterMap): void {
+  mapChanged(map: ClusterMap): void {
     this.#members = new Set(map.members.flatMap(({ peer }) => peer ?? []))
     this.#update()
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const [peer, { atMs }] of this.#readings) if (nowMs - atMs > READING_AGE_MS_MAX) this.#readings.delete(peer)
     if (!this.isKnown) return
     const aheadMs = Math.round(this.#ownOffsetMs - this.#offsetMs)
     const isFar = Math.abs(aheadMs) > (this.#isFar ? FAR_MS / 2 : FAR_MS)
-    if (isFar && !this.#isFar) this.#log.warn('the clock of this node is far from those of most members, which it goes by: set it, for instance with NTP', { aheadMs })
+    if (isFar && !this.#isFar)
+      this.#log.warn(
+        'the clock of this node is far from those of most members, which it goes by: set it, for instance with NTP',
+        { aheadMs }
+      )
     if (!isFar && this.#isFar) this.#log.info('the clock of this node agrees with those of the members again')
     this.#isFar = isFar
   }
@@ -144,7 +166,7 @@ export class ClusterTime implements TimeEstimate {
    * After a jump, this node cannot tell which of its clocks has jumped. If it was the monotonic one, as when a virtual machine is resumed, all offsets
    * are wrong. So the time is unknown until the next answer of a member.
    */
-  #readOwnClock (): void {
+  #readOwnClock(): void {
     const offsetMs = this.#clock.offsetMs()
     const changeMs = Math.abs(offsetMs - this.#ownOffsetMs)
     if (changeMs <= NOISE_MS) return
@@ -156,14 +178,14 @@ export class ClusterTime implements TimeEstimate {
     this.#update()
   }
 
-  #memberOffsets (): number[] {
+  #memberOffsets(): number[] {
     const offsets = this.#members.has(this.#options.peer) ? [this.#ownOffsetMs] : []
     for (const [peer, { offsetMs }] of this.#readings) if (this.#members.has(peer)) offsets.push(offsetMs)
     return offsets
   }
 
   /** If the clocks that are heard now cannot be trusted, an earlier median stays in force. */
-  #update (): void {
+  #update(): void {
     const { size } = this.#members
     if (size <= 2 && this.#members.has(this.#options.peer)) {
       this.#offsetMs = this.#ownOffsetMs
@@ -171,7 +193,10 @@ export class ClusterTime implements TimeEstimate {
       return
     }
     const offsets = this.#memberOffsets()
-    const median = trustedMedian(offsets, size <= this.#options.tuning.meshMembersMax ? size : Math.min(size, Math.max(offsets.length, SAMPLE_COUNT_MIN)))
+    const median = trustedMedian(
+      offsets,
+      size <= this.#options.tuning.meshMembersMax ? size : Math.min(size, Math.max(offsets.length, SAMPLE_COUNT_MIN))
+    )
     if (median !== undefined) {
       this.#offsetMs = median
       this.#source = 'median'

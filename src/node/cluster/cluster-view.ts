@@ -16,10 +16,10 @@ export interface ClusterView {
   readonly level: number
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined
-  memberOf (peer: PeerId): MemberId | undefined
-  peerOf (member: MemberId): PeerId | undefined
+  memberOf(peer: PeerId): MemberId | undefined
+  peerOf(member: MemberId): PeerId | undefined
   /** Whether a peer that is not in this node's map has recently claimed to have a newer map of this cluster. */
   readonly mayLackNewerMap: boolean
   /** Whether a peer is connected and belongs to this cluster. */
-  isAccepted (peer: PeerId): boolean
+  isAccepted(peer: PeerId): boolean
 }

@@ -1,12 +1,36 @@
 import { newestMark, toEpoch } from '../../base/index.js'
-import type { BatchNumber, ClusterId, Epoch, Generation, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
-import { findMapProblem, isClosed, isRevoked, levelOf, memberById, memberByPeer, membersBeside, REVOKED_TEXT } from '../../cluster-map/index.js'
+import type {
+  BatchNumber,
+  ClusterId,
+  Epoch,
+  Generation,
+  MemberId,
+  Multiaddr,
+  NodeName,
+  PeerId
+} from '../../base/index.js'
+import {
+  findMapProblem,
+  isClosed,
+  isRevoked,
+  levelOf,
+  memberById,
+  memberByPeer,
+  membersBeside,
+  REVOKED_TEXT
+} from '../../cluster-map/index.js'
 import type { FoundingSetup } from '../../cluster-map/index.js'
 import { mapKey, withChecksum } from '../../disk-format/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
 import { promiseMsOf } from '../../replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode, SettingEdit } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  ClusterMessage,
+  MapCommand,
+  RefusalCode,
+  SettingEdit
+} from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import { admit } from './admitter.js'
@@ -56,7 +80,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   #nowMs: number
   readonly #trust: MapTrust
 
-  constructor (parts: ClusterParts, owner: ClusterOwner, options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, nowMs: number) {
+  constructor(
+    parts: ClusterParts,
+    owner: ClusterOwner,
+    options: NodeOptions,
+    boot: BootState & { readonly node: NodeRecord },
+    nowMs: number
+  ) {
     const { system, commit, outbox, transport, effects, log, turn } = parts
     this.#parts = parts
     this.#owner = owner
@@ -70,16 +100,27 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.entry = new EntryCheck({ ...parts, cluster: this, believes: (peer) => this.#believes(peer) }, options.invite)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
     this.#admission = new OwnAdmission(this, outbox, options.name)
-    this.#copy = new MapCopy(commit, (map) => { this.#mapStored(map) })
+    this.#copy = new MapCopy(commit, (map) => {
+      this.#mapStored(map)
+    })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
     this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
-    this.levels = new Levels({ cluster: this, owner, handshakes: this.#handshakes, commit }, { known: options.commandLevel ?? COMMAND_LEVEL_KNOWN, stored: boot.level })
+    this.levels = new Levels(
+      { cluster: this, owner, handshakes: this.#handshakes, commit },
+      { known: options.commandLevel ?? COMMAND_LEVEL_KNOWN, stored: boot.level }
+    )
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
-    this.#founder = new Founder({ cluster: this, exchange: this.#exchange, commit, outbox }, this.#setup, boot, boot.node.clusterId, nowMs)
+    this.#founder = new Founder(
+      { cluster: this, exchange: this.#exchange, commit, outbox },
+      this.#setup,
+      boot,
+      boot.node.clusterId,
+      nowMs
+    )
   }
 
   /** Starts founding a cluster or asking for admission, depending on the disk and the configuration. */
-  begin (nowMs: number): void {
+  begin(nowMs: number): void {
     this.#nowMs = nowMs
     this.#founder.begin(nowMs)
     if (this.entry.isRevoked(this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT)
@@ -89,11 +130,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
   }
 
-  get clusterId (): ClusterId | undefined {
+  get clusterId(): ClusterId | undefined {
     return this.#clusterId
   }
 
-  get map (): ClusterMap | undefined {
+  get map(): ClusterMap | undefined {
     return this.#copy.map
   }
 
@@ -101,142 +142,158 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * Whether this node's map might be outdated. True if this node recently rejected a peer's claim to have a newer map, and its own map had no quorum
    * at the time (see `map-trust.ts`). Such a claim is rejected because this node's map does not list the peer.
    */
-  get mayLackNewerMap (): boolean {
+  get mayLackNewerMap(): boolean {
     return this.#trust.hasDoubted(this.#nowMs)
   }
 
   /** Asks some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes back that far. */
-  requestOldChanges (after: Epoch): void {
+  requestOldChanges(after: Epoch): void {
     this.#exchange.requestOldChanges(after)
   }
 
   /** The changes that led to the map, as far as this node knows them. */
-  get history (): MapHistory {
+  get history(): MapHistory {
     return this.#copy.history
   }
 
   /** The map's epoch, or 0 if there is no map. */
-  get epoch (): Epoch {
+  get epoch(): Epoch {
     return this.map?.epoch ?? toEpoch(0)
   }
 
-  get level (): number {
+  get level(): number {
     return levelOf(this.map)
   }
 
   /** This node's number in the map; undefined until it is admitted. */
-  get selfMember (): MemberId | undefined {
+  get selfMember(): MemberId | undefined {
     return this.memberOf(this.#options.peer)
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return Math.min(this.#founder.nextDeadlineMs, this.#admission.nextDeadlineMs, this.#handshakes.nextDeadlineMs)
   }
 
   /** Why this node is not a member yet, as text for operators. */
-  get situation (): string {
+  get situation(): string {
     if (this.#admission.hasLeft) return 'this node has left its cluster'
-    const reasons = [this.#founder.waiting, ...this.notices.obstacles(this.connectedNames())].filter((reason) => reason !== '')
+    const reasons = [this.#founder.waiting, ...this.notices.obstacles(this.connectedNames())].filter(
+      (reason) => reason !== ''
+    )
     return reasons.length === 0 ? 'waiting for the coordinator to admit this node' : reasons.join('; ')
   }
 
-  memberOf (peer: PeerId): MemberId | undefined {
+  memberOf(peer: PeerId): MemberId | undefined {
     return this.map === undefined || isRevoked(this.map, peer) ? undefined : memberByPeer(this.map, peer)?.id
   }
 
-  peerOf (member: MemberId): PeerId | undefined {
+  peerOf(member: MemberId): PeerId | undefined {
     const peer = this.map && memberById(this.map, member)?.peer
     return peer === undefined || isRevoked(this.map, peer) ? undefined : peer
   }
 
   /** Peers that hold replicas of the same partitions as this node. Connections to them stay open, so that an election need not dial first. */
-  replicaPeers (): ReadonlySet<PeerId> {
+  replicaPeers(): ReadonlySet<PeerId> {
     const self = this.selfMember
     const members = this.map === undefined || self === undefined ? [] : membersBeside(this.map, self)
     return new Set(members.flatMap((member) => this.peerOf(member) ?? []))
   }
 
   /** Peers that may admit this node; empty once it is admitted, or before it knows a map. */
-  admitters (): PeerId[] {
+  admitters(): PeerId[] {
     return this.#admission.admitters()
   }
 
-  isAccepted (peer: PeerId): boolean {
+  isAccepted(peer: PeerId): boolean {
     return this.#handshakes.isAccepted(peer)
   }
 
   /** How many peers of this cluster are connected. */
-  get acceptedCount (): number {
+  get acceptedCount(): number {
     return this.#handshakes.accepted().length
   }
 
   /** Connected peers, of any cluster. */
-  get connectedPeers (): readonly PeerId[] {
+  get connectedPeers(): readonly PeerId[] {
     return this.#handshakes.peers
   }
 
-  get perPeer (): Readonly<Record<string, number>> {
-    return { connected: this.#handshakes.linkCount, knownDisks: this.knownDisks.size, askedForChanges: this.#exchange.askedCount, clocks: this.#parts.time.readingCount }
+  get perPeer(): Readonly<Record<string, number>> {
+    return {
+      connected: this.#handshakes.linkCount,
+      knownDisks: this.knownDisks.size,
+      askedForChanges: this.#exchange.askedCount,
+      clocks: this.#parts.time.readingCount
+    }
   }
 
   /** Peers for which this node keeps information about the peer's disk (`disks`). */
-  get knownDisks (): ReadonlySet<PeerId> {
+  get knownDisks(): ReadonlySet<PeerId> {
     return this.#handshakes.knownDisks
   }
 
   /** To be called when gossip no longer lists a peer. Drops the information about that peer's disk, unless the peer is still in the cluster map. */
-  forget (peer: PeerId): void {
+  forget(peer: PeerId): void {
     if (!this.isMember(peer)) this.#handshakes.forget(peer)
   }
 
   /** Names of the connected peers that have sent a handshake, of any cluster. */
-  connectedNames (): NodeName[] {
+  connectedNames(): NodeName[] {
     return this.#handshakes.names()
   }
 
   /** What is known about the disks of peers, to recognise copies and older states of them. */
-  get disks (): Pick<Handshakes, 'heardBatch' | 'markOf' | 'rolledBackOf'> {
+  get disks(): Pick<Handshakes, 'heardBatch' | 'markOf' | 'rolledBackOf'> {
     return this.#handshakes
   }
 
   /** The highest storage batch number that this node is allowed to announce as durable. */
-  get announcedBatch (): BatchNumber {
+  get announcedBatch(): BatchNumber {
     return this.#identity.announcedBatch
   }
 
   /** Whether this process counts as the original node, and not as a process on a copy of that node's disk. */
-  get isRecognised (): boolean {
+  get isRecognised(): boolean {
     return this.#identity.isRecognised(this.#nowMs)
   }
 
   /** Whether this node's own map lists the peer. */
-  isMember (peer: PeerId): boolean {
+  isMember(peer: PeerId): boolean {
     return this.memberOf(peer) !== undefined
   }
 
-  get hasOthers (): boolean {
+  get hasOthers(): boolean {
     return this.map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer) === true
   }
 
-  isAmongMembers (without?: PeerId): boolean {
+  isAmongMembers(without?: PeerId): boolean {
     return this.#handshakes.accepted().some((peer) => peer !== without && this.isMember(peer))
   }
 
   /** This node's description of itself in its handshakes. */
-  get introduction (): SelfIntroduction {
-    const levels = { version: this.level, ...this.levels.known > 1 ? { level: this.levels.known } : {} }
-    return { ...levels, ...this.#parts.time.question(this.#parts.turn.nowMs), clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
+  get introduction(): SelfIntroduction {
+    const levels = { version: this.level, ...(this.levels.known > 1 ? { level: this.levels.known } : {}) }
+    return {
+      ...levels,
+      ...this.#parts.time.question(this.#parts.turn.nowMs),
+      clusterName: this.map?.clusterName ?? this.#setup.clusterName,
+      clusterId: this.#clusterId,
+      generation: this.#record.now.generation,
+      epoch: this.epoch,
+      durableBatch: this.announcedBatch,
+      lineage: this.#identity.lineage
+    }
   }
 
-  entryVerdict (peer: PeerId, hello: Hello): EntryVerdict {
+  entryVerdict(peer: PeerId, hello: Hello): EntryVerdict {
     return this.entry.verdict(peer, hello)
   }
 
-  welcomeFor ({ askedMs }: Hello): ClusterMessage {
+  welcomeFor({ askedMs }: Hello): ClusterMessage {
     return { kind: 'welcome', ...this.#parts.time.answer(askedMs, this.#parts.turn.nowMs) }
   }
 
-  introduceAgain (): void {
+  introduceAgain(): void {
     this.#handshakes.repeatAll(this.#nowMs)
   }
 
@@ -244,16 +301,22 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A second process with the identity of a connected peer has connected. The first process is alive and stays connected. The second process is
    * refused, and the first process is sent the second one's address.
    */
-  duplicateConnected (peer: PeerId, remote: Multiaddr, refuse: (frame: Uint8Array) => void, nowMs: number): void {
+  duplicateConnected(peer: PeerId, remote: Multiaddr, refuse: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
-    if (!this.isAccepted(peer) && this.#clusterId !== undefined) { // the first process is not accepted yet either: both connections are closed, and both processes may try again
+    if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
+      // the first process is not accepted yet either: both connections are closed, and both processes may try again
       refuse(encodeClusterFrame([this.#handshakes.introduction(peer)]))
       this.#parts.effects.ask({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
     this.notices.memberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
-    refuse(encodeClusterFrame([this.#handshakes.introduction(peer), { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }]))
+    refuse(
+      encodeClusterFrame([
+        this.#handshakes.introduction(peer),
+        { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }
+      ])
+    )
     this.#parts.outbox.cluster(peer, { kind: 'doubled', multiaddr: remote })
   }
 
@@ -261,7 +324,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A second process with this node's identity has connected to another node, so it must be running on a copy of this node's disk. This node writes a
    * new mark to its own disk, so that the two disks can be told apart.
    */
-  heardOfCopy (by: string, multiaddr: Multiaddr): void {
+  heardOfCopy(by: string, multiaddr: Multiaddr): void {
     this.notices.selfDuplicated(by, multiaddr)
     this.#identity.copied(this.#nowMs)
   }
@@ -270,62 +333,63 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * Members have accepted a copy of this node whose generation (start count) is `announced`. This node raises its own generation above `announced`,
    * so that the members accept it instead of the copy.
    */
-  supersedeCopy (announced: Generation, begin: (generation: Generation) => void): void {
+  supersedeCopy(announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
   }
 
-  connected (peer: PeerId, nowMs: number): void {
+  connected(peer: PeerId, nowMs: number): void {
     this.#nowMs = nowMs
     this.#handshakes.connected(peer, nowMs)
   }
 
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#handshakes.disconnected(peer)
     this.#exchange.disconnected(peer)
     this.#parts.time.disconnected(peer)
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
-  dialFailed (target: string, reason: string, nowMs: number, known: KnownNodes): void {
+  dialFailed(target: string, reason: string, nowMs: number, known: KnownNodes): void {
     this.#nowMs = nowMs
     this.notices.dialFailed(target, reason, this.map?.members, nowMs, known)
   }
 
   /** A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the answer to such a probe. */
-  heard (peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
+  heard(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.heard(peer, durableBatch)
     if (epoch > this.epoch && this.#believes(peer)) this.#exchange.ask(peer, this.map?.epoch)
   }
 
   /** Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other member is connected. */
-  #believes (peer: PeerId): boolean {
+  #believes(peer: PeerId): boolean {
     if (this.#trust.believes(peer, this.#nowMs)) return true
     if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
   }
 
   /** Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition lacks replicas. */
-  get isNewcomer (): boolean {
+  get isNewcomer(): boolean {
     return this.#record.now.isNewcomer
   }
 
   /** No partition lacks replicas any more, so this node is no longer a newcomer. */
-  endNewcomerPhase (): void {
+  endNewcomerPhase(): void {
     this.#record.update({ isNewcomer: false })
   }
 
   /** Persists the pending edits: changes that were made in this node's configuration file, and that the cluster has not yet applied or discarded. */
-  storeEdits (edits: readonly SettingEdit[]): void {
+  storeEdits(edits: readonly SettingEdit[]): void {
     this.#record.update({ edits })
   }
 
   /** A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one. */
-  compare (peer: PeerId, epoch: Epoch): void {
-    if (epoch > this.epoch && this.#believes(peer)) this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#parts.turn.nowMs)
+  compare(peer: PeerId, epoch: Epoch): void {
+    if (epoch > this.epoch && this.#believes(peer))
+      this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#parts.turn.nowMs)
     else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     this.#trust.tick(nowMs)
     this.#founder.tick(nowMs)
@@ -335,7 +399,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#handshakes.tick(nowMs)
   }
 
-  step (from: PeerId, message: ClusterMessage, nowMs: number): void {
+  step(from: PeerId, message: ClusterMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (message.kind === 'hello') {
       this.#handshakes.hello(from, message, nowMs)
@@ -349,7 +413,17 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'refuse':
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return // meant for another process with this identity, or about an older handshake
         this.#refused(from, hello, message.code, message.reason)
-        this.#founder.step({ kind: 'refusal', peer: from, name, code: message.code, clusterId: message.clusterId, isFounded: clusterId === message.clusterId }, this.#nowMs)
+        this.#founder.step(
+          {
+            kind: 'refusal',
+            peer: from,
+            name,
+            code: message.code,
+            clusterId: message.clusterId,
+            isFounded: clusterId === message.clusterId
+          },
+          this.#nowMs
+        )
         return
       case 'welcome':
         if (isAccepted && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
@@ -357,13 +431,24 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#noteWelcome()
         return
       case 'mark':
-        if (isAccepted && this.memberOf(from) !== undefined) this.#handshakes.learnMark(message.peer, message.mark, nowMs)
+        if (isAccepted && this.memberOf(from) !== undefined)
+          this.#handshakes.learnMark(message.peer, message.mark, nowMs)
         return
       case 'doubled':
         if (this.#handshakes.mayJudge(from)) this.heardOfCopy(name, message.multiaddr)
         return
       case 'found-propose':
-        this.#founder.step({ kind: 'proposal', peer: from, name, clusterId: message.clusterId, configuration: message.configuration, supersedes: message.supersedes }, this.#nowMs)
+        this.#founder.step(
+          {
+            kind: 'proposal',
+            peer: from,
+            name,
+            clusterId: message.clusterId,
+            configuration: message.configuration,
+            supersedes: message.supersedes
+          },
+          this.#nowMs
+        )
         return
       case 'found-accept':
         this.#founder.limitLevel(levelKnownBy(hello))
@@ -371,12 +456,19 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         return
       case 'map-request':
         // Peers of this cluster get the changes. A node that is still joining needs the whole map.
-        if (message.epoch === undefined || this.epoch > message.epoch) this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
+        if (message.epoch === undefined || this.epoch > message.epoch)
+          this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
       case 'map':
-        if (levelOf(message.map) > this.levels.known || (this.#clusterId === undefined && !this.entry.mayAdopt(from, message.map))) return
-        if (this.#clusterId === undefined) this.#founder.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
-        else if (isAccepted && this.#believes(from) && findMapProblem(message.map) === undefined) this.takeMap(message.map, undefined)
+        if (
+          levelOf(message.map) > this.levels.known ||
+          (this.#clusterId === undefined && !this.entry.mayAdopt(from, message.map))
+        )
+          return
+        if (this.#clusterId === undefined)
+          this.#founder.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
+        else if (isAccepted && this.#believes(from) && findMapProblem(message.map) === undefined)
+          this.takeMap(message.map, undefined)
         return
       case 'map-changes':
         if (isAccepted && this.#believes(from)) {
@@ -385,7 +477,21 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         }
         return
       case 'admit-request':
-        if (isAccepted) admit({ cluster: this, owner: this.#owner, system: this.#parts.system, handshakes: this.#handshakes, exchange: this.#exchange, levels: this.levels, entry: this.entry }, from, message.name, nowMs)
+        if (isAccepted)
+          admit(
+            {
+              cluster: this,
+              owner: this.#owner,
+              system: this.#parts.system,
+              handshakes: this.#handshakes,
+              exchange: this.#exchange,
+              levels: this.levels,
+              entry: this.entry
+            },
+            from,
+            message.name,
+            nowMs
+          )
         return
       case 'change-request': // requests of clients, which any peer of the cluster may pass on
       case 'plan-request':
@@ -398,38 +504,62 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
   }
 
-  peerIntroduced (from: PeerId, hello: Hello): void {
-    this.#founder.step({
-      kind: 'hello', peer: from, name: hello.name, clusterId: hello.clusterId,
-      // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we have a cluster id to compare.
-      clusterName: hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined ? this.#setup.clusterName : hello.clusterName
-    }, this.#nowMs)
-    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from)) this.#exchange.ask(from, this.map?.epoch)
+  peerIntroduced(from: PeerId, hello: Hello): void {
+    this.#founder.step(
+      {
+        kind: 'hello',
+        peer: from,
+        name: hello.name,
+        clusterId: hello.clusterId,
+        // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we have a cluster id to compare.
+        clusterName:
+          hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined
+            ? this.#setup.clusterName
+            : hello.clusterName
+      },
+      this.#nowMs
+    )
+    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from))
+      this.#exchange.ask(from, this.map?.epoch)
   }
 
-  peerAccepted (peer: PeerId, hello: Hello): void {
+  peerAccepted(peer: PeerId, hello: Hello): void {
     if (this.map !== undefined && this.selfMember === undefined) this.#admission.askSoon(this.#nowMs)
     this.#noteWelcome()
     this.#owner.peerAccepted(peer, hello)
   }
 
-  memberMarked (peer: PeerId): void {
+  memberMarked(peer: PeerId): void {
     this.#owner.memberMarked(peer)
   }
 
-  #noteWelcome (): void {
+  #noteWelcome(): void {
     if (this.#handshakes.isWelcome) this.#identity.welcomed(this.#nowMs)
   }
 
-  peerRefused (peer: PeerId, code: RefusalCode, reason: string, named?: NodeName): void {
-    this.notices.refusing(peer, named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name), code, reason, this.map === undefined)
+  peerRefused(peer: PeerId, code: RefusalCode, reason: string, named?: NodeName): void {
+    this.notices.refusing(
+      peer,
+      named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
+      code,
+      reason,
+      this.map === undefined
+    )
   }
 
-  #refused (from: PeerId, { name, epoch }: Hello, code: RefusalCode, reason: string): void {
-    const isFatal = this.#handshakes.mayJudge(from) && (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
+  #refused(from: PeerId, { name, epoch }: Hello, code: RefusalCode, reason: string): void {
+    const isFatal =
+      this.#handshakes.mayJudge(from) &&
+      (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
     const text = `${name} refused this node: ${reason}`
-    if (isFatal) this.#parts.turn.fatal(code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name))
-    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch)) this.#parts.turn.fatal(this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`)
+    if (isFatal)
+      this.#parts.turn.fatal(
+        code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name)
+      )
+    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch))
+      this.#parts.turn.fatal(
+        this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`
+      )
     else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
   }
 
@@ -437,14 +567,18 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable together, and take effect only
    * then.
    */
-  belong (map: ClusterMap): void {
+  belong(map: ClusterMap): void {
     const { commit, log } = this.#parts
     const memberId = memberByPeer(map, this.#options.peer)?.id
     this.#record.belong({ clusterId: map.clusterId, memberId })
     this.levels.promise(levelOf(map))
     commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
     commit.afterUrgentFlush(() => {
-      log.info('this node belongs to a cluster', { clusterId: map.clusterId, epoch: map.epoch, admitted: memberId !== undefined })
+      log.info('this node belongs to a cluster', {
+        clusterId: map.clusterId,
+        epoch: map.epoch,
+        admitted: memberId !== undefined
+      })
       this.#clusterId = map.clusterId
       this.#copy.begin(map)
       this.#handshakes.refuseOlder(levelOf(map), this.#nowMs)
@@ -459,16 +593,23 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * Makes a map the current one if it is newer. `ClusterOwner.mapStored` is called once it is durable.
    * @param command the change that leads from the current map to this one, or undefined if it is not known or there are several
    */
-  takeMap (map: ClusterMap, command: MapCommand | undefined): void {
+  takeMap(map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#parts
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
     if (levelOf(map) > this.levels.known) return // no correct member sends it: they refuse this node first
     const [before, levelBefore, old = map] = [this.selfMember, this.level, this.map]
     this.levels.promise(levelOf(map))
     this.#copy.take(map, command)
-    for (const member of this.entry.mapTaken(old, map)) if (member !== before) commit.afterUrgentFlush(() => { this.#owner.memberRevoked(member) })
+    for (const member of this.entry.mapTaken(old, map))
+      if (member !== before)
+        commit.afterUrgentFlush(() => {
+          this.#owner.memberRevoked(member)
+        })
     if (this.level > levelBefore) {
-      this.#parts.log.info('the level of the cluster has risen: new operations are available, and older versions can no longer run in it', { level: this.level })
+      this.#parts.log.info(
+        'the level of the cluster has risen: new operations are available, and older versions can no longer run in it',
+        { level: this.level }
+      )
       this.#handshakes.refuseOlder(this.level, this.#nowMs)
     }
     const memberId = this.selfMember
@@ -478,7 +619,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
     if (memberId === undefined && before !== undefined) {
       this.#admission.hasLeft = true
-      commit.afterUrgentFlush(() => { if (isRevoked(map, this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT); else this.#owner.departed() })
+      commit.afterUrgentFlush(() => {
+        if (isRevoked(map, this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT)
+        else this.#owner.departed()
+      })
     }
     if (map.admission !== old.admission) this.#handshakes.checkEntries(this.#nowMs)
     if (this.#parts.system.coordinatorMap !== undefined && this.#handshakes.linkCount <= MAP_PUSH_PEERS_MAX) {
@@ -486,8 +630,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
   }
 
-  #mapStored (map: ClusterMap): void {
-    this.#parts.log.info('a newer cluster map', { epoch: map.epoch, members: map.members.length, admitted: this.selfMember !== undefined })
+  #mapStored(map: ClusterMap): void {
+    this.#parts.log.info('a newer cluster map', {
+      epoch: map.epoch,
+      members: map.members.length,
+      admitted: this.selfMember !== undefined
+    })
     this.#handshakes.mapChanged(this.#nowMs)
     this.#noteWelcome()
     this.#owner.mapStored(map)

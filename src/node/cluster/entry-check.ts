@@ -1,5 +1,13 @@
 import type { MemberId, PeerId, Signatures } from '../../base/index.js'
-import { inviteProblem, isClosed, isRevoked, memberByPeer, NEW_INVITE_ADVICE, recoveryCountOf, REVOKED_TEXT } from '../../cluster-map/index.js'
+import {
+  inviteProblem,
+  isClosed,
+  isRevoked,
+  memberByPeer,
+  NEW_INVITE_ADVICE,
+  recoveryCountOf,
+  REVOKED_TEXT
+} from '../../cluster-map/index.js'
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
 import type { OwnInvite, Turn } from '../../ports/index.js'
@@ -19,7 +27,7 @@ export interface EntryCheckParts {
   readonly signatures: Pick<Signatures, 'verify'>
   readonly turn: Pick<Turn, 'nowMs'>
   /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
-  believes (peer: PeerId): boolean
+  believes(peer: PeerId): boolean
 }
 
 const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
@@ -38,48 +46,56 @@ export class EntryCheck {
   #checkAtMs = 0
 
   /** @param invite the one with which this node was started */
-  constructor (parts: EntryCheckParts, invite: OwnInvite | undefined) {
+  constructor(parts: EntryCheckParts, invite: OwnInvite | undefined) {
     this.#parts = parts
     this.#invite = invite
   }
 
   /** The epoch of the last revocation of a token or a node, or 0 if there was none. */
-  get revokedEpoch (): number {
+  get revokedEpoch(): number {
     return this.#parts.cluster.map?.revokedEpoch ?? 0
   }
 
-  isRevoked (peer: PeerId): boolean {
+  isRevoked(peer: PeerId): boolean {
     return isRevoked(this.#parts.cluster.map, peer)
   }
 
   /** Whether a peer may read and write keys, and ask for reports and changes, once its handshake is accepted. */
-  isTrusted (peer: PeerId): boolean {
-    const { cluster: { map }, turn } = this.#parts
+  isTrusted(peer: PeerId): boolean {
+    const {
+      cluster: { map },
+      turn
+    } = this.#parts
     if (map?.admission === undefined) return true
     if (isRevoked(map, peer)) return false
-    return !isClosed(map) || memberByPeer(map, peer) !== undefined || turn.nowMs < (this.#leavers.get(peer) ?? -Infinity)
+    return (
+      !isClosed(map) || memberByPeer(map, peer) !== undefined || turn.nowMs < (this.#leavers.get(peer) ?? -Infinity)
+    )
   }
 
   /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
-  mapTaken (before: ClusterMap, map: ClusterMap): MemberId[] {
+  mapTaken(before: ClusterMap, map: ClusterMap): MemberId[] {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#parts.turn
     for (const [peer, untilMs] of this.#leavers) if (untilMs <= nowMs) this.#leavers.delete(peer)
     // Members that a recovery has removed have no requests to finish, and may have been stolen.
     const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
-    for (const { peer } of leaving) if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
-    return before.members.flatMap(({ id, peer }) => peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : [])
+    for (const { peer } of leaving)
+      if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
+    return before.members.flatMap(({ id, peer }) =>
+      peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : []
+    )
   }
 
   /** Whether it is time to ask for the verdicts on the accepted peers again. True once in each interval. */
-  isCheckDue (): boolean {
+  isCheckDue(): boolean {
     const { nowMs } = this.#parts.turn
     if (nowMs < this.#checkAtMs) return false
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     return true
   }
 
-  verdict (peer: PeerId, hello: Hello): EntryVerdict {
+  verdict(peer: PeerId, hello: Hello): EntryVerdict {
     const { map } = this.#parts.cluster
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
@@ -89,29 +105,35 @@ export class EntryCheck {
     if (problem === FORGED) return notInvited(FORGED)
     // The peer may have been admitted, or invited, after the epoch of this node's map.
     const { invite: proof } = hello
-    const isNewer = proof !== undefined && proof.certificate.epoch > map.epoch && map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
+    const isNewer =
+      proof !== undefined &&
+      proof.certificate.epoch > map.epoch &&
+      map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
     if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(problem)
     return this.#parts.believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
   }
 
   /** The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at its invite. */
-  inviteOf (peer: PeerId, hello: Hello | undefined): PeerId | undefined {
+  inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
     const { map } = this.#parts.cluster
     if (map === undefined || !isClosed(map)) return undefined
-    return this.isTrusted(peer) && this.#problemOf(map, peer, hello?.invite) !== undefined ? undefined : hello?.invite?.certificate.key
+    return this.isTrusted(peer) && this.#problemOf(map, peer, hello?.invite) !== undefined
+      ? undefined
+      : hello?.invite?.certificate.key
   }
 
   /** Why an invite does not let this peer in now, or undefined if it does. */
-  #problemOf (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
+  #problemOf(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
     if (proof === undefined) return inviteProblem(map, undefined)
     const { key, expiresAtMs } = proof.certificate
     // The certificate's time only serves the message: the map forgets invites that have expired.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
-    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs)) return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
+    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs))
+      return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
     return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
   }
 
-  #isHolder ({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
+  #isHolder({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
     return this.#parts.signatures.verify(certificate.key, proofStatement(clusterId, peer), signature)
   }
 
@@ -119,16 +141,20 @@ export class EntryCheck {
    * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the newer map, this is the only way
    * to tell a node that joined in the meantime from an outsider.
    */
-  #byIssuer (map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
+  #byIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
     const { cluster, signatures } = this.#parts
     const { certificate } = proof
     if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
-    const isSigned = signatures.verify(certificate.issuer, certificateStatement(map.clusterId, certificate), certificate.signature)
+    const isSigned = signatures.verify(
+      certificate.issuer,
+      certificateStatement(map.clusterId, certificate),
+      certificate.signature
+    )
     return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
   }
 
   /** Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite names. */
-  mayAdopt (from: PeerId, { clusterId }: ClusterMap): boolean {
+  mayAdopt(from: PeerId, { clusterId }: ClusterMap): boolean {
     return this.#invite === undefined || (this.#invite.clusterId === clusterId && this.#invite.members.includes(from))
   }
 
@@ -136,11 +162,14 @@ export class EntryCheck {
    * Whether a refusal shows that this node will never get in, so that its process should end.
    * @param epoch of the refusing peer's map
    */
-  isFinal (from: PeerId, code: RefusalCode, epoch: number): boolean {
+  isFinal(from: PeerId, code: RefusalCode, epoch: number): boolean {
     const { cluster } = this.#parts
-    const isJudge = cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
+    const isJudge =
+      cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isJudge || code !== 'not_invited') return isJudge && code === 'revoked'
     // A newer map that lacks this member has removed it. An older one may not know it yet.
-    return cluster.selfMember === undefined ? this.#invite !== undefined && epoch >= cluster.epoch : epoch > cluster.epoch
+    return cluster.selfMember === undefined
+      ? this.#invite !== undefined && epoch >= cluster.epoch
+      : epoch > cluster.epoch
   }
 }

@@ -11,9 +11,9 @@ import type { MapExchange } from './map-exchange.js'
 /** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
 export interface FounderOwner {
   /** This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the map describes. */
-  belong (map: ClusterMap): void
+  belong(map: ClusterMap): void
   /** This node refuses a peer. */
-  peerRefused (peer: PeerId, code: RefusalCode, reason: string): void
+  peerRefused(peer: PeerId, code: RefusalCode, reason: string): void
 }
 
 /** The parts of the node that founding works with. */
@@ -38,7 +38,13 @@ export class Founder {
   #promiseBatch: BatchNumber
   #wakeAtMs = Infinity
 
-  constructor (parts: FounderParts, setup: FoundingSetup, boot: Pick<BootState, 'founding'>, clusterId: ClusterId | undefined, nowMs: number) {
+  constructor(
+    parts: FounderParts,
+    setup: FoundingSetup,
+    boot: Pick<BootState, 'founding'>,
+    clusterId: ClusterId | undefined,
+    nowMs: number
+  ) {
     this.#parts = parts
     this.#setup = setup
     this.#promiseBatch = parts.commit.durable
@@ -47,39 +53,39 @@ export class Founder {
     this.#firstEffects = effects
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#wakeAtMs
   }
 
   /** What this node is still waiting for before it can found or join a cluster, as text for operators. */
-  get waiting (): ReturnType<typeof describeFounding> {
+  get waiting(): ReturnType<typeof describeFounding> {
     return describeFounding(this.#setup, this.#state)
   }
 
-  begin (nowMs: number): void {
+  begin(nowMs: number): void {
     this.#carryOut(this.#firstEffects)
     this.#firstEffects = []
     if (this.#state.phase.kind === 'proposing') this.#wakeAtMs = nowMs
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#wakeAtMs) return
     this.#wakeAtMs = Infinity
     this.step({ kind: 'tick' }, nowMs)
   }
 
   /** A peer that knows only this level of commands is about to be counted as a founding member, so the cluster must not begin with a higher one. */
-  limitLevel (level: number): void {
+  limitLevel(level: number): void {
     if (level < (this.#setup.level ?? 1)) this.#setup = { ...this.#setup, level }
   }
 
-  step (input: FoundingInput, nowMs: number): void {
+  step(input: FoundingInput, nowMs: number): void {
     const { state, effects } = stepFounding(this.#setup, this.#state, input, nowMs)
     this.#state = state
     this.#carryOut(effects)
   }
 
-  #carryOut (effects: readonly FoundingEffect[]): void {
+  #carryOut(effects: readonly FoundingEffect[]): void {
     const { commit, outbox } = this.#parts
     for (const effect of effects) {
       switch (effect.kind) {
@@ -93,11 +99,16 @@ export class Founder {
           this.#promiseBatch = commit.gathering
           break
         case 'send':
-          if (effect.message.kind === 'refuse') this.#parts.cluster.peerRefused(effect.peer, effect.message.code, effect.message.reason)
-          commit.afterBatch(this.#promiseBatch, () => { outbox.cluster(effect.peer, effect.message) })
+          if (effect.message.kind === 'refuse')
+            this.#parts.cluster.peerRefused(effect.peer, effect.message.code, effect.message.reason)
+          commit.afterBatch(this.#promiseBatch, () => {
+            outbox.cluster(effect.peer, effect.message)
+          })
           break
         case 'offer-map':
-          commit.afterBatch(this.#promiseBatch, () => { this.#parts.exchange.offer(effect.peer, undefined) })
+          commit.afterBatch(this.#promiseBatch, () => {
+            this.#parts.exchange.offer(effect.peer, undefined)
+          })
           break
         case 'wake':
           this.#wakeAtMs = Math.min(this.#wakeAtMs, effect.atMs)

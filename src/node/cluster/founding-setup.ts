@@ -7,26 +7,62 @@ import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 
 /** The settings in this node's configuration file, or undefined if it was started without one. */
-export function configuredSettings (origin: NodeOptions['origin']): Omit<FileSettings, 'edits'> | undefined {
+export function configuredSettings(origin: NodeOptions['origin']): Omit<FileSettings, 'edits'> | undefined {
   if (origin.kind !== 'named') return undefined
-  return { partitionCount: origin.partitions, placement: placementOf(origin.replicas, origin.groups?.map(({ master, slaves }) => [master, ...slaves]) ?? []) }
+  return {
+    partitionCount: origin.partitions,
+    placement: placementOf(origin.replicas, origin.groups?.map(({ master, slaves }) => [master, ...slaves]) ?? [])
+  }
 }
 
 /** How this node was started, in the form needed for founding (bootstrapping) a cluster. */
-export function foundingSetup (options: NodeOptions): FoundingSetup {
+export function foundingSetup(options: NodeOptions): FoundingSetup {
   const { origin, name, peer, clusterName, freshClusterId, commandLevel: level = COMMAND_LEVEL_KNOWN } = options
   const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId, level }
   switch (origin.kind) {
-    case 'lone': return { ...own, role: 'lone', names: [name], configuration: '', partitionCount: origin.partitions, replicaSets: undefined, replicaCount: origin.replicas }
-    case 'joiner': return { ...own, role: 'joiner', names: [], configuration: '', partitionCount: 1, replicaSets: undefined, replicaCount: 0 }
+    case 'lone':
+      return {
+        ...own,
+        role: 'lone',
+        names: [name],
+        configuration: '',
+        partitionCount: origin.partitions,
+        replicaSets: undefined,
+        replicaCount: origin.replicas
+      }
+    case 'joiner':
+      return {
+        ...own,
+        role: 'joiner',
+        names: [],
+        configuration: '',
+        partitionCount: 1,
+        replicaSets: undefined,
+        replicaCount: 0
+      }
     case 'named': {
       const names = origin.peers.map((named) => named.name)
       const role: FoundingRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'
       const positionOf = (member: NodeName): number => names.indexOf(member)
-      const replicaSets = origin.groups === undefined
-        ? undefined
-        : placeGroups(origin.partitions, origin.groups.map(({ master, slaves }) => ({ master: positionOf(master), slaves: slaves.map(positionOf) })))
-      return { ...own, role, names, configuration: origin.configuration, partitionCount: origin.partitions, replicaSets, replicaCount: origin.replicas }
+      const replicaSets =
+        origin.groups === undefined
+          ? undefined
+          : placeGroups(
+              origin.partitions,
+              origin.groups.map(({ master, slaves }) => ({
+                master: positionOf(master),
+                slaves: slaves.map(positionOf)
+              }))
+            )
+      return {
+        ...own,
+        role,
+        names,
+        configuration: origin.configuration,
+        partitionCount: origin.partitions,
+        replicaSets,
+        replicaCount: origin.replicas
+      }
     }
   }
 }

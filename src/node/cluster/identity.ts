@@ -21,7 +21,7 @@ const MARK_EVERY_MS = 600_000
 /** The part of the cluster that `Identity` uses. `Cluster` implements it. */
 export interface IdentityOwner extends MemberContacts {
   /** Sends every connected peer a new handshake, which contains the current lineage (list of marks). */
-  introduceAgain (): void
+  introduceAgain(): void
 }
 
 /**
@@ -48,7 +48,14 @@ export class Identity {
   #welcomeMs = Infinity
 
   /** @param seed of the random marks */
-  constructor (cluster: IdentityOwner, commit: GroupCommit, record: OwnNodeRecord, seed: string, durableBatch: BatchNumber, nowMs: number) {
+  constructor(
+    cluster: IdentityOwner,
+    commit: GroupCommit,
+    record: OwnNodeRecord,
+    seed: string,
+    durableBatch: BatchNumber,
+    nowMs: number
+  ) {
     const { lineage, unrecognisedSince } = record.now
     this.#cluster = cluster
     this.#commit = commit
@@ -62,7 +69,7 @@ export class Identity {
     this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
   }
 
-  get lineage (): Lineage {
+  get lineage(): Lineage {
     return this.#lineage
   }
 
@@ -70,7 +77,7 @@ export class Identity {
    * The number of the newest durable storage batch that this node may announce. It does not grow until a member has accepted this process. Otherwise
    * a copy could catch up with the original's number just by restarting, because each start writes a batch.
    */
-  get announcedBatch (): BatchNumber {
+  get announcedBatch(): BatchNumber {
     return this.#unrecognisedSince ?? this.#commit.durable
   }
 
@@ -78,7 +85,7 @@ export class Identity {
    * Whether this process counts as the original node: a member has accepted it, there are no other members, or `UNCONTRADICTED_MS` have passed and no
    * member is connected. Members refuse a process on a copy of a running node's disk.
    */
-  isRecognised (nowMs: number): boolean {
+  isRecognised(nowMs: number): boolean {
     if (this.#welcomeMs !== Infinity || !this.#cluster.hasOthers) return true
     return nowMs - this.#startedMs >= UNCONTRADICTED_MS && !this.#cluster.isAmongMembers()
   }
@@ -87,28 +94,30 @@ export class Identity {
    * Whether members have accepted this process for long enough to rule out that it runs on a copy of the disk.
    * @param without a member whose connection does not count
    */
-  isEstablished (nowMs: number, without?: PeerId): boolean {
+  isEstablished(nowMs: number, without?: PeerId): boolean {
     return nowMs - this.#welcomeMs >= ESTABLISHED_MS && this.#cluster.isAmongMembers(without)
   }
 
   /** A member has accepted this process. */
-  welcomed (nowMs: number): void {
+  welcomed(nowMs: number): void {
     if (this.#welcomeMs !== Infinity) return
     this.#welcomeMs = nowMs
     this.#record.update({ unrecognisedSince: undefined })
-    this.#commit.afterUrgentFlush(() => { this.#unrecognisedSince = undefined })
+    this.#commit.afterUrgentFlush(() => {
+      this.#unrecognisedSince = undefined
+    })
     if (this.#isLineageInherited) this.#extendLineage()
   }
 
   /** A process on a copy of this disk has connected to a member. From now on, a new mark distinguishes this disk from the copy. */
-  copied (nowMs: number): void {
+  copied(nowMs: number): void {
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
     this.#markedMs = nowMs
     this.#extendLineage()
   }
 
   /** Adds a mark to this disk, and announces it once it is durable. */
-  #extendLineage (): void {
+  #extendLineage(): void {
     const lineage = extendLineage(this.#record.now.lineage, this.#random.uint32())
     this.#record.update({ lineage })
     this.#commit.afterUrgentFlush(() => {
@@ -121,10 +130,12 @@ export class Identity {
    * A process on a copy of this disk has announced this generation (number of starts), and other members believe that the copy is the newest process
    * of this node. If this process is established (`isEstablished`), it moves to generation `announced + 1`, so that the members accept it again.
    */
-  supersedeCopy (announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
+  supersedeCopy(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return
     const generation = toGeneration(announced + 1)
     this.#record.update({ generation })
-    this.#commit.afterUrgentFlush(() => { begin(generation) })
+    this.#commit.afterUrgentFlush(() => {
+      begin(generation)
+    })
   }
 }

@@ -31,7 +31,7 @@ export class Levels {
   #promised: number
 
   /** @param levels `stored` is the level that the disk required when the process started */
-  constructor (parts: LevelsParts, levels: { readonly known: number, readonly stored: number }) {
+  constructor(parts: LevelsParts, levels: { readonly known: number; readonly stored: number }) {
     this.#parts = parts
     this.known = levels.known
     this.#required = levels.stored
@@ -39,12 +39,12 @@ export class Levels {
   }
 
   /** The highest level that was passed to `promise`, whether or not it is durable yet. This node helps to admit no peer that knows less. */
-  get required (): number {
+  get required(): number {
     return this.#required
   }
 
   /** No version that knows less than this level can start on this disk. */
-  get promised (): number {
+  get promised(): number {
     return this.#promised
   }
 
@@ -53,17 +53,19 @@ export class Levels {
    * not know the level.
    * @returns whether a record is written
    */
-  promise (level: number): boolean {
+  promise(level: number): boolean {
     if (level <= this.#required || level > this.known) return false
     const { commit } = this.#parts
     this.#required = level
     commit.put(levelKey(), encodeLevel(level))
-    commit.afterUrgentFlush(() => { this.#promised = level })
+    commit.afterUrgentFlush(() => {
+      this.#promised = level
+    })
     return true
   }
 
   /** The highest level that a member's process knows according to its handshake, or undefined if the member is not connected. */
-  knownBy (member: MemberId): number | undefined {
+  knownBy(member: MemberId): number | undefined {
     const { cluster, handshakes } = this.#parts
     if (member === cluster.selfMember) return this.known
     const peer = cluster.peerOf(member)
@@ -71,33 +73,57 @@ export class Levels {
     return hello === undefined ? undefined : levelKnownBy(hello)
   }
 
-  get report (): LevelReport {
+  get report(): LevelReport {
     const cluster = levelOf(this.#parts.cluster.map)
     const isLow = cluster < this.known && this.#parts.cluster.map !== undefined
-    return { cluster, known: this.known, heldBackBy: isLow ? this.#holders(cluster + 1) : [], advice: isLow ? this.#whyLow() : undefined }
+    return {
+      cluster,
+      known: this.known,
+      heldBackBy: isLow ? this.#holders(cluster + 1) : [],
+      advice: isLow ? this.#whyLow() : undefined
+    }
   }
 
   /** Which members keep the cluster from its next level, and what to do about them. For operators and clients. */
-  #whyLow (): string {
+  #whyLow(): string {
     const { map } = this.#parts.cluster
     if (map === undefined) return 'this node does not belong to a cluster yet'
     const holders = this.#holders(levelOf(map) + 1)
     const say = (reason: LevelHolder['reason'], one: string, many: string): string[] => {
-      const names = holders.flatMap((holder) => holder.reason === reason ? holder.name : [])
+      const names = holders.flatMap((holder) => (holder.reason === reason ? holder.name : []))
       const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
-      return names.length === 0 ? [] : [`${names.slice(0, NAMES_MAX).join(', ')}${more} ${names.length === 1 ? one : many}`]
+      return names.length === 0
+        ? []
+        : [`${names.slice(0, NAMES_MAX).join(', ')}${more} ${names.length === 1 ? one : many}`]
     }
     const reasons = [
-      ...say('older', 'runs an older version: upgrade it (docs/upgrade.md)', 'run an older version: upgrade them (docs/upgrade.md)'),
-      ...say('absent', 'cannot be reached: start it with the new version, or remove it with "gokeydb leave"', 'cannot be reached: start them with the new version, or remove them with "gokeydb leave"'),
-      ...say('unconnected', 'is not connected to this node, and may run an older version', 'are not connected to this node, and may run an older version')
+      ...say(
+        'older',
+        'runs an older version: upgrade it (docs/upgrade.md)',
+        'run an older version: upgrade them (docs/upgrade.md)'
+      ),
+      ...say(
+        'absent',
+        'cannot be reached: start it with the new version, or remove it with "gokeydb leave"',
+        'cannot be reached: start them with the new version, or remove them with "gokeydb leave"'
+      ),
+      ...say(
+        'unconnected',
+        'is not connected to this node, and may run an older version',
+        'are not connected to this node, and may run an older version'
+      )
     ]
-    return reasons.length === 0 ? 'all members run the new version, and the coordinator is about to raise the level: try again in a moment' : reasons.join('; ')
+    return reasons.length === 0
+      ? 'all members run the new version, and the coordinator is about to raise the level: try again in a moment'
+      : reasons.join('; ')
   }
 
   /** In a large cluster most members are not connected, so those are only listed if no other member is to blame. */
-  #holders (level: number): LevelHolder[] {
-    const { cluster: { map }, owner } = this.#parts
+  #holders(level: number): LevelHolder[] {
+    const {
+      cluster: { map },
+      owner
+    } = this.#parts
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): LevelHolder[] => {
       const known = peer === undefined ? level : this.knownBy(id) // a name without a node holds no data, and its node will be checked when it comes
       if (known !== undefined) return known < level ? [{ name, reason: 'older' }] : []

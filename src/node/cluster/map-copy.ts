@@ -22,17 +22,17 @@ export class MapCopy {
   #isStoreDue = false
 
   /** @param stored called when a map given to `take` has become durable here. By then, a newer map may be in memory. */
-  constructor (commit: GroupCommit, stored: (map: ClusterMap) => void) {
+  constructor(commit: GroupCommit, stored: (map: ClusterMap) => void) {
     this.#commit = commit
     this.#stored = stored
   }
 
-  get map (): ClusterMap | undefined {
+  get map(): ClusterMap | undefined {
     return this.#map
   }
 
   /** Starts from a map that is on disk already. */
-  begin (map: ClusterMap): void {
+  begin(map: ClusterMap): void {
     this.#map = map
     this.history.begin(map.epoch)
   }
@@ -42,9 +42,10 @@ export class MapCopy {
    * is stored.
    * @param command the change that leads from the current map to this one, or undefined if the change is unknown or took several commands
    */
-  take (map: ClusterMap, command: MapCommand | undefined): void {
+  take(map: ClusterMap, command: MapCommand | undefined): void {
     const before = this.#map
-    if (command !== undefined && before !== undefined && map.epoch === before.epoch + 1) this.history.add(command, before)
+    if (command !== undefined && before !== undefined && map.epoch === before.epoch + 1)
+      this.history.add(command, before)
     else this.history.begin(map.epoch)
     this.#map = map
     if (this.#isStoreDue) return
@@ -55,7 +56,9 @@ export class MapCopy {
       newest = this.#map ?? map
       this.#commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(newest)))
     })
-    this.#commit.afterUrgentFlush(() => { this.#stored(newest) })
+    this.#commit.afterUrgentFlush(() => {
+      this.#stored(newest)
+    })
   }
 
   /**
@@ -64,7 +67,7 @@ export class MapCopy {
    * @returns the new maps, or undefined if earlier changes are missing, `commands` is empty, or a change cannot be applied. Applying
    * changes is deterministic, so the last case means that the peer has a different map or runs another version of the program.
    */
-  follow (after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
+  follow(after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
     let map = this.#map
     if (map === undefined || after > map.epoch || (after === map.epoch && commands.length === 0)) return undefined
     const epochs: MapEpoch[] = []

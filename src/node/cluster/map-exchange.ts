@@ -22,23 +22,23 @@ export class MapExchange {
   /** The position in the list of connected peers from which `requestOldChanges` continues. */
   #nextPeerAt = 0
 
-  constructor (copy: MapCopy, outbox: Outbox, handshakes: Handshakes) {
+  constructor(copy: MapCopy, outbox: Outbox, handshakes: Handshakes) {
     this.#copy = copy
     this.#outbox = outbox
     this.#handshakes = handshakes
   }
 
   /** Number of connected peers that were asked by `askUnlessJustAsked`. */
-  get askedCount (): number {
+  get askedCount(): number {
     return this.#askedMs.size
   }
 
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#askedMs.delete(peer)
   }
 
   /** Asks some peers, different ones each time, for the changes after an epoch (map version). Used if this node does not remember that far back. */
-  requestOldChanges (after: Epoch): void {
+  requestOldChanges(after: Epoch): void {
     const peers = this.#handshakes.accepted()
     for (let count = 0; count < Math.min(OLD_CHANGES_PEERS_MAX, peers.length); count++) {
       const peer = peers[this.#nextPeerAt++ % peers.length]
@@ -47,7 +47,11 @@ export class MapExchange {
   }
 
   /** Returns one map for each new change that a peer sent. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
-  follow (from: PeerId, { after, commands }: ClusterMessage & { readonly kind: 'map-changes' }, nowMs: number): readonly MapEpoch[] {
+  follow(
+    from: PeerId,
+    { after, commands }: ClusterMessage & { readonly kind: 'map-changes' },
+    nowMs: number
+  ): readonly MapEpoch[] {
     const epochs = this.#copy.follow(after, commands)
     if (epochs !== undefined) return epochs
     const epoch = this.#copy.map?.epoch
@@ -56,14 +60,14 @@ export class MapExchange {
   }
 
   /** Like `ask`, for an occasion that may come with every frame. If a request is lost, another one follows when gossip announces the newer epoch. */
-  askUnlessJustAsked (peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
+  askUnlessJustAsked(peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
     if (nowMs - (this.#askedMs.get(peer) ?? -Infinity) < ASK_AGAIN_MS) return
     this.#askedMs.set(peer, nowMs)
     this.ask(peer, epoch)
   }
 
   /** Requests the changes after an epoch, or the whole map if `epoch` is undefined. */
-  ask (peer: PeerId, epoch: Epoch | undefined): void {
+  ask(peer: PeerId, epoch: Epoch | undefined): void {
     this.#outbox.cluster(peer, { kind: 'map-request', epoch, changesOnly: false })
   }
 
@@ -72,10 +76,11 @@ export class MapExchange {
    * @param after the epoch of the peer's map, or undefined if the peer needs the whole map
    * @param changesOnly if true, the whole map is never sent, even if the changes are no longer known
    */
-  offer (peer: PeerId, after: Epoch | undefined, changesOnly = false): void {
+  offer(peer: PeerId, after: Epoch | undefined, changesOnly = false): void {
     const { history, map } = this.#copy
     const commands = after === undefined ? undefined : history.between(after)
-    if (after !== undefined && commands !== undefined) this.#outbox.cluster(peer, { kind: 'map-changes', after, commands })
+    if (after !== undefined && commands !== undefined)
+      this.#outbox.cluster(peer, { kind: 'map-changes', after, commands })
     else if (map !== undefined && !changesOnly) this.#outbox.cluster(peer, { kind: 'map', map })
   }
 }

@@ -22,12 +22,12 @@ export class MapHistory {
   readonly #removed = new Map<MemberId, NodeName>()
 
   /** The epoch after which every change is known. */
-  get since (): Epoch {
+  get since(): Epoch {
     return this.#since
   }
 
   /** Drops all changes and restarts the history at `epoch`. Used when the changes that led to that epoch are not known. */
-  begin (epoch: Epoch): void {
+  begin(epoch: Epoch): void {
     this.#since = epoch
     this.#changes = []
     this.#sizeBytes = 0
@@ -38,16 +38,17 @@ export class MapHistory {
    * @param command the change that led to the next epoch
    * @param before the map that the change was applied to
    */
-  add (command: MapCommand, before: ClusterMap): void {
+  add(command: MapCommand, before: ClusterMap): void {
     const name = command.kind === 'remove' ? memberById(before, command.member)?.name : undefined
     if (command.kind === 'remove' && name !== undefined) this.#removed.set(command.member, name)
     const change = kept(command)
     this.#changes.push(change)
     this.#sizeBytes += change.sizeBytes
-    while (this.#changes.length > MAP_CHANGE_COUNT_MAX || this.#sizeBytes > MAP_CHANGES_SIZE_BYTES_MAX) this.#dropFirst()
+    while (this.#changes.length > MAP_CHANGE_COUNT_MAX || this.#sizeBytes > MAP_CHANGES_SIZE_BYTES_MAX)
+      this.#dropFirst()
   }
 
-  #dropFirst (): void {
+  #dropFirst(): void {
     const first = this.#changes.shift()
     if (first?.command.kind === 'remove') this.#removed.delete(first.command.member)
     this.#sizeBytes -= first?.sizeBytes ?? 0
@@ -55,12 +56,16 @@ export class MapHistory {
   }
 
   /** Adds older changes that another node has sent. If there is not enough room for all, only the newest of them are added. */
-  precede (after: Epoch, commands: readonly MapCommand[]): void {
+  precede(after: Epoch, commands: readonly MapCommand[]): void {
     const missing = this.#since - after
     if (missing <= 0 || missing > commands.length) return
     for (const command of commands.slice(0, missing).reverse()) {
       const change = kept(command)
-      if (this.#changes.length === MAP_CHANGE_COUNT_MAX || this.#sizeBytes + change.sizeBytes > MAP_CHANGES_SIZE_BYTES_MAX) return
+      if (
+        this.#changes.length === MAP_CHANGE_COUNT_MAX ||
+        this.#sizeBytes + change.sizeBytes > MAP_CHANGES_SIZE_BYTES_MAX
+      )
+        return
       this.#changes.unshift(change)
       this.#sizeBytes += change.sizeBytes
       this.#since = toEpoch(this.#since - 1)
@@ -68,14 +73,14 @@ export class MapHistory {
   }
 
   /** The changes after the epoch `after`, up to the epoch `upTo` or the newest. Undefined if `after` is too old, or newer than this node's map. */
-  between (after: Epoch, upTo?: Epoch): readonly MapCommand[] | undefined {
+  between(after: Epoch, upTo?: Epoch): readonly MapCommand[] | undefined {
     const first = after - this.#since
     if (first < 0 || first > this.#changes.length) return undefined
     return this.#changes.slice(first, upTo === undefined ? undefined : upTo - this.#since).map(({ command }) => command)
   }
 
   /** The name of a member that a kept change removed. */
-  removedName (member: MemberId): NodeName | undefined {
+  removedName(member: MemberId): NodeName | undefined {
     return this.#removed.get(member)
   }
 }

@@ -9,7 +9,7 @@ import type { MapChange, MapReport } from '../../ports/index.js'
 export type NameOf = (member: MemberId) => string
 
 /** Converts the cluster map (the replicated list of members and partitions) to a report that refers to members by name. */
-export function mapReport (map: ClusterMap): MapReport {
+export function mapReport(map: ClusterMap): MapReport {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? unnamed(member)
   const { plan } = map
   return {
@@ -20,52 +20,85 @@ export function mapReport (map: ClusterMap): MapReport {
     systemVoters: map.systemVoters.map(nameOf),
     replicas: placedCount(map),
     partitions: map.partitions.map(({ id, range, replicas, merge, recovery }, partition) => ({
-      partition, id, buckets: { first: range.first, last: range.last }, replicas: replicas.map(nameOf), merging: merge !== undefined,
+      partition,
+      id,
+      buckets: { first: range.first, last: range.last },
+      replicas: replicas.map(nameOf),
+      merging: merge !== undefined,
       recovery: recovery && { member: nameOf(recovery.member), term: recovery.term, empty: recovery.isEmpty }
     })),
-    plan: plan && { epoch: plan.epoch, state: plan.state, partitions: { from: plan.from.partitionCount, to: plan.to.partitionCount }, reason: plan.reason }
+    plan: plan && {
+      epoch: plan.epoch,
+      state: plan.state,
+      partitions: { from: plan.from.partitionCount, to: plan.to.partitionCount },
+      reason: plan.reason
+    }
   }
 }
 
 /** The number of replicas per partition if the cluster places them automatically, or undefined if the configuration file says where they go. */
-const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined => replicaCount === PLACED_BY_FILE ? undefined : replicaCount
+const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined =>
+  replicaCount === PLACED_BY_FILE ? undefined : replicaCount
 
 /** The text for a member whose name this node no longer knows. */
 export const unnamed = (member: MemberId): string => `member ${member}`
 
 /** A change of the map as clients see it, with member names instead of ids. */
-export function mapChange (epoch: Epoch, command: MapCommand, nameOf: NameOf): MapChange {
+export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): MapChange {
   switch (command.kind) {
     case 'bind':
-    case 'admit': return { epoch, kind: command.kind, member: command.name, peer: command.peer }
+    case 'admit':
+      return { epoch, kind: command.kind, member: command.name, peer: command.peer }
     case 'leave':
     case 'lose':
     case 'stay':
-    case 'remove': return { epoch, kind: command.kind, member: nameOf(command.member) }
+    case 'remove':
+      return { epoch, kind: command.kind, member: nameOf(command.member) }
     case 'place': {
       const where = { from: command.from.map(nameOf), to: command.to.map(nameOf) }
-      return command.partition === SYSTEM_PARTITION ? { epoch, kind: 'voters', ...where } : { epoch, kind: 'place', id: command.partition, ...where }
+      return command.partition === SYSTEM_PARTITION
+        ? { epoch, kind: 'voters', ...where }
+        : { epoch, kind: 'place', id: command.partition, ...where }
     }
     case 'scale': {
       const { partitionCount, placement } = command
       const names = placement?.names ?? []
       const groups = placement?.groups.map((group) => group.map((position) => names[position] ?? ''))
-      return { epoch, kind: 'scale', partitions: partitionCount, replicas: placement && placedCount(placement), groups: groups?.length === 0 ? undefined : groups }
+      return {
+        epoch,
+        kind: 'scale',
+        partitions: partitionCount,
+        replicas: placement && placedCount(placement),
+        groups: groups?.length === 0 ? undefined : groups
+      }
     }
-    case 'cancel': return { epoch, kind: 'cancel', reason: command.reason }
-    case 'finish': return { epoch, kind: 'finish', plan: command.epoch }
-    case 'split': return { epoch, kind: 'split', partitions: command.partitionCount }
-    case 'commit-merge': return { epoch, kind: 'join', id: command.partition } // clients have always known this change as "join"
+    case 'cancel':
+      return { epoch, kind: 'cancel', reason: command.reason }
+    case 'finish':
+      return { epoch, kind: 'finish', plan: command.epoch }
+    case 'split':
+      return { epoch, kind: 'split', partitions: command.partitionCount }
+    case 'commit-merge':
+      return { epoch, kind: 'join', id: command.partition } // clients have always known this change as "join"
     case 'seal':
     case 'unseal':
-    case 'merged': return { epoch, kind: command.kind, id: command.partition }
-    case 'raise': return { epoch, kind: command.kind, level: command.level }
-    case 'add-token': return { epoch, kind: command.kind, token: command.token.name }
-    case 'revoke-token': return { epoch, kind: command.kind, token: command.name }
-    case 'add-invite': return { epoch, kind: command.kind }
-    case 'cancel-invites': return { epoch, kind: command.kind, reopens: command.reopens }
-    case 'revoke-node': return { epoch, kind: command.kind, peer: command.peer }
-    case 'recover': return { epoch, kind: command.kind, lost: command.lost.map(nameOf) }
-    default: return unreachable(command)
+    case 'merged':
+      return { epoch, kind: command.kind, id: command.partition }
+    case 'raise':
+      return { epoch, kind: command.kind, level: command.level }
+    case 'add-token':
+      return { epoch, kind: command.kind, token: command.token.name }
+    case 'revoke-token':
+      return { epoch, kind: command.kind, token: command.name }
+    case 'add-invite':
+      return { epoch, kind: command.kind }
+    case 'cancel-invites':
+      return { epoch, kind: command.kind, reopens: command.reopens }
+    case 'revoke-node':
+      return { epoch, kind: command.kind, peer: command.peer }
+    case 'recover':
+      return { epoch, kind: command.kind, lost: command.lost.map(nameOf) }
+    default:
+      return unreachable(command)
   }
 }

@@ -42,7 +42,12 @@ export class MapTrust {
   /** The time since which this node has been rejecting claims of a newer map while no other member is connected. */
   #contradictedSinceMs = Infinity
 
-  constructor (cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>, owner: Pick<ClusterOwner, 'isMajorityPresent'>, system: SystemPartition, nowMs: number) {
+  constructor(
+    cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>,
+    owner: Pick<ClusterOwner, 'isMajorityPresent'>,
+    system: SystemPartition,
+    nowMs: number
+  ) {
     this.#cluster = cluster
     this.#owner = owner
     this.#system = system
@@ -50,7 +55,7 @@ export class MapTrust {
     this.#checkAtMs = nowMs
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     if (this.#hasQuorum) this.#quorumSeenMs = nowMs
@@ -58,7 +63,7 @@ export class MapTrust {
   }
 
   /** Whether to believe a peer that claims to have a newer map. */
-  believes (peer: PeerId, nowMs: number): boolean {
+  believes(peer: PeerId, nowMs: number): boolean {
     const isBelieved = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
     if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs // with a quorum, this node would already know of a newer map
     if (!isBelieved && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
@@ -69,22 +74,22 @@ export class MapTrust {
    * Whether this node recently rejected a claim of a newer map while its own map had no quorum. The claim might be true: the peer could be a member
    * that joined while this node was away.
    */
-  hasDoubted (nowMs: number): boolean {
+  hasDoubted(nowMs: number): boolean {
     return nowMs - this.#doubtedMs < DOUBT_MS
   }
 
   /** Whether untrusted peers have kept claiming to have a newer map, while no other member is connected that could confirm their claim. */
-  isContradicted (nowMs: number): boolean {
+  isContradicted(nowMs: number): boolean {
     return this.#isAlone && nowMs - this.#contradictedSinceMs >= CONTRADICTED_MS
   }
 
   /** Whether the map lists other members, but none of them is connected. */
-  get #isAlone (): boolean {
+  get #isAlone(): boolean {
     return this.#cluster.hasOthers && !this.#cluster.isAmongMembers()
   }
 
   /** Whether most of the members that decide on changes of this node's map are present. */
-  get #hasQuorum (): boolean {
+  get #hasQuorum(): boolean {
     const { map } = this.#cluster
     return map === undefined || this.#owner.isMajorityPresent(map.systemVoters)
   }
@@ -93,7 +98,7 @@ export class MapTrust {
    * Whether this node's map has had no quorum for so long that it is probably outdated. Never true on the coordinator (the leader of the Raft group
    * that replicates the map).
    */
-  #isOutdated (nowMs: number): boolean {
+  #isOutdated(nowMs: number): boolean {
     return nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#hasQuorum && this.#system.coordinatorMap === undefined
   }
 }

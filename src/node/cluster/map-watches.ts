@@ -42,20 +42,20 @@ export class MapWatches {
   #requestAtMs = -Infinity
   #isClosed = false
 
-  constructor (cluster: Cluster) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster
   }
 
-  get watcherCount (): number {
+  get watcherCount(): number {
     return this.#watchers.size
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#nextAtMs
   }
 
   /** The newest durable map as a report, or undefined if this node belongs to no cluster yet. */
-  report (): MapReport | undefined {
+  report(): MapReport | undefined {
     return this.#map && mapReport(this.#map)
   }
 
@@ -64,35 +64,50 @@ export class MapWatches {
    * @param answer called once, unless the watch is cancelled first
    * @returns a function that cancels the watch
    */
-  watch (after: number, timeoutMs: number, nowMs: number, answer: MapCallback): () => void {
+  watch(after: number, timeoutMs: number, nowMs: number, answer: MapCallback): () => void {
     if (this.#isClosed) answer({ kind: 'failed', detail: { code: 'stopping' } })
-    else if (this.#map === undefined) answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
+    else if (this.#map === undefined)
+      answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
     else if (this.#watchers.size >= MAP_WATCHERS_MAX) {
-      answer({ kind: 'failed', detail: { code: 'overloaded', reason: `${MAP_WATCHERS_MAX} clients watch the map here already`, retryAfterSeconds: 1 } })
+      answer({
+        kind: 'failed',
+        detail: {
+          code: 'overloaded',
+          reason: `${MAP_WATCHERS_MAX} clients watch the map here already`,
+          retryAfterSeconds: 1
+        }
+      })
     } else {
-      const watcher: Watcher = { after: toEpoch(after), deadlineMs: nowMs + timeoutMs, requestUntilMs: undefined, answer }
+      const watcher: Watcher = {
+        after: toEpoch(after),
+        deadlineMs: nowMs + timeoutMs,
+        requestUntilMs: undefined,
+        answer
+      }
       this.#watchers.add(watcher)
       this.#nextAtMs = nowMs
-      return () => { this.#watchers.delete(watcher) }
+      return () => {
+        this.#watchers.delete(watcher)
+      }
     }
     return () => {}
   }
 
   /** To be called when a new map has become durable on this node. */
-  changed (map: ClusterMap, nowMs: number): void {
+  changed(map: ClusterMap, nowMs: number): void {
     this.#map = map
     this.#nextAtMs = nowMs
   }
 
   /** Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its history further back. */
-  hear (after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
+  hear(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.history.since) return
     this.#cluster.history.precede(after, commands)
     this.#nextAtMs = nowMs
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     const map = this.#map
     if (nowMs < this.#nextAtMs || map === undefined) return
     this.#nextAtMs = Infinity
@@ -112,7 +127,7 @@ export class MapWatches {
     if (requestAfter !== undefined) this.#requestOldChanges(requestAfter, nowMs)
   }
 
-  #requestOldChanges (after: Epoch, nowMs: number): void {
+  #requestOldChanges(after: Epoch, nowMs: number): void {
     if (nowMs >= this.#requestAtMs) {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
       this.#cluster.requestOldChanges(after) // the answers come with `hear`
@@ -124,7 +139,7 @@ export class MapWatches {
    * @param answers a cache of the answers built in this call of `tick`, keyed by the watcher's epoch
    * @returns the answer, or undefined if the watcher has to keep waiting
    */
-  #answer (watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {
+  #answer(watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {
     const { after, deadlineMs } = watcher
     if (map.epoch <= after) return nowMs < deadlineMs ? undefined : { kind: 'changes', epoch: after, changes: [] }
     let answer = answers.get(after) ?? this.#changes(after, map)
@@ -138,18 +153,26 @@ export class MapWatches {
     return answer
   }
 
-  #changes (after: Epoch, map: ClusterMap): MapAnswer | undefined {
+  #changes(after: Epoch, map: ClusterMap): MapAnswer | undefined {
     const { history } = this.#cluster
     const commands = history.between(after, map.epoch)
-    return commands && {
-      kind: 'changes', epoch: map.epoch,
-      changes: commands.map((command, index) => mapChange(toEpoch(after + 1 + index), command, (member) =>
-        memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)))
-    }
+    return (
+      commands && {
+        kind: 'changes',
+        epoch: map.epoch,
+        changes: commands.map((command, index) =>
+          mapChange(
+            toEpoch(after + 1 + index),
+            command,
+            (member) => memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)
+          )
+        )
+      }
+    )
   }
 
   /** The node stops: watchers get an error, and should ask another node. */
-  close (): void {
+  close(): void {
     this.#isClosed = true
     for (const { answer } of this.#watchers) answer({ kind: 'failed', detail: { code: 'stopping' } })
     this.#watchers.clear()

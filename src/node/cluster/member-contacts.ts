@@ -5,5 +5,5 @@ export interface MemberContacts {
   /** Whether the map lists other members with a peer id. */
   readonly hasOthers: boolean
   /** Whether this node is connected to any other member, not counting the peer given as `without`. */
-  isAmongMembers (without?: PeerId): boolean
+  isAmongMembers(without?: PeerId): boolean
 }

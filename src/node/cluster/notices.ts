@@ -16,12 +16,20 @@ const STRANGERS_LOGGED_MAX = 32
 
 /** The nodes that membership (gossip) lists, whether or not the cluster map does. */
 export interface KnownNodes {
-  members (): ReadonlyArray<{ readonly record: { readonly name: string, readonly peer: string, readonly multiaddrs: readonly string[] } }>
+  members(): ReadonlyArray<{
+    readonly record: { readonly name: string; readonly peer: string; readonly multiaddrs: readonly string[] }
+  }>
 }
 
 /** The name of the node with this peer id or address. Undefined if there is none, or if nodes with different names have used the address. */
-function nameAt (target: string, known: KnownNodes | undefined): string | undefined {
-  const names = new Set(known?.members().flatMap(({ record }) => target.endsWith(record.peer) || record.multiaddrs.includes(target) ? [record.name] : []))
+function nameAt(target: string, known: KnownNodes | undefined): string | undefined {
+  const names = new Set(
+    known
+      ?.members()
+      .flatMap(({ record }) =>
+        target.endsWith(record.peer) || record.multiaddrs.includes(target) ? [record.name] : []
+      )
+  )
   return names.size === 1 ? [...names][0] : undefined
 }
 
@@ -44,7 +52,7 @@ export class Notices {
   #ownInviteProblem: string | undefined
   #strangerCount = 0
 
-  constructor (log: Logger, origin: NodeOrigin, nowMs: number) {
+  constructor(log: Logger, origin: NodeOrigin, nowMs: number) {
     this.#log = log
     this.#listed = origin.kind === 'named' ? origin.peers : []
     this.#startedMs = nowMs
@@ -54,28 +62,30 @@ export class Notices {
    * The known reasons why this node is not a member. Only one unreachable node is reported: the first in the configuration file's order, because
    * the file's first node founds the cluster. A node with the wrong secret takes priority, since waiting will not fix that.
    */
-  obstacles (connected: readonly NodeName[]): string[] {
+  obstacles(connected: readonly NodeName[]): string[] {
     if (this.#ownInviteProblem !== undefined) return [this.#ownInviteProblem]
     const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))
     const named = unreached.find(({ name }) => this.#dialFailures.get(name) === WRONG_SECRET) ?? unreached[0]
     return [
-      ...named === undefined ? [] : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`],
-      ...this.#obstacle === undefined ? [] : [this.#obstacle]
+      ...(named === undefined
+        ? []
+        : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`]),
+      ...(this.#obstacle === undefined ? [] : [this.#obstacle])
     ]
   }
 
   /** Whether this node is no member, and was told that it needs an invite. */
-  get lacksInvite (): boolean {
+  get lacksInvite(): boolean {
     return this.#ownInviteProblem !== undefined
   }
 
   /** Says that these nodes cannot be reached, and also why, if one of them runs with another secret. */
-  unreachedText (names: readonly string[]): string {
+  unreachedText(names: readonly string[]): string {
     return `${names.join(', ')} cannot be reached${names.some((name) => this.#withOtherSecret.has(name)) ? `: ${WRONG_SECRET}` : ''}`
   }
 
   /** To be called once nothing keeps this node from being a member. */
-  clearObstacle (): void {
+  clearObstacle(): void {
     this.#obstacle = undefined
     this.#ownInviteProblem = undefined
     this.#dialFailures.clear()
@@ -85,7 +95,13 @@ export class Notices {
    * @param target a peer id, or an address, which may end with one
    * @param members undefined if this node belongs to no cluster yet
    */
-  dialFailed (target: string, reason: string, members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined, nowMs: number, known?: KnownNodes): void {
+  dialFailed(
+    target: string,
+    reason: string,
+    members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined,
+    nowMs: number,
+    known?: KnownNodes
+  ): void {
     const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
     if (members === undefined) {
       if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
@@ -100,51 +116,73 @@ export class Notices {
     const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => {
       const shown = name ?? nameAt(target, known)
-      this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', { ...shown === undefined ? {} : { name: shown }, target, reason })
+      this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', {
+        ...(shown === undefined ? {} : { name: shown }),
+        target,
+        reason
+      })
     })
   }
 
   /** This node refuses a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
-  refusing (peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
+  refusing(peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
     if (hasNoCluster) this.#obstacle = `${name ?? peer} was refused: ${reason}`
     this.#once(`refuse ${peer} ${code} ${reason}`, () => {
       const count = code === 'not_invited' || code === 'version' ? ++this.#strangerCount : 0
       if (count <= STRANGERS_LOGGED_MAX) this.#log.warn('refused a peer', { name, peer, code, reason })
-      else if (Number.isInteger(Math.log2(count))) this.#log.warn('refused many peers for their invite or version; this is the last one', { name, peer, code, reason, sinceStart: count })
+      else if (Number.isInteger(Math.log2(count)))
+        this.#log.warn('refused many peers for their invite or version; this is the last one', {
+          name,
+          peer,
+          code,
+          reason,
+          sinceStart: count
+        })
     })
   }
 
   /** A peer refuses this node. */
-  refused (by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
+  refused(by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
     if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} refused this node: ${reason}`
     else if (code === 'name_taken') {
       this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
     } else if (!isMember) this.#obstacle = `${name} refused this node: ${reason}`
-    this.#once(`refused ${by} ${code} ${reason}`, () => { this.#log.warn('this node was refused', { by: name, peer: by, code, reason }) })
+    this.#once(`refused ${by} ${code} ${reason}`, () => {
+      this.#log.warn('this node was refused', { by: name, peer: by, code, reason })
+    })
   }
 
   /** A second process with a member's identity connected to this node. */
-  memberDuplicated (peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
+  memberDuplicated(peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
     this.#once(`doubled ${peer} ${copy}`, () => {
-      this.#log.warn('a second process has the identity of a member that is alive: it runs on a copy of that member\'s data directory, and is refused; stop the copy, or keep it from reaching this cluster', { name, peer, copy })
+      this.#log.warn(
+        "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is refused; stop the copy, or keep it from reaching this cluster",
+        { name, peer, copy }
+      )
     })
   }
 
   /** A second process with this node's identity connected to another node. */
-  selfDuplicated (by: string, copy: Multiaddr): void {
+  selfDuplicated(by: string, copy: Multiaddr): void {
     this.#once(`copy ${copy}`, () => {
-      this.#log.warn('a second process has the identity of this node: it runs on a copy of this node\'s data directory, and members that know the original refuse it; stop the copy, or keep it from reaching this cluster', { copy, by })
+      this.#log.warn(
+        "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original refuse it; stop the copy, or keep it from reaching this cluster",
+        { copy, by }
+      )
     })
   }
 
   /** An unknown peer has a newer map of the same cluster, and none of the members that this node knows is connected. */
-  outdatedMap (peer: PeerId, name: NodeName | undefined): void {
+  outdatedMap(peer: PeerId, name: NodeName | undefined): void {
     this.#once(`outdated ${peer}`, () => {
-      this.#log.warn('a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again', { name, peer })
+      this.#log.warn(
+        'a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again',
+        { name, peer }
+      )
     })
   }
 
-  #once (what: string, say: () => void): void {
+  #once(what: string, say: () => void): void {
     if (this.#logged.has(what)) return
     if (this.#logged.size > LOGGED_MAX) this.#logged.clear()
     this.#logged.add(what)

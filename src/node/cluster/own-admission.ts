@@ -16,14 +16,14 @@ export class OwnAdmission {
   hasLeft = false
   #askAtMs = Infinity
 
-  constructor (cluster: ClusterView, outbox: Outbox, name: NodeName) {
+  constructor(cluster: ClusterView, outbox: Outbox, name: NodeName) {
     this.#cluster = cluster
     this.#outbox = outbox
     this.#name = name
   }
 
   /** Whether this node knows a map that does not list it, and has not left. */
-  get isNeeded (): boolean {
+  get isNeeded(): boolean {
     return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft
   }
 
@@ -31,28 +31,31 @@ export class OwnAdmission {
    * The peers to ask: the voters of the system partition. Only that partition's Raft leader, which is called the coordinator, can admit this node.
    * The list is empty if this node needs no admission.
    */
-  admitters (): PeerId[] {
+  admitters(): PeerId[] {
     const { map } = this.#cluster
-    return map === undefined || !this.isNeeded ? [] : map.systemVoters.flatMap((voter) => this.#cluster.peerOf(voter) ?? [])
+    return map === undefined || !this.isNeeded
+      ? []
+      : map.systemVoters.flatMap((voter) => this.#cluster.peerOf(voter) ?? [])
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#askAtMs
   }
 
   /** Called when this node gets its first cluster map, which might not list it. */
-  begin (nowMs: number): void {
+  begin(nowMs: number): void {
     this.#askAtMs = nowMs
   }
 
   /** Called when a peer that might be the coordinator has connected. */
-  askSoon (nowMs: number): void {
+  askSoon(nowMs: number): void {
     this.#askAtMs = Math.min(this.#askAtMs, nowMs + ASK_SOON_MS)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = this.isNeeded ? nowMs + ASK_EVERY_MS : Infinity
-    for (const peer of this.admitters()) if (this.#cluster.isAccepted(peer)) this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })
+    for (const peer of this.admitters())
+      if (this.#cluster.isAccepted(peer)) this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })
   }
 }

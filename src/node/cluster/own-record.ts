@@ -16,7 +16,13 @@ export class OwnNodeRecord {
   readonly #promiseMs: number
   #record: NodeRecord
 
-  constructor (commit: GroupCommit, record: NodeRecord, cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>, promiseMs: number, nowMs: number) {
+  constructor(
+    commit: GroupCommit,
+    record: NodeRecord,
+    cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>,
+    promiseMs: number,
+    nowMs: number
+  ) {
     this.#commit = commit
     this.#record = record
     this.#cluster = cluster
@@ -24,12 +30,12 @@ export class OwnNodeRecord {
     this.#startedMs = nowMs
   }
 
-  get now (): NodeRecord {
+  get now(): NodeRecord {
     return this.#record
   }
 
   /** Stores the changed fields. Only for use once this node belongs to a cluster. */
-  update (changed: Partial<NodeRecord>): void {
+  update(changed: Partial<NodeRecord>): void {
     const { clusterId, selfMember: memberId } = this.#cluster
     this.#record = { ...this.#record, ...changed, clusterId, memberId }
     this.#commit.put(nodeKey(), encodeNodeRecord(this.#record))
@@ -37,7 +43,7 @@ export class OwnNodeRecord {
   }
 
   /** Puts the record into the same storage batch as this node's first map, so that both become durable together. */
-  belong (place: { readonly clusterId: ClusterId, readonly memberId: MemberId | undefined }): void {
+  belong(place: { readonly clusterId: ClusterId; readonly memberId: MemberId | undefined }): void {
     this.#commit.put(nodeKey(), encodeNodeRecord({ ...this.#record, ...place }))
   }
 
@@ -45,8 +51,9 @@ export class OwnNodeRecord {
    * Lowers the stored `promiseMs` to this process's value, once all promises made before the restart have expired. The stored value is how long
    * replicas must wait after a start before they vote or campaign.
    */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     const { promiseMs } = this.#record
-    if (promiseMs > this.#promiseMs && nowMs > this.#startedMs + promiseMs && this.#cluster.clusterId !== undefined) this.update({ promiseMs: this.#promiseMs })
+    if (promiseMs > this.#promiseMs && nowMs > this.#startedMs + promiseMs && this.#cluster.clusterId !== undefined)
+      this.update({ promiseMs: this.#promiseMs })
   }
 }

@@ -31,11 +31,11 @@ export class EarlyFrames {
   #sizeBytes = 0
 
   /** Peers whose frames are kept. */
-  get peerCount (): number {
+  get peerCount(): number {
     return this.#keptByPeer.size
   }
 
-  get peers (): PeerId[] {
+  get peers(): PeerId[] {
     return [...this.#keptByPeer.keys()]
   }
 
@@ -43,10 +43,15 @@ export class EarlyFrames {
    * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer, and would keep that whole
    * buffer in memory. The frames of all channels share one list, since the order of frames from different channels does not matter.
    */
-  keep (peer: PeerId, { channel, payload }: EarlyFrame): void {
+  keep(peer: PeerId, { channel, payload }: EarlyFrame): void {
     const kept = this.#keptByPeer.get(peer) ?? { frames: [], sizeBytes: 0 }
     const sizeBytes = payload.length
-    if (kept.frames.length >= FRAMES_PER_PEER_MAX || kept.sizeBytes + sizeBytes > BYTES_PER_PEER_MAX || this.#sizeBytes + sizeBytes > BYTES_MAX) return
+    if (
+      kept.frames.length >= FRAMES_PER_PEER_MAX ||
+      kept.sizeBytes + sizeBytes > BYTES_PER_PEER_MAX ||
+      this.#sizeBytes + sizeBytes > BYTES_MAX
+    )
+      return
     kept.frames.push({ channel, payload: new Uint8Array(payload) })
     kept.sizeBytes += sizeBytes
     this.#sizeBytes += sizeBytes
@@ -54,7 +59,7 @@ export class EarlyFrames {
   }
 
   /** Removes the frames of a peer, and returns them in the order of arrival. Also called to drop the frames of a peer that has disconnected. */
-  take (peer: PeerId): readonly EarlyFrame[] {
+  take(peer: PeerId): readonly EarlyFrame[] {
     const kept = this.#keptByPeer.get(peer)
     if (kept === undefined) return []
     this.#keptByPeer.delete(peer)

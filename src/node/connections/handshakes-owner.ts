@@ -4,7 +4,7 @@ import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/ind
 export type Hello = ClusterMessage & { readonly kind: 'hello' }
 
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
-export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode, readonly reason: string }
+export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; readonly reason: string }
 
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction {
@@ -32,20 +32,20 @@ export interface HandshakesOwner {
    * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but what it says about this node
    * is ignored.
    */
-  isMember (peer: PeerId): boolean
+  isMember(peer: PeerId): boolean
   /** Whether a peer is kept out because it is revoked or has no invite. */
-  entryVerdict (peer: PeerId, hello: Hello): EntryVerdict
+  entryVerdict(peer: PeerId, hello: Hello): EntryVerdict
   /** The message with which this node accepts a handshake. It answers the handshake's question for the clock. */
-  welcomeFor (hello: Hello): ClusterMessage
+  welcomeFor(hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
-  peerIntroduced (peer: PeerId, hello: Hello): void
+  peerIntroduced(peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
-  peerAccepted (peer: PeerId, hello: Hello): void
+  peerAccepted(peer: PeerId, hello: Hello): void
   /**
    * This node has learned a mark (`LineageMark`) that should be stored: a newer mark of a member's disk, or the mark of a disk that this node
    * refused.
    */
-  memberMarked (peer: PeerId): void
+  memberMarked(peer: PeerId): void
   /** This node refuses a peer. `name` is given if `Handshakes` does not keep the peer's handshake. */
-  peerRefused (peer: PeerId, code: RefusalCode, reason: string, name?: NodeName): void
+  peerRefused(peer: PeerId, code: RefusalCode, reason: string, name?: NodeName): void
 }

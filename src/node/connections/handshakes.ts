@@ -75,7 +75,11 @@ export class Handshakes {
   #checkAtMs = Infinity
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
-  constructor (parts: HandshakesParts, options: Pick<NodeOptions, 'name' | 'http' | 'invite'>, known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>) {
+  constructor(
+    parts: HandshakesParts,
+    options: Pick<NodeOptions, 'name' | 'http' | 'invite'>,
+    known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>
+  ) {
     this.#parts = parts
     this.#options = options
     for (const [peer, { heardBatch, mark, rolledBack }] of known) {
@@ -85,81 +89,85 @@ export class Handshakes {
     }
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#checkAtMs
   }
 
-  get linkCount (): number {
+  get linkCount(): number {
     return this.#links.size
   }
 
-  get peers (): readonly PeerId[] {
+  get peers(): readonly PeerId[] {
     return [...this.#links.keys()]
   }
 
   /** Peers about whose disks something is remembered. */
-  get knownDisks (): ReadonlySet<PeerId> {
-    return new Set([this.#heard, this.#marks, this.#rolledBack, this.#knownBefore, this.#copied].flatMap((records) => [...records.keys()]))
+  get knownDisks(): ReadonlySet<PeerId> {
+    return new Set(
+      [this.#heard, this.#marks, this.#rolledBack, this.#knownBefore, this.#copied].flatMap((records) => [
+        ...records.keys()
+      ])
+    )
   }
 
-  isAccepted (peer: PeerId): boolean {
+  isAccepted(peer: PeerId): boolean {
     return this.#links.get(peer)?.accepted === true
   }
 
   /** Connected peers of this cluster. */
-  accepted (): PeerId[] {
-    return [...this.#links].flatMap(([peer, { accepted }]) => accepted ? [peer] : [])
+  accepted(): PeerId[] {
+    return [...this.#links].flatMap(([peer, { accepted }]) => (accepted ? [peer] : []))
   }
 
   /** The last handshake of a connected peer. Undefined if none has arrived, or if the peer was refused because of it. */
-  helloOf (peer: PeerId): Hello | undefined {
+  helloOf(peer: PeerId): Hello | undefined {
     return this.#links.get(peer)?.hello
   }
 
   /** Names of the connected peers that have sent a handshake, of any cluster. */
-  names (): NodeName[] {
+  names(): NodeName[] {
     return [...this.#links.values()].flatMap((link) => link.hello?.name ?? [])
   }
 
   /** The number of the newest durable storage batch that a peer ever announced, or 0 if it has announced none. */
-  heardBatch (peer: PeerId): BatchNumber {
+  heardBatch(peer: PeerId): BatchNumber {
     return this.#heard.get(peer) ?? (0 as BatchNumber)
   }
 
   /** A peer has accepted this process as the original node. */
-  welcomed (by: PeerId): void {
+  welcomed(by: PeerId): void {
     const link = this.#links.get(by)
     if (link !== undefined) link.hasWelcomed = true
   }
 
   /** Whether a member has accepted this process, by sending a `welcome`. Not cached: the sender of a `welcome` may become a member only later. */
-  get isWelcome (): boolean {
+  get isWelcome(): boolean {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.mayJudge(peer))
   }
 
   /** The newest known mark of a member's disk, or undefined if none is known. */
-  markOf (peer: PeerId): LineageMark | undefined {
+  markOf(peer: PeerId): LineageMark | undefined {
     return this.#marks.get(peer)
   }
 
   /** The newest mark of a member's rolled-back disk, or undefined if no rollback was detected. */
-  rolledBackOf (peer: PeerId): LineageMark | undefined {
+  rolledBackOf(peer: PeerId): LineageMark | undefined {
     return this.#rolledBack.get(peer)
   }
 
   /** Whether an accepted peer has been connected for `ADMITTED_WITHIN_MS`: long enough to have been admitted if it could reach the coordinator. */
-  isAdmissionOverdue (peer: PeerId, nowMs: number): boolean {
+  isAdmissionOverdue(peer: PeerId, nowMs: number): boolean {
     const link = this.#links.get(peer)
     return link?.accepted === true && nowMs - link.sinceMs >= ADMITTED_WITHIN_MS
   }
 
   /** A peer has announced this batch as durable, in a handshake or a probe. */
-  heard (peer: PeerId, durableBatch: BatchNumber): void {
+  heard(peer: PeerId, durableBatch: BatchNumber): void {
     if (durableBatch > this.heardBatch(peer)) this.#heard.set(peer, durableBatch)
   }
 
   /** Drops what is remembered of a peer. An open connection keeps its own state. */
-  forget (peer: PeerId): void {
+  forget(peer: PeerId): void {
     this.#heard.delete(peer)
     this.#marks.delete(peer)
     this.#rolledBack.delete(peer)
@@ -167,15 +175,23 @@ export class Handshakes {
     this.#copied.delete(peer)
   }
 
-  connected (peer: PeerId, nowMs: number): void {
+  connected(peer: PeerId, nowMs: number): void {
     if (this.#links.has(peer)) return // a dial reused the open connection
-    const link: Link = { hello: undefined, accepted: false, hasWelcomed: false, isShutOut: false, sinceMs: nowMs, sentMs: nowMs, heardBefore: this.heardBatch(peer) }
+    const link: Link = {
+      hello: undefined,
+      accepted: false,
+      hasWelcomed: false,
+      isShutOut: false,
+      sinceMs: nowMs,
+      sentMs: nowMs,
+      heardBefore: this.heardBatch(peer)
+    }
     this.#links.set(peer, link)
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REPEAT_MS)
     this.#introduce(peer, link, nowMs)
   }
 
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#links.delete(peer)
   }
 
@@ -188,7 +204,7 @@ export class Handshakes {
    * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`. This node's last
    * handshake or the `welcome` may have been lost.
    */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = Infinity
     const { clusterId } = this.#parts.cluster.introduction
@@ -202,13 +218,14 @@ export class Handshakes {
         continue
       }
       const isForeign = hello?.clusterId !== undefined
-      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX)) this.#parts.effects.ask({ kind: 'hang-up', peer })
+      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX))
+        this.#parts.effects.ask({ kind: 'hang-up', peer })
       else if (!isForeign) this.#introduce(peer, link, nowMs)
     }
   }
 
   /** This node's cluster or lineage has changed: sends all peers a new handshake, and accepts those that belong to the same cluster. */
-  repeatAll (nowMs: number): void {
+  repeatAll(nowMs: number): void {
     this.#checkAtMs = nowMs + REPEAT_MS
     for (const [peer, link] of this.#links) {
       link.sinceMs = nowMs
@@ -218,12 +235,12 @@ export class Handshakes {
   }
 
   /** Closes the connections of peers that may no longer be here, because the map has changed or their invites have expired. */
-  checkEntries (nowMs: number): void {
+  checkEntries(nowMs: number): void {
     for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
   }
 
   /** If the peer may not enter, its handshake is forgotten, so that its other messages are ignored. */
-  #mayEnter (peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
+  #mayEnter(peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
     const { cluster, outbox } = this.#parts
     const verdict = cluster.entryVerdict(peer, hello)
     if (verdict === 'accept') return true
@@ -239,7 +256,7 @@ export class Handshakes {
   }
 
   /** The map has changed: trusts connected peers that have become members, and remembers their marks. */
-  mapChanged (nowMs: number): void {
+  mapChanged(nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue
       this.#parts.effects.ask({ kind: 'trust', peer, isMember: this.#parts.cluster.isMember(peer) })
@@ -247,12 +264,16 @@ export class Handshakes {
     }
   }
 
-  hello (from: PeerId, hello: Hello, nowMs: number): void {
+  hello(from: PeerId, hello: Hello, nowMs: number): void {
     const link = this.#links.get(from)
     if (link === undefined || link.isShutOut) return
     const { durableBatch, version, level = 1 } = this.#parts.cluster.introduction
     if (hello.version < 1 || hello.version > level) {
-      this.refuse(from, 'version', `this node knows commands up to level ${level}, and the cluster of ${hello.name} uses level ${hello.version}: upgrade this node`)
+      this.refuse(
+        from,
+        'version',
+        `this node knows commands up to level ${level}, and the cluster of ${hello.name} uses level ${hello.version}: upgrade this node`
+      )
       return
     }
     if (levelKnownBy(hello) < version) {
@@ -261,10 +282,17 @@ export class Handshakes {
     }
     if (!this.#mayEnter(from, link, hello, nowMs)) return
     if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {
-      this.#parts.turn.fatal(describeStaleDisk(`${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`))
+      this.#parts.turn.fatal(
+        describeStaleDisk(
+          `${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`
+        )
+      )
       return
     }
-    if (link.hello === undefined && (this.#refusesRolledBack(from, hello, link.heardBefore) || this.#refusesOtherDisk(from, hello))) {
+    if (
+      link.hello === undefined &&
+      (this.#refusesRolledBack(from, hello, link.heardBefore) || this.#refusesOtherDisk(from, hello))
+    ) {
       this.#hangUpSoon(link, nowMs)
       return
     }
@@ -275,10 +303,14 @@ export class Handshakes {
     // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old connection still seemed open.
     if (link.hello !== undefined && nowMs - link.sentMs >= REPEAT_MS / 2) this.#introduce(from, link, nowMs)
     // The time limit for a member of another cluster is not extended when it repeats its handshake: otherwise it could stay connected for ever.
-    const isStillForeign = !link.accepted && link.hello?.clusterId !== undefined && hello.clusterId !== this.#parts.cluster.introduction.clusterId
+    const isStillForeign =
+      !link.accepted &&
+      link.hello?.clusterId !== undefined &&
+      hello.clusterId !== this.#parts.cluster.introduction.clusterId
     if (!isStillForeign) link.sinceMs = nowMs
     link.hello = hello
-    if (this.#parts.cluster.introduction.clusterId === undefined) this.#parts.effects.ask({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
+    if (this.#parts.cluster.introduction.clusterId === undefined)
+      this.#parts.effects.ask({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
     this.#parts.cluster.peerIntroduced(from, hello)
     this.#acceptIfSameCluster(from, link)
   }
@@ -287,12 +319,16 @@ export class Handshakes {
    * Whether to act on what a peer says about this node: only if the peer is a member of this node's cluster. Otherwise anyone who reaches the port
    * could say "your disk was rolled back", and so stop a healthy node.
    */
-  #mayJudge (peer: PeerId, { clusterId }: Hello): boolean {
-    return clusterId !== undefined && clusterId === this.#parts.cluster.introduction.clusterId && this.#parts.cluster.isMember(peer)
+  #mayJudge(peer: PeerId, { clusterId }: Hello): boolean {
+    return (
+      clusterId !== undefined &&
+      clusterId === this.#parts.cluster.introduction.clusterId &&
+      this.#parts.cluster.isMember(peer)
+    )
   }
 
   /** Whether to act on what a connected peer says about this node: only if it is a member of this node's cluster. False before its handshake. */
-  mayJudge (peer: PeerId): boolean {
+  mayJudge(peer: PeerId): boolean {
     const hello = this.helloOf(peer)
     return hello !== undefined && this.#mayJudge(peer, hello)
   }
@@ -301,7 +337,7 @@ export class Handshakes {
    * Closes the connection to a process that was refused because of its disk or version, so that the right one can connect. The time limit for the
    * handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the connection.
    */
-  #hangUpSoon (link: Link, nowMs: number): void {
+  #hangUpSoon(link: Link, nowMs: number): void {
     link.sinceMs = Math.min(link.sinceMs, nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX)
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REFUSAL_READ_MS)
   }
@@ -311,14 +347,19 @@ export class Handshakes {
    * batch number is not enough for that: later writes raise it again without restoring the lost data.
    * @returns whether the peer was refused
    */
-  #refusesRolledBack (peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
+  #refusesRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
     const { lineage, durableBatch } = hello
     const found = this.#rolledBack.get(peer)
     const isFoundAgain = found !== undefined && lineage !== undefined && descentOf(lineage, found) === 'descends'
     if (durableBatch >= heardBefore && !isFoundAgain) return false
-    this.#refuseDisk(peer, hello, 'disk_rolled_back', durableBatch < heardBefore
-      ? `your node announced batch ${heardBefore} as durable, and its disk now ends at batch ${durableBatch}`
-      : 'your disk was found to be rolled back earlier, and still lacks the lost data')
+    this.#refuseDisk(
+      peer,
+      hello,
+      'disk_rolled_back',
+      durableBatch < heardBefore
+        ? `your node announced batch ${heardBefore} as durable, and its disk now ends at batch ${durableBatch}`
+        : 'your disk was found to be rolled back earlier, and still lacks the lost data'
+    )
     const newest = lineage === undefined ? undefined : newestMark(lineage)
     // Only a mark newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be on the original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
@@ -333,11 +374,23 @@ export class Handshakes {
    * known mark was written to the other disk.
    * @returns whether the peer was refused
    */
-  #refusesOtherDisk (peer: PeerId, hello: Hello): boolean {
+  #refusesOtherDisk(peer: PeerId, hello: Hello): boolean {
     const mark = this.#marks.get(peer)
     const descent = mark === undefined || hello.lineage === undefined ? 'unknown' : descentOf(hello.lineage, mark)
-    if (descent === 'behind') this.#refuseDisk(peer, hello, 'disk_rolled_back', 'later processes of your node have connected here, and your disk has no record of them')
-    if (descent === 'forked') this.#refuseDisk(peer, hello, 'identity_in_use', 'the last process with your identity that connected here had another disk')
+    if (descent === 'behind')
+      this.#refuseDisk(
+        peer,
+        hello,
+        'disk_rolled_back',
+        'later processes of your node have connected here, and your disk has no record of them'
+      )
+    if (descent === 'forked')
+      this.#refuseDisk(
+        peer,
+        hello,
+        'identity_in_use',
+        'the last process with your identity that connected here had another disk'
+      )
     return descent === 'behind' || descent === 'forked'
   }
 
@@ -346,16 +399,22 @@ export class Handshakes {
    * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if the peer has restarted so
    * often that its lineage no longer reaches back to the known mark
    */
-  #remember (peer: PeerId, { lineage }: Hello, isSure = false): void {
+  #remember(peer: PeerId, { lineage }: Hello, isSure = false): void {
     const { cluster, transport } = this.#parts
     if (lineage === undefined) return
     const mark = newestMark(lineage)
     const known = this.#marks.get(peer)
-    if (mark === undefined || !cluster.isMember(peer) || !cluster.isMember(transport.self) || known?.position === mark.position) return
+    if (
+      mark === undefined ||
+      !cluster.isMember(peer) ||
+      !cluster.isMember(transport.self) ||
+      known?.position === mark.position
+    )
+      return
     if (known === undefined || isSure || descentOf(lineage, known) === 'descends') this.#mark(peer, mark)
   }
 
-  #mark (peer: PeerId, mark: LineageMark): void {
+  #mark(peer: PeerId, mark: LineageMark): void {
     this.#marks.set(peer, mark)
     this.#parts.cluster.memberMarked(peer)
   }
@@ -364,7 +423,7 @@ export class Handshakes {
    * What this node knew about a peer's disk before the peer's newest process connected. Undefined if no process of the peer has connected, or if the
    * newest one already counts as the original node.
    */
-  #knownBeforeOf (peer: PeerId, nowMs: number): KnownBefore | undefined {
+  #knownBeforeOf(peer: PeerId, nowMs: number): KnownBefore | undefined {
     const earlier = this.#knownBefore.get(peer)
     return earlier !== undefined && nowMs - earlier.sinceMs < UNCONTRADICTED_MS ? earlier : undefined
   }
@@ -374,14 +433,19 @@ export class Handshakes {
    * `peer` last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process is refused, and what it
    * has announced is forgotten. But if the process was accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */
-  learnMark (peer: PeerId, mark: LineageMark, nowMs: number): void {
+  learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
     const { cluster, transport } = this.#parts
     const link = this.#links.get(peer)
     const earlier = cluster.isMember(transport.self) ? this.#knownBeforeOf(peer, nowMs) : undefined
-    if (!cluster.isMember(peer) || (cluster.isMember(transport.self) && link?.accepted === true && earlier === undefined)) return
+    if (
+      !cluster.isMember(peer) ||
+      (cluster.isMember(transport.self) && link?.accepted === true && earlier === undefined)
+    )
+      return
     const newest = this.#marks.get(peer)
     const known = earlier === undefined ? newest : earlier.mark
-    if ((known?.position ?? 0) >= mark.position || (newest?.position === mark.position && newest.mark === mark.mark)) return
+    if ((known?.position ?? 0) >= mark.position || (newest?.position === mark.position && newest.mark === mark.mark))
+      return
     if (earlier !== undefined) {
       if (link?.hello?.lineage !== undefined && descentOf(link.hello.lineage, mark) === 'descends') return
       this.#heard.set(peer, earlier.heardBatch)
@@ -394,7 +458,7 @@ export class Handshakes {
   }
 
   /** Accepts a peer if it belongs to this node's cluster, and sends it a `welcome`. */
-  #acceptIfSameCluster (peer: PeerId, link: Link): void {
+  #acceptIfSameCluster(peer: PeerId, link: Link): void {
     const { hello } = link
     const { clusterId } = this.#parts.cluster.introduction
     const accepted = hello !== undefined && clusterId !== undefined && hello.clusterId === clusterId
@@ -407,22 +471,24 @@ export class Handshakes {
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello)) // also after a repeated handshake, since the first `welcome` may be lost
     if (!isNew) return
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
-    for (const [member, known] of this.#marks) if (!isMember || this.#copied.has(member)) this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
+    for (const [member, known] of this.#marks)
+      if (!isMember || this.#copied.has(member))
+        this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
     this.#parts.cluster.peerAccepted(peer, hello)
   }
 
-  #introduce (peer: PeerId, link: Link, nowMs: number): void {
+  #introduce(peer: PeerId, link: Link, nowMs: number): void {
     link.sentMs = nowMs
     this.#parts.outbox.cluster(peer, this.introduction(peer))
   }
 
   /** The handshake that this node sends to a peer. */
-  introduction (peer: PeerId): Hello {
+  introduction(peer: PeerId): Hello {
     const { transport } = this.#parts
     const { invite } = this.#options
     return {
       kind: 'hello',
-      ...invite === undefined ? {} : { invite: invite.proof },
+      ...(invite === undefined ? {} : { invite: invite.proof }),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: transport.multiaddrs().map(withoutPeer),
@@ -435,13 +501,19 @@ export class Handshakes {
    * @param mark the newest mark of the refused disk. A process whose disk has a different newest mark ignores the refusal. Without `mark`, the
    * refusal applies to every process.
    */
-  refuse (peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
+  refuse(peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)
-    this.#parts.outbox.cluster(peer, { kind: 'refuse', code, reason, clusterId: this.#parts.cluster.introduction.clusterId, ...(mark === undefined ? {} : { mark }) })
+    this.#parts.outbox.cluster(peer, {
+      kind: 'refuse',
+      code,
+      reason,
+      clusterId: this.#parts.cluster.introduction.clusterId,
+      ...(mark === undefined ? {} : { mark })
+    })
   }
 
   /** Refuses the connected peers that do not know `level`, or only the one that is named. Nothing more is taken from them. */
-  refuseOlder (level: number, nowMs: number, only?: PeerId): void {
+  refuseOlder(level: number, nowMs: number, only?: PeerId): void {
     for (const [peer, link] of this.#links) {
       const { hello } = link
       if (hello === undefined || levelKnownBy(hello) >= level || (only ?? peer) !== peer) continue
@@ -454,7 +526,7 @@ export class Handshakes {
    * this node, and apply the log entries that it is sent, skipping those that it cannot decode.
    * @returns the reason that the peer was given
    */
-  #tellOlder (peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
+  #tellOlder(peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
     const { outbox } = this.#parts
     const reason = `the cluster uses commands of level ${level}, and ${hello.name} runs an older version that knows only level ${levelKnownBy(hello)}: upgrade ${hello.name} (docs/upgrade.md)`
     outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
@@ -464,7 +536,7 @@ export class Handshakes {
     return reason
   }
 
-  #refuseDisk (peer: PeerId, { lineage }: Hello, code: RefusalCode, reason: string): void {
+  #refuseDisk(peer: PeerId, { lineage }: Hello, code: RefusalCode, reason: string): void {
     this.refuse(peer, code, reason, lineage === undefined ? undefined : newestMark(lineage)?.mark)
     this.#announceMark(peer)
   }
@@ -473,7 +545,7 @@ export class Handshakes {
    * Sends the newest mark of a member's disk to the other members, after a process on another disk has connected here with that member's identity.
    * Members that were disconnected when the original last started would otherwise accept the copy.
    */
-  #announceMark (peer: PeerId): void {
+  #announceMark(peer: PeerId): void {
     const { cluster, transport, outbox } = this.#parts
     const mark = this.#marks.get(peer)
     if (mark === undefined || !cluster.isMember(transport.self) || this.#copied.get(peer) === mark.position) return

@@ -25,8 +25,8 @@ export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
 /** Tells which peers must not get everything, and which revocations they must know first (`EntryCheck`). */
 interface Audience {
   readonly revokedEpoch: number
-  isTrusted (peer: PeerId): boolean
-  isRevoked (peer: PeerId): boolean
+  isTrusted(peer: PeerId): boolean
+  isRevoked(peer: PeerId): boolean
 }
 
 const EVERYBODY: Audience = { revokedEpoch: 0, isTrusted: () => true, isRevoked: () => false }
@@ -41,15 +41,18 @@ class PeerBox {
   values: KvMessage[] | undefined
 
   /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
-  get isAnswer (): boolean {
+  get isAnswer(): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
-    return count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
+    return (
+      count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
+    )
   }
 
   /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is refused. */
-  censored (isRevoked: boolean): PeerBox {
+  censored(isRevoked: boolean): PeerBox {
     const box = new PeerBox()
-    for (const message of this.cluster) if (!isRevoked || message.kind === 'hello' || message.kind === 'refuse') box.cluster.push(message)
+    for (const message of this.cluster)
+      if (!isRevoked || message.kind === 'hello' || message.kind === 'refuse') box.cluster.push(message)
     if (!isRevoked) for (const message of this.membership) box.membership.push(message)
     return box
   }
@@ -67,32 +70,37 @@ export class Outbox {
   #boxes = new Map<PeerId, PeerBox>()
 
   /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
-  constructor (transport: Pick<TransportReader, 'isConnected'>, effects: Effects, sent: (to: PeerId, isAnswer: boolean) => void = () => {}, audience = (): Audience => EVERYBODY) {
+  constructor(
+    transport: Pick<TransportReader, 'isConnected'>,
+    effects: Effects,
+    sent: (to: PeerId, isAnswer: boolean) => void = () => {},
+    audience = (): Audience => EVERYBODY
+  ) {
     this.#audience = audience
     this.#transport = transport
     this.#effects = effects
     this.#sent = sent
   }
 
-  cluster (to: PeerId, message: ClusterMessage): void {
+  cluster(to: PeerId, message: ClusterMessage): void {
     this.#box(to).cluster.push(message)
   }
 
-  membership (to: PeerId, message: MembershipMessage): void {
+  membership(to: PeerId, message: MembershipMessage): void {
     this.#box(to).membership.push(message)
   }
 
-  replication (to: PeerId, message: ReplicationMessage | NodeHeartbeat): void {
+  replication(to: PeerId, message: ReplicationMessage | NodeHeartbeat): void {
     this.#box(to).replication.push(message)
   }
 
   /** Sends a replication message on a stream of its own, so that it does not wait behind large entries. */
-  urgent (to: PeerId, message: ReplicationMessage | NodeHeartbeat): void {
+  urgent(to: PeerId, message: ReplicationMessage | NodeHeartbeat): void {
     this.#box(to).urgent.push(message)
   }
 
   /** @returns the stream that the message takes */
-  kv (to: PeerId, message: KvMessage, channel = channelOf(message)): RequestChannel {
+  kv(to: PeerId, message: KvMessage, channel = channelOf(message)): RequestChannel {
     const box = this.#box(to)
     if (channel === 'kv') box.kv.push(message)
     else (box.values ??= []).push(message)
@@ -100,14 +108,15 @@ export class Outbox {
   }
 
   /** Hands every frame to the transport. */
-  flush (): void {
+  flush(): void {
     if (this.#boxes.size === 0) return
     const audience = this.#audience()
     const { revokedEpoch } = audience
     for (const [peer, all] of this.#boxes) {
       const box = audience.isTrusted(peer) ? all : all.censored(audience.isRevoked(peer))
       this.#sent(peer, box.isAnswer)
-      if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
+      if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer))
+        box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)
       this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames, revokedEpoch)
       this.#send(peer, 'replication', box.replication, encodeReplicationFrameParts, revokedEpoch)
@@ -118,12 +127,18 @@ export class Outbox {
     this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
   }
 
-  #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[], revokedEpoch: number) => Bytes[], revokedEpoch = 0): void {
+  #send<Message>(
+    peer: PeerId,
+    channel: ChannelName,
+    messages: readonly Message[],
+    encode: (messages: readonly Message[], revokedEpoch: number) => Bytes[],
+    revokedEpoch = 0
+  ): void {
     if (messages.length === 0) return
     for (const frame of encode(messages, revokedEpoch)) this.#effects.ask({ kind: 'send', peer, channel, frame })
   }
 
-  #box (peer: PeerId): PeerBox {
+  #box(peer: PeerId): PeerBox {
     let box = this.#boxes.get(peer)
     if (box === undefined) {
       box = new PeerBox()
@@ -134,12 +149,13 @@ export class Outbox {
 }
 
 /** The stream that suits the size of a message. */
-function channelOf (message: KvMessage): RequestChannel {
+function channelOf(message: KvMessage): RequestChannel {
   return valueBytesOf(message) <= SMALL_VALUE_BYTES_MAX ? 'kv' : 'values'
 }
 
-function valueBytesOf (message: KvMessage): number {
-  if (message.kind === 'response') return message.response.kind === 'value' ? message.response.value.length : kvMessageSizeGuess(message)
+function valueBytesOf(message: KvMessage): number {
+  if (message.kind === 'response')
+    return message.response.kind === 'value' ? message.response.value.length : kvMessageSizeGuess(message)
   if (message.kind !== 'request') return kvMessageSizeGuess(message)
   const { request } = message
   return request.op === 'write' ? writeValueBytes(request.command.write) : kvMessageSizeGuess(message)

@@ -12,10 +12,23 @@ const MEMBER_REQUESTS_MAX = 32
 const NON_MEMBER_REQUESTS_MAX = 4
 
 const COSTLY_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
-  'map-request', 'plan-request', 'survey-request', 'settings-request', 'copies-request', 'change-request', 'admit-request', 'found-accept', 'activity-request'
+  'map-request',
+  'plan-request',
+  'survey-request',
+  'settings-request',
+  'copies-request',
+  'change-request',
+  'admit-request',
+  'found-accept',
+  'activity-request'
 ])
 /** Any client can make its node send these. So each is counted by itself, and none can keep the node from fetching the map or revoking a token. */
-const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>(['plan-request', 'survey-request', 'settings-request', 'activity-request'])
+const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
+  'plan-request',
+  'survey-request',
+  'settings-request',
+  'activity-request'
+])
 
 /**
  * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers from one pass of the node's main
@@ -23,22 +36,22 @@ const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>(['plan
  * repeated until it is answered.
  */
 export class RequestLimits {
-  readonly #cluster: { isMember (peer: PeerId): boolean }
+  readonly #cluster: { isMember(peer: PeerId): boolean }
   readonly #counts = new Map<string, number>()
   #periodEndsMs = -Infinity
 
-  constructor (cluster: { isMember (peer: PeerId): boolean }) {
+  constructor(cluster: { isMember(peer: PeerId): boolean }) {
     this.#cluster = cluster
   }
 
   /** Counts a message if it is one of a few bytes that asks for an answer that may be large, or take long to compute. @returns whether to handle it */
-  allowsMessage (peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
+  allowsMessage(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
     const { kind } = message.kind === 'forward' ? message.message : message
     return !COSTLY_KINDS.has(kind) || this.allows(peer, nowMs, REPORT_KINDS.has(kind) ? kind : '')
   }
 
   /** Counts a costly request. @param account names the requests that are counted together @returns whether to answer it */
-  allows (peer: PeerId, nowMs: number, account = ''): boolean {
+  allows(peer: PeerId, nowMs: number, account = ''): boolean {
     if (nowMs >= this.#periodEndsMs) {
       this.#periodEndsMs = nowMs + PERIOD_MS
       this.#counts.clear()

@@ -25,7 +25,7 @@ export interface ActivitySurveyParts extends Pick<SurveysParts, 'cluster' | 'hea
 export class ActivitySurvey {
   readonly #parts: ActivitySurveyParts
   readonly #name: string
-  readonly #replies = new Map<MemberId, { readonly activity: NodeActivity, readonly atMs: number }>()
+  readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
   /** Members that have not answered their last question. They are asked again but not waited for, so a dead or older member delays only one round. */
   readonly #silent = new Set<MemberId>()
   readonly #awaited = new Set<MemberId>()
@@ -34,26 +34,26 @@ export class ActivitySurvey {
   #id: number
   #beganMs = -Infinity
 
-  constructor (parts: ActivitySurveyParts, name: string, random: Prng) {
+  constructor(parts: ActivitySurveyParts, name: string, random: Prng) {
     this.#parts = parts
     this.#name = name
     this.#id = random.uint32()
   }
 
   /** The number of clients that wait. */
-  get count (): number {
+  get count(): number {
     return this.#clients.length
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#clients.length === 0 ? Infinity : this.#beganMs + ROUND_MS_MAX
   }
 
   /** @param answer called once, after `ROUND_MS_MAX` at the latest */
-  ask (nowMs: number, answer: ActivityCallback): void {
+  ask(nowMs: number, answer: ActivityCallback): void {
     const { cluster, relay } = this.#parts
     if (cluster.map === undefined) return answer(undefined)
-    if (this.#clients.length >= CLIENTS_MAX) return answer(this.#report ??= this.#newReport(nowMs))
+    if (this.#clients.length >= CLIENTS_MAX) return answer((this.#report ??= this.#newReport(nowMs)))
     if (this.#clients.length === 0 && nowMs < this.#beganMs + ROUND_EVERY_MS) return answer(this.#report)
     if (this.#clients.push(answer) > 1) return
     this.#beganMs = nowMs
@@ -68,18 +68,22 @@ export class ActivitySurvey {
   }
 
   /** Answers the question of another member. */
-  request (from: PeerId, { id }: ActivityRequest, nowMs: number): void {
-    const { cluster: { map }, relay } = this.#parts
-    if (map !== undefined) relay.send([from], { kind: 'activity-reply', id, activity: this.#parts.meter.activity(map, nowMs) })
+  request(from: PeerId, { id }: ActivityRequest, nowMs: number): void {
+    const {
+      cluster: { map },
+      relay
+    } = this.#parts
+    if (map !== undefined)
+      relay.send([from], { kind: 'activity-reply', id, activity: this.#parts.meter.activity(map, nowMs) })
   }
 
-  reply (from: MemberId, { id, activity }: ActivityReply, nowMs: number): void {
+  reply(from: MemberId, { id, activity }: ActivityReply, nowMs: number): void {
     if (id !== this.#id || !this.#silent.delete(from)) return
     this.#replies.set(from, { activity, atMs: nowMs })
     if (this.#awaited.delete(from) && this.#awaited.size === 0) this.#end(nowMs)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs >= this.nextDeadlineMs) this.#end(nowMs)
     if (this.#report === undefined || nowMs < this.#beganMs + FORGET_AFTER_MS) return
     this.#report = undefined
@@ -87,7 +91,7 @@ export class ActivitySurvey {
     this.#silent.clear()
   }
 
-  #end (nowMs: number): void {
+  #end(nowMs: number): void {
     const clients = this.#clients
     this.#clients = []
     this.#awaited.clear()
@@ -95,12 +99,15 @@ export class ActivitySurvey {
     for (const answer of clients) answer(this.#report)
   }
 
-  #newReport (nowMs: number): ActivityReport | undefined {
+  #newReport(nowMs: number): ActivityReport | undefined {
     const { map, selfMember } = this.#parts.cluster
     if (map === undefined) return undefined
     for (const [member, { atMs }] of this.#replies) if (nowMs - atMs > REPLY_AGE_MS_MAX) this.#replies.delete(member)
     const own = this.#parts.meter.activity(map, nowMs)
-    const nodes = map.members.map(({ id, name }) => ({ name, activity: id === selfMember ? own : this.#replies.get(id)?.activity }))
+    const nodes = map.members.map(({ id, name }) => ({
+      name,
+      activity: id === selfMember ? own : this.#replies.get(id)?.activity
+    }))
     return activityReport(map, selfMember === undefined ? [...nodes, { name: this.#name, activity: own }] : nodes)
   }
 }

@@ -27,7 +27,7 @@ export class MessageRelay {
   readonly #self: PeerId
   readonly #random: Prng
 
-  constructor (parts: MessageRelayParts, self: PeerId, random: Prng) {
+  constructor(parts: MessageRelayParts, self: PeerId, random: Prng) {
     this.#parts = parts
     this.#self = self
     this.#random = random
@@ -38,23 +38,30 @@ export class MessageRelay {
    * which decides on changes to the cluster.
    * @returns whether the message was sent to at least one of them, or to a helper
    */
-  sendToVoters (message: ForwardableMessage): boolean {
+  sendToVoters(message: ForwardableMessage): boolean {
     const { cluster } = this.#parts
-    return this.send((cluster.map?.systemVoters ?? []).flatMap((voter) => cluster.peerOf(voter) ?? []), message)
+    return this.send(
+      (cluster.map?.systemVoters ?? []).flatMap((voter) => cluster.peerOf(voter) ?? []),
+      message
+    )
   }
 
   /** Sends a message to all running nodes among `peers` except this one. @returns whether it was sent to at least one of them, or to a helper */
-  send (peers: readonly PeerId[], message: ForwardableMessage): boolean {
+  send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
     const { outbox, cluster, health } = this.#parts
     const unreached: MemberId[] = []
     let isSent = false
     for (const peer of peers) {
       if (peer === this.#self) continue
       const member = cluster.memberOf(peer)
-      if (cluster.isAccepted(peer) || (member !== undefined && health.isPresent(member) && health.isConnected(member) === undefined)) {
+      if (
+        cluster.isAccepted(peer) ||
+        (member !== undefined && health.isPresent(member) && health.isConnected(member) === undefined)
+      ) {
         outbox.cluster(peer, message)
         isSent = true
-      } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX) unreached.push(member)
+      } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX)
+        unreached.push(member)
     }
     const from = cluster.memberOf(this.#self)
     const helper = unreached.length === 0 || from === undefined ? undefined : this.#helper()
@@ -68,14 +75,18 @@ export class MessageRelay {
    * from a helper is not passed on again.
    * @returns the message and its original sender, if the message is for this node
    */
-  step (sender: PeerId, { to, from, message }: Forward): { readonly from: PeerId, readonly message: ForwardableMessage } | undefined {
+  step(
+    sender: PeerId,
+    { to, from, message }: Forward
+  ): { readonly from: PeerId; readonly message: ForwardableMessage } | undefined {
     const { outbox, cluster } = this.#parts
     const origin = cluster.peerOf(from)
     if (origin === undefined) return undefined
     if (origin === sender) {
       for (const member of to) {
         const peer = cluster.peerOf(member)
-        if (peer !== undefined && this.#isReached(peer)) outbox.cluster(peer, { kind: 'forward', to: [member], from, message })
+        if (peer !== undefined && this.#isReached(peer))
+          outbox.cluster(peer, { kind: 'forward', to: [member], from, message })
       }
     }
     const own = cluster.memberOf(this.#self)
@@ -83,12 +94,14 @@ export class MessageRelay {
   }
 
   /** A random connected member that can pass messages on. */
-  #helper (): PeerId | undefined {
-    const helpers = (this.#parts.cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []).filter((peer) => this.#isReached(peer))
+  #helper(): PeerId | undefined {
+    const helpers = (this.#parts.cluster.map?.members ?? [])
+      .flatMap(({ peer }) => peer ?? [])
+      .filter((peer) => this.#isReached(peer))
     return helpers.length === 0 ? undefined : helpers[this.#random.below(helpers.length)]
   }
 
-  #isReached (peer: PeerId): boolean {
+  #isReached(peer: PeerId): boolean {
     return peer !== this.#self && this.#parts.cluster.isAccepted(peer)
   }
 }

@@ -20,22 +20,22 @@ export class Newcomer {
   #isAsking = false
   #missing: number | undefined
 
-  constructor (cluster: Cluster, replicas: ReplicaSet, questions: PlanQuestions) {
+  constructor(cluster: Cluster, replicas: ReplicaSet, questions: PlanQuestions) {
     this.#cluster = cluster
     this.#replicas = replicas
     this.#questions = questions
   }
 
   /** Number of partitions that lacked copies, according to the coordinator's last answer. Undefined if there is no answer yet. */
-  get missing (): number | undefined {
+  get missing(): number | undefined {
     return this.#missing
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#cluster.isNewcomer && !this.#isAsking ? this.#askAtMs : Infinity
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isNewcomer) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#isAsking = true

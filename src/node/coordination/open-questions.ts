@@ -24,49 +24,49 @@ export class OpenQuestions<Question, Answer> {
   #askAtMs = Infinity
 
   /** @param beforeAttempts is called at the start of each round of attempts, even if no question is open */
-  constructor (random: Prng, attempt: Attempt<Question>, beforeAttempts?: (nowMs: number) => void) {
+  constructor(random: Prng, attempt: Attempt<Question>, beforeAttempts?: (nowMs: number) => void) {
     this.#attempt = attempt
     this.#beforeAttempts = beforeAttempts
     this.#nextId = random.uint32()
   }
 
-  get count (): number {
+  get count(): number {
     return this.#asked.size
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#asked.size > 0 ? this.#askAtMs : Infinity
   }
 
   /** When the next round of attempts is due, whether or not a question is open. */
-  get nextRoundMs (): number {
+  get nextRoundMs(): number {
     return this.#askAtMs
   }
 
   /** Makes the next round of attempts due now. */
-  hurry (nowMs: number): void {
+  hurry(nowMs: number): void {
     this.#askAtMs = Math.min(this.#askAtMs, nowMs)
   }
 
-  isOpen (id: number): boolean {
+  isOpen(id: number): boolean {
     return this.#asked.has(id)
   }
 
   /** @param answer is called once, with undefined if too many questions wait or no answer arrives in time */
-  ask (question: Question, timeoutMs: number, nowMs: number, answer: (found: Answer | undefined) => void): void {
+  ask(question: Question, timeoutMs: number, nowMs: number, answer: (found: Answer | undefined) => void): void {
     if (this.#asked.size >= WAITING_MAX) return answer(undefined)
     this.#asked.set(this.#nextId++, { question, deadlineMs: nowMs + timeoutMs, answer })
     this.#askAtMs = nowMs
   }
 
   /** Answers a question, unless it is settled already. */
-  settle (id: number, found: Answer | undefined): void {
+  settle(id: number, found: Answer | undefined): void {
     const asked = this.#asked.get(id)
     this.#asked.delete(id)
     asked?.answer(found)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#beforeAttempts?.(nowMs)

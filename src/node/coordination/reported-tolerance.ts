@@ -20,23 +20,23 @@ export class ReportedTolerance {
   readonly #questions: Pick<PlanQuestions, 'ask'>
   #isWanted = false
   #askAtMs = -Infinity
-  #reported: { readonly tolerance: number, readonly untilMs: number } | undefined
+  #reported: { readonly tolerance: number; readonly untilMs: number } | undefined
 
-  constructor (questions: Pick<PlanQuestions, 'ask'>) {
+  constructor(questions: Pick<PlanQuestions, 'ask'>) {
     this.#questions = questions
   }
 
   /** Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due. */
-  at (nowMs: number): number | undefined {
+  at(nowMs: number): number | undefined {
     if (nowMs >= this.#askAtMs) this.#isWanted = true
     return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported.tolerance : undefined
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#isWanted ? this.#askAtMs : Infinity
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (!this.#isWanted || nowMs < this.#askAtMs) return
     this.#isWanted = false
     this.#askAtMs = nowMs + ASK_EVERY_MS

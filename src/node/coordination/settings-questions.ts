@@ -14,7 +14,12 @@ export interface SettingsSource {
    * @param node the member that asks, or undefined if the asking node is no member
    * @param answer is called at most once. It is not called if this node cannot answer now, and the question then has to be repeated
    */
-  consider (node: NodeName | undefined, file: FileSettings | undefined, nowMs: number, answer: (answer: SettingsAnswer) => void): void
+  consider(
+    node: NodeName | undefined,
+    file: FileSettings | undefined,
+    nowMs: number,
+    answer: (answer: SettingsAnswer) => void
+  ): void
 }
 
 /** The parts of the node that the questions pass through. */
@@ -33,18 +38,18 @@ export class SettingsQuestions {
   readonly #self: NodeName
   readonly #open: OpenQuestions<FileSettings | undefined, SettingsAnswer>
 
-  constructor (parts: SettingsQuestionsParts, self: NodeName, random: Prng) {
+  constructor(parts: SettingsQuestionsParts, self: NodeName, random: Prng) {
     this.#parts = parts
     this.#self = self
     this.#open = new OpenQuestions(random, this.#attempt.bind(this))
   }
 
   /** Number of unanswered questions. */
-  get count (): number {
+  get count(): number {
     return this.#open.count
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#open.nextDeadlineMs
   }
 
@@ -52,27 +57,41 @@ export class SettingsQuestions {
    * @param file the edits to propose, or undefined for a question that changes nothing
    * @param answer is called once, with undefined if the coordinator has not answered in time
    */
-  ask (file: FileSettings | undefined, timeoutMs: number, nowMs: number, answer: (found: SettingsAnswer | undefined) => void): void {
+  ask(
+    file: FileSettings | undefined,
+    timeoutMs: number,
+    nowMs: number,
+    answer: (found: SettingsAnswer | undefined) => void
+  ): void {
     this.#open.ask(file, timeoutMs, nowMs, answer)
   }
 
   /** Answers another node, if this node is the coordinator. */
-  request (from: PeerId, { id, file }: SettingsRequest, nowMs: number): void {
-    const { cluster: { map }, relay, source } = this.#parts
-    source.consider(map && memberByPeer(map, from)?.name, file, nowMs, (answer) => { relay.send([from], { kind: 'settings-reply', id, ...answer }) })
+  request(from: PeerId, { id, file }: SettingsRequest, nowMs: number): void {
+    const {
+      cluster: { map },
+      relay,
+      source
+    } = this.#parts
+    source.consider(map && memberByPeer(map, from)?.name, file, nowMs, (answer) => {
+      relay.send([from], { kind: 'settings-reply', id, ...answer })
+    })
   }
 
-  reply (message: SettingsReply): void {
+  reply(message: SettingsReply): void {
     this.#open.settle(message.id, message)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#open.tick(nowMs)
   }
 
-  #attempt (id: number, file: FileSettings | undefined, isOverdue: boolean, nowMs: number): void {
+  #attempt(id: number, file: FileSettings | undefined, isOverdue: boolean, nowMs: number): void {
     if (isOverdue) this.#open.settle(id, undefined)
-    else this.#parts.source.consider(this.#self, file, nowMs, (answer) => { this.#open.settle(id, answer) })
+    else
+      this.#parts.source.consider(this.#self, file, nowMs, (answer) => {
+        this.#open.settle(id, answer)
+      })
     if (this.#open.isOpen(id)) this.#parts.relay.sendToVoters({ kind: 'settings-request', id, file })
   }
 }

@@ -1,5 +1,11 @@
 import type { MemberId, PartitionId, PeerId, Prng, Term } from '../../base/index.js'
-import type { ClusterMap, MasteredPartition, NodeCondition, SurveyReply, SurveyRequest } from '../../../protocols/cluster/index.js'
+import type {
+  ClusterMap,
+  MasteredPartition,
+  NodeCondition,
+  SurveyReply,
+  SurveyRequest
+} from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { MessageRelay } from './message-relay.js'
@@ -25,7 +31,7 @@ export type SurveyAnswer = Pick<SurveyReply, 'condition' | 'mastered' | 'reporte
 
 /** Describes this node. `LocalApi` implements it. */
 export interface SurveySource {
-  surveyAnswer (wantsReported: boolean): SurveyAnswer
+  surveyAnswer(wantsReported: boolean): SurveyAnswer
 }
 
 /** The statement that a member is the master of a partition in a term. */
@@ -46,32 +52,33 @@ export class Findings {
   readonly #claims: Map<PartitionId, MasterClaim | undefined>
 
   /** Only claims about the partitions of `map` are kept. */
-  constructor (map: ClusterMap | undefined) {
+  constructor(map: ClusterMap | undefined) {
     this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
   }
 
   /** The claim with the highest term, or undefined if no reply names a master. */
-  claimOf (partition: PartitionId): MasterClaim | undefined {
+  claimOf(partition: PartitionId): MasterClaim | undefined {
     return this.#claims.get(partition)
   }
 
-  add (member: MemberId, { condition, mastered, reported }: SurveyAnswer): void {
+  add(member: MemberId, { condition, mastered, reported }: SurveyAnswer): void {
     this.silent.delete(member)
     this.conditions.set(member, condition)
-    for (const confirmed of mastered) this.#claim(confirmed.partition, { master: member, term: confirmed.term, confirmed })
+    for (const confirmed of mastered)
+      this.#claim(confirmed.partition, { master: member, term: confirmed.term, confirmed })
     for (const { partition, master, term, arriving = [] } of reported) {
       this.#claim(partition, { master, term })
       if (this.#claims.has(partition)) this.arriving.set(partition, arriving)
     }
   }
 
-  #claim (partition: PartitionId, claim: MasterClaim): void {
+  #claim(partition: PartitionId, claim: MasterClaim): void {
     if (this.#claims.has(partition)) this.#claims.set(partition, betterClaim(this.#claims.get(partition), claim))
   }
 }
 
 /** The claim with the higher term. A term has only one master, so within a term the master's own word is preferred. */
-export function betterClaim (first: MasterClaim | undefined, second: MasterClaim | undefined): MasterClaim | undefined {
+export function betterClaim(first: MasterClaim | undefined, second: MasterClaim | undefined): MasterClaim | undefined {
   if (first === undefined || second === undefined) return first ?? second
   return second.term > first.term || (second.term === first.term && second.confirmed !== undefined) ? second : first
 }
@@ -104,19 +111,19 @@ export class Surveys {
   /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
   #nextId: number
 
-  constructor (parts: SurveysParts, random: Prng) {
+  constructor(parts: SurveysParts, random: Prng) {
     this.#parts = parts
     this.#nextId = random.uint32()
   }
 
   /** The number of clients that wait. */
-  get count (): number {
+  get count(): number {
     let count = 0
     for (const { clients } of this.#running.values()) count += clients.length
     return count
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     if (this.#running.size === 0) return Infinity
     return Math.min(...[...this.#running.values()].map(({ askAtMs }) => askAtMs))
   }
@@ -126,22 +133,34 @@ export class Surveys {
    * @param answer called once, when all members have answered, or after `SURVEY_MS_MAX` at the latest
    * @param isWanted limits the members that a new survey asks
    */
-  ask (subject: SurveySubject, nowMs: number, answer: (findings: Findings) => void, isWanted: (member: MemberId) => boolean = () => true): void {
+  ask(
+    subject: SurveySubject,
+    nowMs: number,
+    answer: (findings: Findings) => void,
+    isWanted: (member: MemberId) => boolean = () => true
+  ): void {
     const { map } = this.#parts.cluster
     const running = this.#running.get(subject)
     if (running !== undefined) return void running.clients.push(answer)
-    const survey: Survey = { id: this.#nextId++, findings: new Findings(map), clients: [answer], deadlineMs: nowMs + SURVEY_MS_MAX, askAtMs: nowMs }
-    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map, isWanted)) survey.findings.silent.add(member)
+    const survey: Survey = {
+      id: this.#nextId++,
+      findings: new Findings(map),
+      clients: [answer],
+      deadlineMs: nowMs + SURVEY_MS_MAX,
+      askAtMs: nowMs
+    }
+    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map, isWanted))
+      survey.findings.silent.add(member)
     if (survey.findings.silent.size === 0) this.#end(subject, survey)
     else this.#running.set(subject, survey)
   }
 
   /** Answers the question of another node. */
-  request (from: PeerId, { id, wantsReported }: SurveyRequest): void {
+  request(from: PeerId, { id, wantsReported }: SurveyRequest): void {
     this.#parts.relay.send([from], { kind: 'survey-reply', id, ...this.#parts.source.surveyAnswer(wantsReported) })
   }
 
-  reply (from: MemberId, reply: SurveyReply): void {
+  reply(from: MemberId, reply: SurveyReply): void {
     for (const [subject, survey] of this.#running) {
       if (survey.id !== reply.id || !survey.findings.silent.has(from)) continue
       survey.findings.add(from, reply)
@@ -149,7 +168,7 @@ export class Surveys {
     }
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (this.#running.size === 0) return
     for (const [subject, survey] of this.#running) {
       // News of masters is wanted most when a member has just failed, so it does not wait for that member.
@@ -162,12 +181,12 @@ export class Surveys {
     }
   }
 
-  #giveUpOnFailed (silent: Set<MemberId>): void {
+  #giveUpOnFailed(silent: Set<MemberId>): void {
     const { health } = this.#parts
     for (const member of silent) if (!health.isPresent(member) || health.isSuspect(member)) silent.delete(member)
   }
 
-  #askSilent (subject: SurveySubject, { id, findings }: Survey): void {
+  #askSilent(subject: SurveySubject, { id, findings }: Survey): void {
     const { cluster, relay, reports } = this.#parts
     const lacksReports = subject !== 'members' && !reports.isListener
     for (const member of findings.silent) {
@@ -177,9 +196,12 @@ export class Surveys {
     }
   }
 
-  #end (subject: SurveySubject, { findings, clients }: Survey): void {
+  #end(subject: SurveySubject, { findings, clients }: Survey): void {
     this.#running.delete(subject)
-    const { cluster: { selfMember }, source } = this.#parts
+    const {
+      cluster: { selfMember },
+      source
+    } = this.#parts
     if (selfMember !== undefined) findings.add(selfMember, source.surveyAnswer(false))
     for (const answer of clients) answer(findings)
   }
@@ -189,7 +211,12 @@ export class Surveys {
  * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
  * list may be cut off by `SURVEY_DIALS_MAX`.
  */
-export function membersToAsk ({ cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>, subject: SurveySubject, map: ClusterMap, isWanted: (member: MemberId) => boolean = () => true): MemberId[] {
+export function membersToAsk(
+  { cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>,
+  subject: SurveySubject,
+  map: ClusterMap,
+  isWanted: (member: MemberId) => boolean = () => true
+): MemberId[] {
   const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
   let dialCount = 0
   return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {

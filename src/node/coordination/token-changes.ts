@@ -9,24 +9,52 @@ import type { SeenChangeParts } from './seen-changes.js'
 const NO_HASH = '0'.repeat(64)
 
 /** Adds or revokes a token (`NodeApi.changeTokens`). */
-export function changeTokens (parts: SeenChangeParts, change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
-  const isUnknown = change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
-  changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(parts, {
-    needsConfirmation: change.kind === 'revoke',
-    commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
-    isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)
-  }, options, (failure) => {
-    if (!isUnknown) answer(failure)
-    else if (failure?.code !== 'revocation_unconfirmed') answer(failure ?? { code: 'token_unknown' })
-    else answer({ ...failure, reason: `there is no token of that name, so check its spelling; if it was revoked earlier, ${failure.reason}` })
-  })
+export function changeTokens(
+  parts: SeenChangeParts,
+  change: TokenChange,
+  options: CallOptions,
+  answer: ChangeCallback
+): void {
+  const isUnknown =
+    change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
+  changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(
+    parts,
+    {
+      needsConfirmation: change.kind === 'revoke',
+      commandFor: (map) => (change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name)),
+      isSeen: ({ tokens = [] }, command) =>
+        command.kind === 'add-token'
+          ? tokens.some(({ hash }) => hash === command.token.hash)
+          : tokens.every(({ hash }) => hash !== command.hash)
+    },
+    options,
+    (failure) => {
+      if (!isUnknown) answer(failure)
+      else if (failure?.code !== 'revocation_unconfirmed') answer(failure ?? { code: 'token_unknown' })
+      else
+        answer({
+          ...failure,
+          reason: `there is no token of that name, so check its spelling; if it was revoked earlier, ${failure.reason}`
+        })
+    }
+  )
 }
 
-function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
+function addition(
+  { epoch }: ClusterMap,
+  token: MapToken
+): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
   const problem = tokenProblem(token)
-  return problem === undefined ? { kind: 'add-token', token, epoch } : { code: 'bad_request', field: problem[0], reason: problem[1] }
+  return problem === undefined
+    ? { kind: 'add-token', token, epoch }
+    : { code: 'bad_request', field: problem[0], reason: problem[1] }
 }
 
-function revocation ({ tokens = [] }: ClusterMap, name: string): (MapCommand & { readonly kind: 'revoke-token' }) | KvErrorDetail {
-  return isTokenName(name) ? { kind: 'revoke-token', name, hash: tokens.find((each) => each.name === name)?.hash ?? NO_HASH } : { code: 'token_unknown' }
+function revocation(
+  { tokens = [] }: ClusterMap,
+  name: string
+): (MapCommand & { readonly kind: 'revoke-token' }) | KvErrorDetail {
+  return isTokenName(name)
+    ? { kind: 'revoke-token', name, hash: tokens.find((each) => each.name === name)?.hash ?? NO_HASH }
+    : { code: 'token_unknown' }
 }

@@ -61,35 +61,43 @@ export class Bootstrap {
   /** `#dialJoinAddresses` does nothing before this time. */
   #dialJoinAtMs = -Infinity
 
-  constructor (parts: BootstrapParts, options: NodeOptions, remembered: readonly MemberRecord[], random: Prng, nowMs: number) {
+  constructor(
+    parts: BootstrapParts,
+    options: NodeOptions,
+    remembered: readonly MemberRecord[],
+    random: Prng,
+    nowMs: number
+  ) {
     this.#parts = parts
     this.#options = options
     this.#random = random
     this.#addresses = [
       ...options.join,
-      ...remembered.flatMap(({ peer, multiaddrs }) => peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer)))
+      ...remembered.flatMap(({ peer, multiaddrs }) =>
+        peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer))
+      )
     ]
     this.ownAddresses = remembered.find(({ peer }) => peer === options.peer)?.multiaddrs ?? []
     this.#startedMs = nowMs
     this.#dialAtMs = nowMs
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#dialAtMs + (this.#isStarting(this.#dialAtMs) ? 0 : PATIENCE_MS)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#dialAtMs) return
     this.#dialAtMs = nowMs + (this.#isStarting(nowMs) ? DIAL_AT_START_MS : DIAL_EVERY_MS)
     this.#dialMissing(nowMs)
   }
 
-  #isStarting (atMs: number): boolean {
+  #isStarting(atMs: number): boolean {
     return atMs - this.#startedMs < START_MS
   }
 
   /** Whether this process has just started. If so, it does not dial the nodes listed after it in the configuration file, because they dial it. */
-  waitsForDials (nowMs: number): boolean {
+  waitsForDials(nowMs: number): boolean {
     return this.#options.origin.kind === 'named' && nowMs - this.#startedMs < DIAL_WAIT_MS
   }
 
@@ -99,7 +107,7 @@ export class Bootstrap {
    * - At least half of the members are absent.
    * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing any other node.
    */
-  #dialMissing (nowMs: number): void {
+  #dialMissing(nowMs: number): void {
     const { cluster, transport, effects, membership } = this.#parts
     const { origin, name: self } = this.#options
     if (origin.kind === 'named') {
@@ -107,7 +115,8 @@ export class Bootstrap {
       const own = origin.peers.findIndex((peer) => peer.name === self)
       const wanted = this.waitsForDials(nowMs) ? origin.peers.slice(0, own) : origin.peers
       const missing = wanted.filter(({ name }) => name !== self && !present.has(name))
-      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing)) effects.ask({ kind: 'dial', multiaddr })
+      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing))
+        effects.ask({ kind: 'dial', multiaddr })
     }
     if (membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
@@ -118,67 +127,88 @@ export class Bootstrap {
     }
     // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each other's addresses.
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
-    const connected = new Set(membership.members().flatMap(({ record }) => transport.isConnected(record.peer) ? record.multiaddrs : []))
-    const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
-    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses)) effects.ask({ kind: 'dial', multiaddr })
+    const connected = new Set(
+      membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
+    )
+    const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter(
+      (multiaddr) => !connected.has(withoutPeer(multiaddr))
+    )
+    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses))
+      effects.ask({ kind: 'dial', multiaddr })
   }
 
   /**
    * While a member is absent, dials those addresses in `options.join` that belong to no known member. An operator may have given the member's new
    * address there. Large clusters skip this, because all their nodes would keep dialling the same few addresses.
    */
-  #dialJoinAddresses (nowMs: number): void {
-    const { cluster: { map }, effects, membership } = this.#parts
+  #dialJoinAddresses(nowMs: number): void {
+    const {
+      cluster: { map },
+      effects,
+      membership
+    } = this.#parts
     if (nowMs < this.#dialJoinAtMs || membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
     if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(membership.get(peer))) !== true) return
     const known = new Set(membership.members().flatMap(({ record }) => record.multiaddrs))
-    for (const multiaddr of this.#options.join) if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
+    for (const multiaddr of this.#options.join)
+      if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }
 
   /** All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts whichever peer answers. */
-  #addressesWithoutPeer (): Multiaddr[] {
+  #addressesWithoutPeer(): Multiaddr[] {
     const { transport, membership } = this.#parts
-    const ofAbsent = membership.members().flatMap((view) => isAliveOrSuspect(view) ? [] : view.record.multiaddrs)
+    const ofAbsent = membership.members().flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
     const own = new Set(transport.multiaddrs().map(withoutPeer))
-    return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter((multiaddr) => !own.has(multiaddr))
+    return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter(
+      (multiaddr) => !own.has(multiaddr)
+    )
   }
 
   /** Whether at most half of the members are present. The absent ones may have found each other without finding this node. */
-  get #isInMinority (): boolean {
-    const { cluster: { map }, membership } = this.#parts
+  get #isInMinority(): boolean {
+    const {
+      cluster: { map },
+      membership
+    } = this.#parts
     const peers = map?.members.flatMap(({ peer }) => peer ?? []) ?? []
     return peers.length > 0 && 2 * peers.filter((peer) => isAliveOrSuspect(membership.get(peer))).length <= peers.length
   }
 
   /** Whether the map lists a member for which no address is known, because this node has never heard of it. */
-  get #isMemberUnknown (): boolean {
-    const { cluster: { map }, membership } = this.#parts
-    return map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer && !membership.knows(peer)) === true
+  get #isMemberUnknown(): boolean {
+    const {
+      cluster: { map },
+      membership
+    } = this.#parts
+    return (
+      map?.members.some(({ peer }) => peer !== undefined && peer !== this.#options.peer && !membership.knows(peer)) ===
+      true
+    )
   }
 
   /** Whether this many addresses may all be dialled at once: there are few enough for a full mesh, or this node belongs to no cluster yet. */
-  #isMesh (count: number): boolean {
+  #isMesh(count: number): boolean {
     const { cluster, membership } = this.#parts
     return cluster.clusterId === undefined || (!membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
   }
 
   /** Picks a few of the configured nodes that are not connected, skipping those that `Membership` considers alive or suspect. */
-  #fewAbsent (missing: readonly NamedPeer[]): readonly NamedPeer[] {
+  #fewAbsent(missing: readonly NamedPeer[]): readonly NamedPeer[] {
     const present = new Set<string>()
     for (const view of this.#parts.membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
     return this.#few(missing.filter(({ name }) => !present.has(name)))
   }
 
   /** Picks a few consecutive items, starting at a random position, so that nodes that return together do not all dial the same nodes. */
-  #few<Item> (items: readonly Item[]): readonly Item[] {
+  #few<Item>(items: readonly Item[]): readonly Item[] {
     if (items.length <= DIALS_AT_ONCE_MAX) return items
     const from = this.#random.below(items.length)
     return [...items.slice(from), ...items.slice(0, from)].slice(0, DIALS_AT_ONCE_MAX)
   }
 
   /** Dials the nodes that can admit this node to the cluster. Only large clusters need this: in a full mesh, probing already connects to everyone. */
-  #dialAdmitters (): void {
+  #dialAdmitters(): void {
     const { cluster, transport, effects, membership } = this.#parts
     for (const peer of cluster.admitters()) {
       if (transport.isConnected(peer)) continue

@@ -32,31 +32,31 @@ export class IdleConnections {
   readonly #quietChecksMax: number
   readonly #uses = new Map<PeerId, Use>()
 
-  constructor (probeIntervalMs: number) {
+  constructor(probeIntervalMs: number) {
     this.#quietChecksMax = Math.ceil(idleConnectionMs(probeIntervalMs) / IDLE_CHECK_EVERY_MS)
   }
 
-  get count (): number {
+  get count(): number {
     return this.#uses.size
   }
 
   /** Begins to watch the connection of a peer of this cluster. No effect if it is watched already. */
-  connected (peer: PeerId): void {
+  connected(peer: PeerId): void {
     if (!this.#uses.has(peer)) this.#uses.set(peer, { quietChecks: 0 })
   }
 
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#uses.delete(peer)
   }
 
   /** A frame was sent to the peer or came from it. */
-  used (peer: PeerId): void {
+  used(peer: PeerId): void {
     const use = this.#uses.get(peer)
     if (use !== undefined) use.quietChecks = 0
   }
 
   /** Checks all connections, once per `IDLE_CHECK_EVERY_MS`. @returns the peers to disconnect now, because they are idle and not needed */
-  check (isNeeded: (peer: PeerId) => boolean): PeerId[] {
+  check(isNeeded: (peer: PeerId) => boolean): PeerId[] {
     const idle: PeerId[] = []
     for (const [peer, use] of this.#uses) {
       // compare first, then increment: the first check may come right after a frame, so n checks prove only n - 1 intervals of silence

@@ -9,6 +9,23 @@ import type { NodeTuning } from '../../ports/index.js'
 const PROBE_DELAY_SHARE_MAX = 0.45
 
 /** The options of membership: those that can be configured, and the defaults for the rest. */
-export function membershipOptionsOf ({ probeIntervalMs, probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, meshMembersMax }: NodeTuning): MembershipOptions {
-  return { ...defaultMembershipOptions, probeIntervalMs, probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs), probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, leftRememberedMs: deadRememberedMs, meshMembersMax }
+export function membershipOptionsOf({
+  probeIntervalMs,
+  probeTimeoutMs,
+  syncIntervalMs,
+  reconnectIntervalMs,
+  deadRememberedMs,
+  meshMembersMax
+}: NodeTuning): MembershipOptions {
+  return {
+    ...defaultMembershipOptions,
+    probeIntervalMs,
+    probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs),
+    probeTimeoutMs,
+    syncIntervalMs,
+    reconnectIntervalMs,
+    deadRememberedMs,
+    leftRememberedMs: deadRememberedMs,
+    meshMembersMax
+  }
 }

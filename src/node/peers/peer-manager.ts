@@ -105,20 +105,37 @@ export class PeerManager implements PeerHealth {
   /** The questions for this node's clock in pings whose acks are not sent yet. */
   readonly #askedMs = new Map<PeerId, number>()
 
-  constructor (parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
+  constructor(parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
     this.#parts = parts
     this.#options = options
     const { cluster, transport, effects, signatures } = parts
-    this.#membership = new Membership({
-      peer: options.peer, name: options.name, generation: boot.generation, multiaddrs: transport.multiaddrs().map(withoutPeer), http: options.http
-    }, membershipOptionsOf(options.tuning), random, nowMs, signatures)
+    this.#membership = new Membership(
+      {
+        peer: options.peer,
+        name: options.name,
+        generation: boot.generation,
+        multiaddrs: transport.multiaddrs().map(withoutPeer),
+        http: options.http
+      },
+      membershipOptionsOf(options.tuning),
+      random,
+      nowMs,
+      signatures
+    )
     const remembered = [...boot.knownPeers].map(([peer, known]): MemberRecord => {
       const { name, generation, incarnation, multiaddrs, http, signature } = known
       return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
     })
     this.#membership.remember(remembered, nowMs)
-    for (const { peer, multiaddrs } of remembered) if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
-    this.#bootstrap = new Bootstrap({ cluster, transport, effects, membership: this.#membership }, options, remembered, random, nowMs)
+    for (const { peer, multiaddrs } of remembered)
+      if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
+    this.#bootstrap = new Bootstrap(
+      { cluster, transport, effects, membership: this.#membership },
+      options,
+      remembered,
+      random,
+      nowMs
+    )
     this.#unreached = new UnreachedMembers(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
@@ -131,30 +148,35 @@ export class PeerManager implements PeerHealth {
     this.#provideAtMs = nowMs + PROVIDE_DELAY_FACTOR * laterMs
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     let next = Math.min(this.#membership.nextDeadlineMs, this.#bootstrap.nextDeadlineMs, this.#discoverAtMs)
     for (const atMs of this.#hangUpAtMs.values()) if (atMs < next) next = atMs
     return next
   }
 
-  members (): readonly MemberView[] {
+  members(): readonly MemberView[] {
     return this.#membership.members()
   }
 
   /** The health of this node in its own eyes, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). */
-  get localHealth (): number {
+  get localHealth(): number {
     return this.#membership.localHealth
   }
 
   /** All peers that membership lists or remembers, including this node. */
-  knownPeers (): readonly PeerId[] {
+  knownPeers(): readonly PeerId[] {
     return this.#membership.knownPeers()
   }
 
-  get perPeer (): Readonly<Record<string, number>> {
+  get perPeer(): Readonly<Record<string, number>> {
     return {
-      connectionsWatched: this.#idle.count, connectionsToDead: this.#hangUpAtMs.size, silences: this.#silences.count, reachedByOthers: this.#reachedByOthers.size,
-      disconnectedOnce: this.#disconnectedOnce.size, unreachedMembers: this.#unreached.count, ...this.#membership.perPeer
+      connectionsWatched: this.#idle.count,
+      connectionsToDead: this.#hangUpAtMs.size,
+      silences: this.#silences.count,
+      reachedByOthers: this.#reachedByOthers.size,
+      disconnectedOnce: this.#disconnectedOnce.size,
+      unreachedMembers: this.#unreached.count,
+      ...this.#membership.perPeer
     }
   }
 
@@ -162,13 +184,13 @@ export class PeerManager implements PeerHealth {
    * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and -Infinity if this node has
    * never heard of it, or if it is revoked.
    */
-  goneSinceMs (peer: PeerId): number | undefined {
+  goneSinceMs(peer: PeerId): number | undefined {
     const view = this.#parts.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
-    return isAliveOrSuspect(view) ? undefined : view?.sinceMs ?? -Infinity
+    return isAliveOrSuspect(view) ? undefined : (view?.sinceMs ?? -Infinity)
   }
 
   /** Whether the cluster map has a peer id for this member, and that peer is alive or only suspected. */
-  isPresent (member: MemberId): boolean {
+  isPresent(member: MemberId): boolean {
     const peer = this.#parts.cluster.peerOf(member)
     return peer !== undefined && this.goneSinceMs(peer) === undefined
   }
@@ -177,55 +199,63 @@ export class PeerManager implements PeerHealth {
    * Whether a member's process is definitely running. Membership takes seconds to notice a killed process. So in a full mesh, the member also has to
    * be connected to this node, or other nodes must have reached the member since the connection ended.
    */
-  isRunning (member: MemberId): boolean {
+  isRunning(member: MemberId): boolean {
     const { cluster } = this.#parts
     const peer = cluster.peerOf(member)
     if (peer === undefined || peer === this.#options.peer) return peer !== undefined
-    return this.#membership.get(peer)?.record.health === 'alive' && (this.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
+    return (
+      this.#membership.get(peer)?.record.health === 'alive' &&
+      (this.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
+    )
   }
 
   /** Like `isRunning`, but also true for a live member that this node has yet to connect to. A new node needs a round of probes to reach them all. */
-  seemsRunning (member: MemberId): boolean {
+  seemsRunning(member: MemberId): boolean {
     const peer = this.#parts.cluster.peerOf(member)
-    return this.isRunning(member) || (peer !== undefined && this.#membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
+    return (
+      this.isRunning(member) ||
+      (peer !== undefined && this.#membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
+    )
   }
 
   /** Whether this node is connected to a member; undefined in a large cluster, where connections are only opened on demand. */
-  isConnected (member: MemberId): boolean | undefined {
+  isConnected(member: MemberId): boolean | undefined {
     const { cluster } = this.#parts
     const peer = cluster.peerOf(member)
-    return peer === this.#options.peer || (this.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
+    return (
+      peer === this.#options.peer || (this.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
+    )
   }
 
   /** Whether a member has just failed to answer this node. It may be slow, or may have lost its power a moment ago. */
-  isSilent (member: MemberId, nowMs: number): boolean {
+  isSilent(member: MemberId, nowMs: number): boolean {
     const peer = this.#parts.cluster.peerOf(member)
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
   }
 
   /** Whether dials to a peer have been failing for a long time, although the peer is not known to have died or left (`UnreachedMembers`). */
-  isUnreached (peer: PeerId, nowMs: number): boolean {
+  isUnreached(peer: PeerId, nowMs: number): boolean {
     const record = this.#membership.get(peer)?.record
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
   /** Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes through other nodes. */
-  isSeparated (peer: PeerId, nowMs: number): boolean {
+  isSeparated(peer: PeerId, nowMs: number): boolean {
     return this.isUnreached(peer, nowMs) && this.#unreached.isConfirmed(peer) && !this.isSuspect(peer)
   }
 
   /** Whether membership suspects a peer: the peer has not answered lately, and will be declared dead if it does not answer soon. */
-  isSuspect (peer: PeerId): boolean {
+  isSuspect(peer: PeerId): boolean {
     return this.#membership.get(peer)?.record.health === 'suspect'
   }
 
   /** The newest generation (number of starts) of a peer that this node has heard of, or undefined if it knows of none. */
-  generationOf (peer: PeerId): Generation | undefined {
+  generationOf(peer: PeerId): Generation | undefined {
     return this.#membership.get(peer)?.record.generation
   }
 
   /** Whether there are too many members for a full mesh, so that connections are opened on demand. */
-  get usesOverlay (): boolean {
+  get usesOverlay(): boolean {
     return this.#membership.usesOverlay
   }
 
@@ -234,19 +264,20 @@ export class PeerManager implements PeerHealth {
    * probes from a peer that this node does not monitor, no reply is expected. Without that exception, the two would ping each other forever, and
    * their connection would never become idle.
    */
-  sent (to: PeerId, isAnswer: boolean): void {
+  sent(to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
-    if ((!isAnswer || this.#membership.isNeighbour(to)) && this.#parts.transport.isConnected(to)) this.#silences.sent(to, this.#nowMs)
+    if ((!isAnswer || this.#membership.isNeighbour(to)) && this.#parts.transport.isConnected(to))
+      this.#silences.sent(to, this.#nowMs)
   }
 
   /** Called when a frame arrives from the peer. */
-  heard (from: PeerId): void {
+  heard(from: PeerId): void {
     this.#idle.used(from)
     this.#silences.heard(from)
   }
 
   /** Called when a peer of the same cluster has completed its handshake. */
-  accepted (peer: PeerId, hello: Hello, nowMs: number): void {
+  accepted(peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
     this.#unreached.forget(peer)
     this.#disconnectedOnce.delete(peer)
@@ -260,27 +291,30 @@ export class PeerManager implements PeerHealth {
    * Stores this node's own record if its addresses have changed. After a restart with new addresses, this node also dials the stored ones: if it has
    * swapped addresses with another node, that node can only be found at those old addresses.
    */
-  #storeOwnAddresses (): void {
+  #storeOwnAddresses(): void {
     const record = this.#membership.get(this.#options.peer)?.record
     if (record === undefined || record.multiaddrs.join() === this.#bootstrap.ownAddresses.join()) return
     this.#bootstrap.ownAddresses = record.multiaddrs
     this.#store(record)
   }
 
-  step (from: PeerId, message: MembershipMessage, nowMs: number): void {
+  step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'ping' && message.askedMs !== undefined) this.#askedMs.set(from, message.askedMs)
     if (message.kind === 'ack' && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
     this.#membership.step(from, message, nowMs)
   }
 
   /** Adds the question for the peer's clock to a ping, and the answer to an ack. */
-  #withClock (to: PeerId, message: MembershipMessage): MembershipMessage {
-    const { time, turn: { nowMs } } = this.#parts
+  #withClock(to: PeerId, message: MembershipMessage): MembershipMessage {
+    const {
+      time,
+      turn: { nowMs }
+    } = this.#parts
     if (message.kind === 'ping') return { ...message, ...time.question(nowMs) }
     return message.kind === 'ack' ? { ...message, ...time.answer(this.#askedMs.get(to), nowMs) } : message
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     const { cluster } = this.#parts
     this.#bootstrap.tick(nowMs)
@@ -289,13 +323,15 @@ export class PeerManager implements PeerHealth {
       this.#search()
     }
     if (this.#hangUpAtMs.size > 0) this.#hangUp(nowMs)
-    if (nowMs >= this.#checkAtMs) { // this check has no deadline of its own: `tick` is called at least once a second anyway
+    if (nowMs >= this.#checkAtMs) {
+      // this check has no deadline of its own: `tick` is called at least once a second anyway
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: this.#parts.transport.multiaddrs().map(withoutPeer) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
         // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
-        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs)) this.#parts.effects.ask({ kind: 'hang-up', peer })
+        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
+          this.#parts.effects.ask({ kind: 'hang-up', peer })
       }
     }
     if (nowMs >= this.#idleCheckAtMs) {
@@ -307,7 +343,7 @@ export class PeerManager implements PeerHealth {
     this.#carryOut()
   }
 
-  disconnected (peer: PeerId, nowMs: number): void {
+  disconnected(peer: PeerId, nowMs: number): void {
     this.#idle.disconnected(peer)
     this.#silences.disconnected(peer)
     this.#reachedByOthers.delete(peer)
@@ -320,32 +356,36 @@ export class PeerManager implements PeerHealth {
    * Called when a dialled host refused the connection. Usually no process listens there, so the peer is suspected. But if other nodes have reached
    * the peer since it was last connected here, the refusal must come from a firewall, and the peer is not suspected.
    */
-  refused (target: PeerId | Multiaddr, nowMs: number): void {
-    if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target))) this.#membership.connectionRefused(toPeerId(target), nowMs)
+  refused(target: PeerId | Multiaddr, nowMs: number): void {
+    if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target)))
+      this.#membership.connectionRefused(toPeerId(target), nowMs)
   }
 
   /** Called when a dial to a peer has failed, for whatever reason. */
-  dialFailed (peer: PeerId, nowMs: number): void {
+  dialFailed(peer: PeerId, nowMs: number): void {
     const record = this.#unconnectedMember(peer)
     if (record !== undefined) this.#unreached.failed(peer, record.generation, nowMs)
   }
 
   /** Called when a peer has answered a probe only through another node. Warns once if this goes on. */
-  #reachedIndirectly (peer: PeerId): void {
+  #reachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)
     if (record === undefined || !this.#unreached.reachedByOthers(peer, record.generation, this.#nowMs)) return
-    this.#parts.log.warn('this node cannot reach a member that runs and that others reach: check the firewalls between the two', { name: record.name, peer, addresses: record.multiaddrs.join(' ') })
+    this.#parts.log.warn(
+      'this node cannot reach a member that runs and that others reach: check the firewalls between the two',
+      { name: record.name, peer, addresses: record.multiaddrs.join(' ') }
+    )
   }
 
   /** The record of a peer, if it is a member that is present but not connected. */
-  #unconnectedMember (peer: PeerId): MemberRecord | undefined {
+  #unconnectedMember(peer: PeerId): MemberRecord | undefined {
     const { cluster } = this.#parts
     const view = this.#membership.get(peer)
     return isAliveOrSuspect(view) && cluster.isMember(peer) && !cluster.isAccepted(peer) ? view?.record : undefined
   }
 
   /** Called with the addresses of a peer that a DHT search has found. */
-  found (peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
+  found(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     const { transport, effects } = this.#parts
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return // the peer is known already, and in a large cluster not all nodes need to be connected
@@ -354,10 +394,11 @@ export class PeerManager implements PeerHealth {
     // time, addresses in networks that this node can never reach.
     const [first, ...others] = multiaddrs
     const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
-    for (const multiaddr of tried) if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+    for (const multiaddr of tried)
+      if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
   }
 
-  leave (nowMs: number): void {
+  leave(nowMs: number): void {
     this.#membership.leave(nowMs)
     this.#carryOut()
   }
@@ -367,7 +408,7 @@ export class PeerManager implements PeerHealth {
    * A connection in use cannot be mistaken for an idle one: requests and snapshots are frames too, waiting requests are sent again every second, and
    * a Raft leader sends to its followers all the time.
    */
-  #hangUpIdle (): void {
+  #hangUpIdle(): void {
     const { cluster, effects, log } = this.#parts
     const replicaPeers = cluster.replicaPeers()
     const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
@@ -376,18 +417,22 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Whether this process has just started, and waits for other nodes to dial it (`Bootstrap.waitsForDials`). */
-  waitsForDials (nowMs: number): boolean {
+  waitsForDials(nowMs: number): boolean {
     return this.#bootstrap.waitsForDials(nowMs)
   }
 
   /** Whether all members are present, except configured nodes that have never joined. */
-  get #areAllPresent (): boolean {
+  get #areAllPresent(): boolean {
     const { cluster } = this.#parts
-    return cluster.map?.members.every(({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined) === true
+    return (
+      cluster.map?.members.every(
+        ({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined
+      ) === true
+    )
   }
 
   /** Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members, since they may have moved. */
-  #search (): void {
+  #search(): void {
     const { cluster, transport, effects } = this.#parts
     if (cluster.clusterId === undefined) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
@@ -408,16 +453,17 @@ export class PeerManager implements PeerHealth {
    * is not closed immediately, because the member may have been declared dead by a node that was itself cut off. A member that hears of its own death
    * refutes it.
    */
-  #hangUp (nowMs: number): void {
+  #hangUp(nowMs: number): void {
     for (const [peer, atMs] of this.#hangUpAtMs) {
       if (nowMs < atMs) continue
       this.#hangUpAtMs.delete(peer)
-      if (this.#membership.get(peer)?.record.health === 'dead' && this.#parts.transport.isConnected(peer)) this.#parts.effects.ask({ kind: 'hang-up', peer })
+      if (this.#membership.get(peer)?.record.health === 'dead' && this.#parts.transport.isConnected(peer))
+        this.#parts.effects.ask({ kind: 'hang-up', peer })
     }
   }
 
   /** Drops all that this node remembers about a peer, except the state of a connection to it that is still open. */
-  #forget (peer: PeerId): void {
+  #forget(peer: PeerId): void {
     this.#hangUpAtMs.delete(peer)
     this.#silences.forget(peer)
     this.#unreached.forget(peer)
@@ -427,7 +473,7 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Called when the cluster map has changed. Forgets removed members; those still connected or listed by `Membership` are forgotten later. */
-  mapChanged (): void {
+  mapChanged(): void {
     const { cluster, transport } = this.#parts
     for (const peer of cluster.knownDisks) {
       if (!this.#membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
@@ -435,29 +481,49 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Stores a peer's record again, after a change in what is known about its disk. Does nothing if `Membership` does not list the peer. */
-  remember (peer: PeerId): void {
+  remember(peer: PeerId): void {
     const view = this.#membership.get(peer)
     if (view !== undefined) this.#store(view.record)
   }
 
-  #store (record: MemberRecord): void {
-    const { commit, cluster: { disks } } = this.#parts
+  #store(record: MemberRecord): void {
+    const {
+      commit,
+      cluster: { disks }
+    } = this.#parts
     const { peer, health } = record
-    commit.put(peerKey(peer), encodeKnownPeer(peer, { ...record, left: health === 'left', heardBatch: disks.heardBatch(peer), mark: disks.markOf(peer), rolledBack: disks.rolledBackOf(peer) }))
+    commit.put(
+      peerKey(peer),
+      encodeKnownPeer(peer, {
+        ...record,
+        left: health === 'left',
+        heardBatch: disks.heardBatch(peer),
+        mark: disks.markOf(peer),
+        rolledBack: disks.rolledBackOf(peer)
+      })
+    )
   }
 
   /** Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing records. */
-  #carryOut (): void {
+  #carryOut(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#parts
     const asked = this.#membership.takeEffects()
     if (asked === noMembershipEffects) return
     for (const { to, message } of asked.sends) outbox.membership(to, this.#withClock(to, message))
     this.#askedMs.clear()
     for (const { kind, record, previous } of asked.events) {
-      if (kind === 'died') this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
+      if (kind === 'died')
+        this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
       if (kind !== 'changed') this.eventCounts[kind]++
-      if (kind !== 'changed') log.info(`a member ${kind}`, { name: record.name, peer: record.peer, generation: record.generation, incarnation: record.incarnation, was: previous?.health })
+      if (kind !== 'changed')
+        log.info(`a member ${kind}`, {
+          name: record.name,
+          peer: record.peer,
+          generation: record.generation,
+          incarnation: record.incarnation,
+          was: previous?.health
+        })
     }
     for (const record of asked.remember) {
       effects.ask({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
@@ -468,20 +534,26 @@ export class PeerManager implements PeerHealth {
       this.#forget(peer)
     }
     if (this.#membership.unsignedCount >= this.#unsignedLogAt) {
-      log.warn('ignored statements about members that the members did not sign themselves', { sinceStart: this.#membership.unsignedCount })
+      log.warn('ignored statements about members that the members did not sign themselves', {
+        sinceStart: this.#membership.unsignedCount
+      })
       this.#unsignedLogAt = 2 * this.#membership.unsignedCount
     }
     for (const peer of asked.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#reachedIndirectly(peer)
       if (!this.#silences.shouldHangUp(peer, this.#nowMs)) continue
-      log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', { name: this.#membership.get(peer)?.record.name, peer })
+      log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', {
+        name: this.#membership.get(peer)?.record.name,
+        peer
+      })
       effects.ask({ kind: 'hang-up', peer })
     }
     for (const { peer, epoch, durableBatch } of asked.peerReports) {
       // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer, so whatever `cluster.heard`
       // stored about it now would never be deleted.
-      if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer)) cluster.heard(peer, epoch, durableBatch)
+      if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
+        cluster.heard(peer, epoch, durableBatch)
     }
     if (asked.conflict !== undefined) {
       const { kind, record, from } = asked.conflict
@@ -489,11 +561,21 @@ export class PeerManager implements PeerHealth {
       // Another process has announced a newer generation (start count) of this node. If that process used one of this node's addresses, it was an
       // earlier run of this node, whose disk has since been lost. If it used another address, it runs on a copy of this node's disk. Members know
       // whether this process or the copy belongs to the cluster, and say so in their handshakes.
-      if (elsewhere === undefined || transport.multiaddrs().map(withoutPeer).some((own) => record.multiaddrs.includes(own))) {
-        this.#parts.turn.fatal(`this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`)
+      if (
+        elsewhere === undefined ||
+        transport
+          .multiaddrs()
+          .map(withoutPeer)
+          .some((own) => record.multiaddrs.includes(own))
+      ) {
+        this.#parts.turn.fatal(
+          `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
+        )
       } else {
         cluster.heardOfCopy(this.#membership.get(from)?.record.name ?? from, elsewhere)
-        cluster.supersedeCopy(record.generation, (generation) => { this.#membership.supersede(generation, this.#nowMs) })
+        cluster.supersedeCopy(record.generation, (generation) => {
+          this.#membership.supersede(generation, this.#nowMs)
+        })
       }
     }
   }

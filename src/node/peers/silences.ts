@@ -27,44 +27,44 @@ export class Silences {
   /** Number of checks without an answer, for each probed peer. */
   readonly #checks = new Map<PeerId, number>()
 
-  get count (): number {
+  get count(): number {
     return Math.max(this.#sinceMs.size, this.#hungUpMs.size)
   }
 
-  sent (to: PeerId, nowMs: number): void {
+  sent(to: PeerId, nowMs: number): void {
     if (!this.#sinceMs.has(to)) this.#sinceMs.set(to, nowMs)
   }
 
-  heard (from: PeerId): void {
+  heard(from: PeerId): void {
     this.#sinceMs.delete(from)
     this.#checks.delete(from)
   }
 
-  disconnected (peer: PeerId): void {
+  disconnected(peer: PeerId): void {
     this.#sinceMs.delete(peer)
     this.#checks.delete(peer)
   }
 
   /** Drops all state of the peer. */
-  forget (peer: PeerId): void {
+  forget(peer: PeerId): void {
     this.#sinceMs.delete(peer)
     this.#checks.delete(peer)
     this.#hungUpMs.delete(peer)
   }
 
   /** Peers that should be probed because they do not answer. */
-  unanswered (nowMs: number): PeerId[] {
-    return [...this.#sinceMs].flatMap(([peer, sinceMs]) => nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : [])
+  unanswered(nowMs: number): PeerId[] {
+    return [...this.#sinceMs].flatMap(([peer, sinceMs]) => (nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : []))
   }
 
   /** Whether a peer has sent nothing for at least `forMs` after a frame was sent to it. */
-  isUnanswered (peer: PeerId, forMs: number, nowMs: number): boolean {
+  isUnanswered(peer: PeerId, forMs: number, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)
     return sinceMs !== undefined && nowMs - sinceMs >= forMs
   }
 
   /** Counts another check without an answer from a probed peer. @returns whether to close the connection, because it is dead */
-  countCheck (peer: PeerId, nowMs: number): boolean {
+  countCheck(peer: PeerId, nowMs: number): boolean {
     const checks = (this.#checks.get(peer) ?? 0) + 1
     this.#checks.set(peer, checks)
     return checks >= CHECKS_MAX && this.shouldHangUp(peer, nowMs)
@@ -74,7 +74,7 @@ export class Silences {
    * Whether the connection to a peer is dead and should be closed. To be called if other nodes have heard from the peer, or if the peer has not
    * answered `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
-  shouldHangUp (peer: PeerId, nowMs: number): boolean {
+  shouldHangUp(peer: PeerId, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)
     if (sinceMs === undefined || nowMs - sinceMs < PROBE_AFTER_MS) return false
     if (nowMs - (this.#hungUpMs.get(peer) ?? -Infinity) < HANG_UP_INTERVAL_MS) return false

@@ -26,26 +26,33 @@ export class UnreachedMembers {
   readonly #failures = new Map<PeerId, Failures>()
   readonly #membership: { readonly usesOverlay: boolean }
 
-  constructor (membership: { readonly usesOverlay: boolean }) {
+  constructor(membership: { readonly usesOverlay: boolean }) {
     this.#membership = membership
   }
 
-  get count (): number {
+  get count(): number {
     return this.#failures.size
   }
 
   /** To be called when an attempt to connect to a member has failed. */
-  failed (peer: PeerId, generation: Generation, nowMs: number): void {
+  failed(peer: PeerId, generation: Generation, nowMs: number): void {
     const known = this.#current(peer, nowMs)
     if (known?.generation === generation) known.lastMs = nowMs
-    else this.#failures.set(peer, { generation, firstMs: nowMs, lastMs: nowMs, reachedByOthersMs: Infinity, isConfirmed: false })
+    else
+      this.#failures.set(peer, {
+        generation,
+        firstMs: nowMs,
+        lastMs: nowMs,
+        reachedByOthersMs: Infinity,
+        isConfirmed: false
+      })
   }
 
   /**
    * To be called when a member that is not connected has answered a probe through another node.
    * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect answers: the member is certainly running, but this node cannot reach it
    */
-  reachedByOthers (peer: PeerId, generation: Generation, nowMs: number): boolean {
+  reachedByOthers(peer: PeerId, generation: Generation, nowMs: number): boolean {
     this.failed(peer, generation, nowMs)
     const known = this.#failures.get(peer)
     if (known === undefined || known.isConfirmed) return false
@@ -55,7 +62,7 @@ export class UnreachedMembers {
   }
 
   /** To be called when a member has connected, or is gone. */
-  forget (peer: PeerId): void {
+  forget(peer: PeerId): void {
     this.#failures.delete(peer)
   }
 
@@ -63,18 +70,20 @@ export class UnreachedMembers {
    * Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. This does not tell whether the member is still
    * running: its process might have exited unnoticed.
    */
-  has (peer: PeerId, generation: Generation, nowMs: number): boolean {
+  has(peer: PeerId, generation: Generation, nowMs: number): boolean {
     const known = this.#current(peer, nowMs)
     return known?.generation === generation && known.lastMs - known.firstMs >= UNREACHED_AFTER_MS
   }
 
   /** Whether other nodes have confirmed that an unreached member was running all that time. */
-  isConfirmed (peer: PeerId): boolean {
+  isConfirmed(peer: PeerId): boolean {
     return this.#failures.get(peer)?.isConfirmed === true
   }
 
-  #current (peer: PeerId, nowMs: number): Failures | undefined {
+  #current(peer: PeerId, nowMs: number): Failures | undefined {
     const known = this.#failures.get(peer)
-    return known !== undefined && this.#membership.usesOverlay && nowMs - known.lastMs >= ON_DEMAND_FORGET_MS ? undefined : known
+    return known !== undefined && this.#membership.usesOverlay && nowMs - known.lastMs >= ON_DEMAND_FORGET_MS
+      ? undefined
+      : known
   }
 }

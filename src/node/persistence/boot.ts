@@ -1,12 +1,61 @@
-import { assert, DecodeError, emptySlice, extendLineage, noLineage, SYSTEM_PARTITION, toBatchNumber, toGeneration, toLogIndex, toRevision, toTerm } from '../../base/index.js'
-import type { BatchNumber, BucketRange, Generation, LogIndex, NodeName, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
+import {
+  assert,
+  DecodeError,
+  emptySlice,
+  extendLineage,
+  noLineage,
+  SYSTEM_PARTITION,
+  toBatchNumber,
+  toGeneration,
+  toLogIndex,
+  toRevision,
+  toTerm
+} from '../../base/index.js'
+import type {
+  BatchNumber,
+  BucketRange,
+  Generation,
+  LogIndex,
+  NodeName,
+  PartitionId,
+  PeerId,
+  Revision,
+  Slice
+} from '../../base/index.js'
 import type { Session } from '../../kv/index.js'
 import { decodeSession } from '../../kv/index.js'
 import {
-  ALL_BUCKETS, ALL_FRONT, batchKey, decodeBatchNumber, decodeDraft, decodeFoundingRecord, decodeInstalling, decodeKnownPeer, decodeLevel, decodeLogStart, decodeNodeRecord,
-  decodeReplicaState, decodeRetired, decodeSides, encodeBatchNumber, encodeNodeRecord, levelKey, nodeKey, parseMetaKey, verifiedPayload
+  ALL_BUCKETS,
+  ALL_FRONT,
+  batchKey,
+  decodeBatchNumber,
+  decodeDraft,
+  decodeFoundingRecord,
+  decodeInstalling,
+  decodeKnownPeer,
+  decodeLevel,
+  decodeLogStart,
+  decodeNodeRecord,
+  decodeReplicaState,
+  decodeRetired,
+  decodeSides,
+  encodeBatchNumber,
+  encodeNodeRecord,
+  levelKey,
+  nodeKey,
+  parseMetaKey,
+  verifiedPayload
 } from '../../disk-format/index.js'
-import type { FoundingRecord, InstallingRecord, KnownPeerRecord, LogStartRecord, MetaKey, NodeRecord, RetiredRecord, Sides } from '../../disk-format/index.js'
+import type {
+  FoundingRecord,
+  InstallingRecord,
+  KnownPeerRecord,
+  LogStartRecord,
+  MetaKey,
+  NodeRecord,
+  RetiredRecord,
+  Sides
+} from '../../disk-format/index.js'
 import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../replication/index.js'
 import type { GroupBoot } from '../../replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
@@ -79,8 +128,13 @@ const noHardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: 
 /** The state of a replica that starts for the very first time. */
 export const emptyPartition: PartitionBoot = {
   group: {
-    hardState: noHardState, logStart: { index: toLogIndex(0), term: toTerm(0) }, entries: [], appliedIndex: toLogIndex(0), installing: false,
-    configuration: undefined, voteFloor: toLogIndex(0)
+    hardState: noHardState,
+    logStart: { index: toLogIndex(0), term: toTerm(0) },
+    entries: [],
+    appliedIndex: toLogIndex(0),
+    installing: false,
+    configuration: undefined,
+    voteFloor: toLogIndex(0)
   },
   records: [],
   revision: toRevision(0),
@@ -101,44 +155,61 @@ class PartitionLoader {
   failure: string | undefined
   retired: RetiredRecord | undefined
   hasStart = false
-  readonly logRecords: Array<{ readonly first: LogIndex, readonly entries: readonly LogEntry[], readonly bytes: number }> = []
+  readonly logRecords: Array<{
+    readonly first: LogIndex
+    readonly entries: readonly LogEntry[]
+    readonly bytes: number
+  }> = []
   readonly sessions: Session[] = []
   readonly #partition: PartitionId
 
-  constructor (partition: PartitionId) {
+  constructor(partition: PartitionId) {
     this.#partition = partition
   }
 
   /** See `GroupBoot.releasedIndex`. A replica without a state will not apply what the interrupted snapshot contained. */
-  get #releasedIndex (): LogIndex {
+  get #releasedIndex(): LogIndex {
     if (!releasesEntries(this.#partition)) return toLogIndex(0)
-    return this.installing === undefined ? this.appliedIndex : toLogIndex(Math.min(this.installing.index, this.hardState.commitIndex))
+    return this.installing === undefined
+      ? this.appliedIndex
+      : toLogIndex(Math.min(this.installing.index, this.hardState.commitIndex))
   }
 
   /** Keeps only the payloads that the group needs in memory. The records of the state come before those of the log. */
-  addLogRecord (first: LogIndex, entries: readonly LogEntry[], bytes: number): void {
+  addLogRecord(first: LogIndex, entries: readonly LogEntry[], bytes: number): void {
     const isReleased = ({ index, kind }: LogEntry): boolean => index <= this.#releasedIndex && kind !== 'configuration'
-    this.logRecords.push({ first, entries: entries.map((entry) => isReleased(entry) ? { ...entry, payload: noPayload } : entry), bytes })
+    this.logRecords.push({
+      first,
+      entries: entries.map((entry) => (isReleased(entry) ? { ...entry, payload: noPayload } : entry)),
+      bytes
+    })
   }
 
   /**
    * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first index on, because the log may
    * have been truncated at that index before the record was written (`LogRecords`).
    */
-  finish (map: ClusterMap | undefined): PartitionBoot {
+  finish(map: ClusterMap | undefined): PartitionBoot {
     const entries: LogEntry[] = []
     const records: LogRecordSpan[] = []
     for (const run of this.logRecords) {
       while (entries.length > 0 && (entries[entries.length - 1] as LogEntry).index >= run.first) entries.pop()
       const cut = records[records.length - 1]
-      if (cut !== undefined && cut.last >= run.first) records[records.length - 1] = { ...cut, last: toLogIndex(run.first - 1) }
+      if (cut !== undefined && cut.last >= run.first)
+        records[records.length - 1] = { ...cut, last: toLogIndex(run.first - 1) }
       for (const entry of run.entries) if (entry.index > this.logStart.index) entries.push(entry)
       records.push({ first: run.first, last: toLogIndex(run.first + run.entries.length - 1), bytes: run.bytes })
     }
     const { index, term, configuration } = this.logStart
     const group: PartitionBoot['group'] = {
-      hardState: this.hardState, logStart: { index, term }, entries, appliedIndex: this.appliedIndex, installing: this.installing !== undefined,
-      releasedIndex: this.#releasedIndex, configuration, voteFloor: this.retired?.index ?? toLogIndex(0)
+      hardState: this.hardState,
+      logStart: { index, term },
+      entries,
+      appliedIndex: this.appliedIndex,
+      installing: this.installing !== undefined,
+      releasedIndex: this.#releasedIndex,
+      configuration,
+      voteFloor: this.retired?.index ?? toLogIndex(0)
     }
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
@@ -150,21 +221,33 @@ class PartitionLoader {
       // If the hard state is damaged, the term has to be estimated. It must not be below the term of the group's last recovery from a lost quorum,
       // or this node would repeat that recovery, thinking it new (`RecoveredGroups`). A recovery restarts the log at an index computed from its
       // term, so a high enough term can be derived from the vote floor (the log index that a replica must reach before it votes).
-      const known = this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
-      return { ...emptyPartition, group: { ...emptyPartition.group, hardState: { ...known, commitIndex: toLogIndex(0) }, voteFloor: group.voteFloor }, slice, isRetired }
+      const known =
+        this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
+      return {
+        ...emptyPartition,
+        group: {
+          ...emptyPartition.group,
+          hardState: { ...known, commitIndex: toLogIndex(0) },
+          voteFloor: group.voteFloor
+        },
+        slice,
+        isRetired
+      }
     }
     const failure = this.failure ?? findBootProblem(group)
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because its group must not rely on
     // its other records. If the hard state is damaged, the term at the start of the log is used. As above, that avoids repeating a recovery.
-    const hardState = term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
-    if (failure !== undefined) return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
+    const hardState =
+      term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
+    if (failure !== undefined)
+      return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
     return { group, records, revision: this.revision, slice, sessions: this.sessions, map, isRetired, failure }
   }
 }
 
 /** The loaders of all partitions. */
 class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
-  load (meta: MetaKey & { partition: PartitionId }, { key, value }: DiskEntry): void {
+  load(meta: MetaKey & { partition: PartitionId }, { key, value }: DiskEntry): void {
     const loader = this.get(meta.partition) ?? new PartitionLoader(meta.partition)
     this.set(meta.partition, loader)
     try {
@@ -179,8 +262,8 @@ class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
 /** A `BootState` that can still take records of the logs. */
 export interface BootLoader {
   /** Takes the next records of the logs, in the order of their keys. @throws {DiskError} code `corrupt` if a key is damaged */
-  addLogs (records: readonly DiskEntry[]): void
-  finish (): BootState
+  addLogs(records: readonly DiskEntry[]): void
+  finish(): BootState
 }
 
 /**
@@ -189,12 +272,12 @@ export interface BootLoader {
  * @param knownLevel the highest level of commands that this process knows
  * @throws {DiskError} code `corrupt`, also if the disk requires a higher level
  */
-export function loadBoot (records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootState {
+export function loadBoot(records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootState {
   return beginBoot(records, knownLevel).finish()
 }
 
 /** Like `loadBoot`, but the logs may follow in pieces, so that they are never in memory as a whole. */
-export function beginBoot (records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootLoader {
+export function beginBoot(records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootLoader {
   const level = requiredLevel(records, knownLevel)
   const loaders = new PartitionLoaders()
   const knownPeers = new Map<PeerId, KnownPeerRecord>()
@@ -220,14 +303,31 @@ export function beginBoot (records: readonly DiskEntry[], knownLevel: number = C
     }
     try {
       switch (meta.kind) {
-        case 'node': node = decodeNodeRecord(value); break
-        case 'batch': durableBatch = decodeBatchNumber(value); break
-        case 'founding': founding = decodeFoundingRecord(value); break
-        case 'map': map = decodeClusterMap(verifiedPayload(key, value)); break
-        case 'system-map': systemMap = decodeClusterMap(verifiedPayload(key, value)); break
-        case 'sides': sides = decodeSides(value); break
-        case 'peer': loadPeer(knownPeers, meta.peer, value); break
-        case 'watched': case 'history-label': history.load(meta, value); break
+        case 'node':
+          node = decodeNodeRecord(value)
+          break
+        case 'batch':
+          durableBatch = decodeBatchNumber(value)
+          break
+        case 'founding':
+          founding = decodeFoundingRecord(value)
+          break
+        case 'map':
+          map = decodeClusterMap(verifiedPayload(key, value))
+          break
+        case 'system-map':
+          systemMap = decodeClusterMap(verifiedPayload(key, value))
+          break
+        case 'sides':
+          sides = decodeSides(value)
+          break
+        case 'peer':
+          loadPeer(knownPeers, meta.peer, value)
+          break
+        case 'watched':
+        case 'history-label':
+          history.load(meta, value)
+          break
         default: // the level, which was read first
       }
     } catch (error) {
@@ -238,27 +338,41 @@ export function beginBoot (records: readonly DiskEntry[], knownLevel: number = C
   if (systemMapFailure !== undefined) {
     // The node's own copy of the map replaces the damaged one if both have the same epoch. The epoch of the damaged map is known, because it equals
     // the system partition's revision.
-    if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch)) throw systemMapFailure.error
+    if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch))
+      throw systemMapFailure.error
     systemMap = map
   }
   return {
-    addLogs (logRecords) {
+    addLogs(logRecords) {
       for (const record of logRecords) {
         const meta = metaKey(record)
         assert(meta.kind === 'log', 'only records of the logs come later')
         loaders.load(meta, record)
       }
     },
-    finish () {
+    finish() {
       const partitions = new Map<PartitionId, PartitionBoot>()
-      for (const [partition, each] of loaders) partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
-      return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts, history }
+      for (const [partition, each] of loaders)
+        partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
+      return {
+        generation: toGeneration((node?.generation ?? 0) + 1),
+        durableBatch,
+        node,
+        founding,
+        level,
+        map,
+        knownPeers,
+        partitions,
+        sides,
+        drafts,
+        history
+      }
     }
   }
 }
 
 /** Checks the level before any other record, because a disk with a higher level may have records that this version would call damaged. */
-function requiredLevel (records: readonly DiskEntry[], knownLevel: number): number {
+function requiredLevel(records: readonly DiskEntry[], knownLevel: number): number {
   const key = levelKey()
   const record = records.find((each) => key.equals(each.key))
   let level = 1
@@ -268,7 +382,10 @@ function requiredLevel (records: readonly DiskEntry[], knownLevel: number): numb
     throw record === undefined ? error : unreadable(record, error)
   }
   if (level <= knownLevel) return level
-  throw new DiskError('corrupt', `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/upgrade.md)`)
+  throw new DiskError(
+    'corrupt',
+    `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/upgrade.md)`
+  )
 }
 
 /**
@@ -278,26 +395,37 @@ function requiredLevel (records: readonly DiskEntry[], knownLevel: number): numb
  * @returns the operations, and the boot state as it will be once they are durable
  * @throws {DiskError} code `corrupt` if the disk belongs to another node
  */
-export function claimDisk (
+export function claimDisk(
   boot: BootState,
-  self: { readonly peer: PeerId, readonly name: NodeName, readonly configuration: string },
+  self: { readonly peer: PeerId; readonly name: NodeName; readonly configuration: string },
   mark: number,
   tuning: Pick<NodeTuning, 'heartbeatMs' | 'clockDriftPercentMax'>
-): { readonly boot: BootState & { readonly node: NodeRecord }, readonly operations: readonly DiskOperation[] } {
+): { readonly boot: BootState & { readonly node: NodeRecord }; readonly operations: readonly DiskOperation[] } {
   const before = boot.node
   if (before !== undefined && before.peer !== self.peer) {
-    throw new DiskError('corrupt', `the database belongs to peer ${before.peer}, and the identity beside it is ${self.peer}: they come from two nodes; put the right one back`)
+    throw new DiskError(
+      'corrupt',
+      `the database belongs to peer ${before.peer}, and the identity beside it is ${self.peer}: they come from two nodes; put the right one back`
+    )
   }
   if (before !== undefined && before.name !== self.name) {
-    throw new DiskError('corrupt', `the database belongs to node "${before.name}", not to "${self.name}": start it under its own name, or give "${self.name}" a data directory of its own`)
+    throw new DiskError(
+      'corrupt',
+      `the database belongs to node "${before.name}", not to "${self.name}": start it under its own name, or give "${self.name}" a data directory of its own`
+    )
   }
   const node: NodeRecord = {
-    ...self, ...withEdits(before, self.configuration), generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
+    ...self,
+    ...withEdits(before, self.configuration),
+    generation: boot.generation,
+    clusterId: before?.clusterId,
+    memberId: before?.memberId,
     // Lease promises of the previous process may still be valid. `OwnNodeRecord` lowers `promiseMs` once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
     // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the previous process on this
     // disk was never accepted by a cluster member.
-    lineage: before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
+    lineage:
+      before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
     isNewcomer: before?.isNewcomer === true
   }
@@ -312,7 +440,7 @@ export function claimDisk (
 }
 
 /** The buckets whose other side has to be emptied, according to a `draft` record. Returns all buckets if the record is damaged. */
-function draftRange (partition: PartitionId, value: Uint8Array): BucketRange {
+function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
   try {
     return decodeDraft(partition, value).range
   } catch (error) {
@@ -322,7 +450,7 @@ function draftRange (partition: PartitionId, value: Uint8Array): BucketRange {
 }
 
 /** A damaged record about another node is ignored, because that node announces everything in the record again when it connects. */
-function loadPeer (into: Map<PeerId, KnownPeerRecord>, peer: PeerId, value: Uint8Array): void {
+function loadPeer(into: Map<PeerId, KnownPeerRecord>, peer: PeerId, value: Uint8Array): void {
   try {
     into.set(peer, decodeKnownPeer(peer, value))
   } catch (error) {
@@ -330,17 +458,32 @@ function loadPeer (into: Map<PeerId, KnownPeerRecord>, peer: PeerId, value: Uint
   }
 }
 
-function loadPartitionRecord (into: PartitionLoader, meta: MetaKey & { partition: PartitionId }, key: Uint8Array, value: Uint8Array): void {
+function loadPartitionRecord(
+  into: PartitionLoader,
+  meta: MetaKey & { partition: PartitionId },
+  key: Uint8Array,
+  value: Uint8Array
+): void {
   switch (meta.kind) {
-    case 'hard-state': into.hardState = decodeHardState(verifiedPayload(key, value)); return
+    case 'hard-state':
+      into.hardState = decodeHardState(verifiedPayload(key, value))
+      return
     case 'log-start':
       into.hasStart = true // even if the record is damaged: only a retired replica has none
       into.logStart = decodeLogStart(meta.partition, value)
       return
-    case 'retired': into.retired = decodeRetired(meta.partition, value); return
-    case 'installing': into.installing = decodeInstalling(meta.partition, value); return
-    case 'session': into.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value))); return
-    case 'log': into.addLogRecord(meta.firstIndex, decodeLogRecord(key, value), value.length); return
+    case 'retired':
+      into.retired = decodeRetired(meta.partition, value)
+      return
+    case 'installing':
+      into.installing = decodeInstalling(meta.partition, value)
+      return
+    case 'session':
+      into.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value)))
+      return
+    case 'log':
+      into.addLogRecord(meta.firstIndex, decodeLogRecord(key, value), value.length)
+      return
     case 'replica-state': {
       const state = decodeReplicaState(meta.partition, value)
       into.appliedIndex = state.appliedIndex
@@ -352,7 +495,7 @@ function loadPartitionRecord (into: PartitionLoader, meta: MetaKey & { partition
   }
 }
 
-function metaKey (record: DiskEntry): MetaKey {
+function metaKey(record: DiskEntry): MetaKey {
   try {
     return parseMetaKey(record.key)
   } catch (error) {
@@ -364,12 +507,20 @@ function metaKey (record: DiskEntry): MetaKey {
  * The error for a record of the node that cannot be decoded. If its checksum is correct, the record is not damaged, but was written by another
  * version.
  */
-function unreadable ({ key, value }: DiskEntry, cause: unknown): unknown {
+function unreadable({ key, value }: DiskEntry, cause: unknown): unknown {
   if (!(cause instanceof DecodeError)) return cause
   try {
     verifiedPayload(key, value)
   } catch {
-    return new DiskError('corrupt', `a record of the node itself is damaged (${cause.message}), and this node must not go on without it. ${START_AS_NEW_NODE}`, { cause })
+    return new DiskError(
+      'corrupt',
+      `a record of the node itself is damaged (${cause.message}), and this node must not go on without it. ${START_AS_NEW_NODE}`,
+      { cause }
+    )
   }
-  return new DiskError('corrupt', `another version of the program wrote this database, and this version cannot read it (${cause.message}). Start the version that ran here last. ${START_AS_NEW_NODE}`, { cause })
+  return new DiskError(
+    'corrupt',
+    `another version of the program wrote this database, and this version cannot read it (${cause.message}). Start the version that ran here last. ${START_AS_NEW_NODE}`,
+    { cause }
+  )
 }

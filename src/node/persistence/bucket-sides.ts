@@ -1,6 +1,16 @@
 import { assert } from '../../base/index.js'
 import type { Bucket, BucketRange, PartitionId, Slice } from '../../base/index.js'
-import { dataKey, dataKeyOn, dataRange, draftKey, encodeDraft, encodeSides, parseDataKey, sideRuns, sidesKey } from '../../disk-format/index.js'
+import {
+  dataKey,
+  dataKeyOn,
+  dataRange,
+  draftKey,
+  encodeDraft,
+  encodeSides,
+  parseDataKey,
+  sideRuns,
+  sidesKey
+} from '../../disk-format/index.js'
 import type { Sides } from '../../disk-format/index.js'
 import type { DiskUse, Effects, KeyRange } from '../../ports/index.js'
 import type { BootState } from './boot.js'
@@ -27,7 +37,7 @@ export class BucketSides {
   /** Called when a draft has been deleted. */
   #waiting: Array<() => void> = []
 
-  constructor (parts: BucketSidesParts, { sides, drafts }: Pick<BootState, 'sides' | 'drafts'>) {
+  constructor(parts: BucketSidesParts, { sides, drafts }: Pick<BootState, 'sides' | 'drafts'>) {
     this.#parts = parts
     this.#now = [...sides]
     this.#drafts = new Map(drafts)
@@ -35,32 +45,32 @@ export class BucketSides {
   }
 
   /** The active side of each bucket. */
-  get now (): Sides {
+  get now(): Sides {
     return this.#now
   }
 
   /** The storage key of a client's key. */
-  dataKey (bucket: Bucket, key: Uint8Array): Buffer {
+  dataKey(bucket: Bucket, key: Uint8Array): Buffer {
     return dataKey(bucket, key, this.#now[bucket])
   }
 
   /** The storage key of a snapshot's record: on the other side if `isDraft` is true, otherwise on the active side. */
-  keyOf (record: Uint8Array, isDraft: boolean): Uint8Array {
+  keyOf(record: Uint8Array, isDraft: boolean): Uint8Array {
     return dataKeyOn((this.#now[parseDataKey(record).bucket] === true) !== isDraft, record)
   }
 
   /** Whether the other side of these buckets is empty. */
-  isFree ({ first, last }: BucketRange): boolean {
+  isFree({ first, last }: BucketRange): boolean {
     return [...this.#drafts.values()].every((range) => range.first > last || range.last < first)
   }
 
   /** Calls back once, the next time that a draft has been deleted. */
-  afterNextDeletion (callback: () => void): void {
+  afterNextDeletion(callback: () => void): void {
     this.#waiting.push(callback)
   }
 
   /** Begins a draft on the other side of these buckets, which has to be empty. */
-  begin (partition: PartitionId, range: BucketRange): void {
+  begin(partition: PartitionId, range: BucketRange): void {
     assert(this.isFree(range) && !this.#drafts.has(partition), 'a draft begins on an empty side')
     this.#drafts.set(partition, range)
     this.#parts.commit.put(draftKey(partition), encodeDraft(partition, { range, isReplaced: false }))
@@ -71,11 +81,15 @@ export class BucketSides {
    * durable.
    * @param kept buckets whose data is not replaced, because they belong to other partitions now
    */
-  replace (partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
+  replace(partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
     const range = this.#drafts.get(partition)
-    assert(range !== undefined && range.first <= first && range.last >= last, 'a draft must cover the buckets to replace')
+    assert(
+      range !== undefined && range.first <= first && range.last >= last,
+      'a draft must cover the buckets to replace'
+    )
     for (let bucket: number = first; bucket <= last; bucket++) {
-      if (!kept.some((each) => bucket >= each.first && bucket <= each.last)) this.#now[bucket] = this.#now[bucket] !== true
+      if (!kept.some((each) => bucket >= each.first && bucket <= each.last))
+        this.#now[bucket] = this.#now[bucket] !== true
     }
     const { commit } = this.#parts
     if (this.#now.includes(true)) commit.put(sidesKey(), encodeSides(this.#now))
@@ -85,17 +99,19 @@ export class BucketSides {
   }
 
   /** Deletes what is on the other side: an abandoned draft, or data that has been replaced. */
-  drop (partition: PartitionId): void {
+  drop(partition: PartitionId): void {
     // The current batch may still add records to the draft, or switch the sides. So it is flushed first.
-    this.#parts.commit.afterUrgentFlush(() => { this.#clear(partition, 0) })
+    this.#parts.commit.afterUrgentFlush(() => {
+      this.#clear(partition, 0)
+    })
   }
 
   /** Called when the key range with the index `at` is deleted from the other side. Deletes the next range, if there is one. */
-  rangeCleared (partition: PartitionId, at: number): void {
+  rangeCleared(partition: PartitionId, at: number): void {
     this.#clear(partition, at + 1)
   }
 
-  #clear (partition: PartitionId, at: number): void {
+  #clear(partition: PartitionId, at: number): void {
     const { effects, commit } = this.#parts
     const range = this.#others(partition)[at]
     if (range === undefined) {
@@ -106,24 +122,40 @@ export class BucketSides {
       for (const callback of waiting) callback()
       return
     }
-    effects.ask({ kind: 'clear-range', range, completion: { kind: 'draft-range-cleared', partition, at }, isAwaited: () => this.#waiting.length > 0 })
+    effects.ask({
+      kind: 'clear-range',
+      range,
+      completion: { kind: 'draft-range-cleared', partition, at },
+      isAwaited: () => this.#waiting.length > 0
+    })
   }
 
   /** The storage keys on the other side of a draft's buckets. */
-  #others (partition: PartitionId): readonly KeyRange[] {
+  #others(partition: PartitionId): readonly KeyRange[] {
     const range = this.#drafts.get(partition)
-    return range === undefined ? [] : dataRanges(range, this.#now.map((isBack) => !isBack))
+    return range === undefined
+      ? []
+      : dataRanges(
+          range,
+          this.#now.map((isBack) => !isBack)
+        )
   }
 
   /** The key ranges that the disk holds for a partition, with their approximate sizes. */
-  usesOf ({ range, keyCounts }: Slice, sizeBytes: number): readonly DiskUse[] {
-    const countOf = (first: number, last: number): number => keyCounts.slice(first - range.first, last + 1 - range.first).reduce((sum, count) => sum + count, 0)
+  usesOf({ range, keyCounts }: Slice, sizeBytes: number): readonly DiskUse[] {
+    const countOf = (first: number, last: number): number =>
+      keyCounts.slice(first - range.first, last + 1 - range.first).reduce((sum, count) => sum + count, 0)
     const keyCount = countOf(range.first, range.last)
-    return sideRuns(range, this.#now).map((run) => ({ ...dataRange(run, run.isBack), neededBytes: keyCount === 0 ? sizeBytes : sizeBytes * countOf(run.first, run.last) / keyCount }))
+    return sideRuns(range, this.#now).map((run) => ({
+      ...dataRange(run, run.isBack),
+      neededBytes: keyCount === 0 ? sizeBytes : (sizeBytes * countOf(run.first, run.last)) / keyCount
+    }))
   }
 
   /** The key ranges in which drafts are being written or deleted. */
-  get drafts (): readonly DiskUse[] {
-    return [...this.#drafts.keys()].flatMap((partition) => this.#others(partition)).map((range) => ({ ...range, neededBytes: Infinity }))
+  get drafts(): readonly DiskUse[] {
+    return [...this.#drafts.keys()]
+      .flatMap((partition) => this.#others(partition))
+      .map((range) => ({ ...range, neededBytes: Infinity }))
   }
 }

@@ -11,14 +11,18 @@ const NO_FILE = 'no file'
 interface Section {
   readonly nodes: number
   readonly replicas: number
-  readonly master_slaves: ReadonlyArray<{ readonly master: string, readonly slaves: readonly string[] }> | null
+  readonly master_slaves: ReadonlyArray<{ readonly master: string; readonly slaves: readonly string[] }> | null
 }
 
 /** The settings in a stored configuration, or undefined if the node was started without a configuration file. */
-function valuesIn (configuration: string): SettingValues | undefined {
+function valuesIn(configuration: string): SettingValues | undefined {
   if (!configuration.startsWith('{')) return undefined
   const { nodes, replicas, master_slaves: groups } = JSON.parse(configuration) as Section
-  return valuesOf({ partitionCount: nodes, replicaCount: replicas, groups: groups?.map(({ master, slaves }) => [master, ...slaves]) ?? [] })
+  return valuesOf({
+    partitionCount: nodes,
+    replicaCount: replicas,
+    groups: groups?.map(({ master, slaves }) => [master, ...slaves]) ?? []
+  })
 }
 
 /**
@@ -26,7 +30,10 @@ function valuesIn (configuration: string): SettingValues | undefined {
  * setting becomes an edit, which the node proposes to the coordinator (the node that manages the cluster map). A node that belongs to no cluster yet
  * has nothing to propose. A start without a file keeps the stored configuration and its pending edits.
  */
-export function withEdits (before: NodeRecord | undefined, configuration: string): Pick<NodeRecord, 'configuration' | 'edits'> {
+export function withEdits(
+  before: NodeRecord | undefined,
+  configuration: string
+): Pick<NodeRecord, 'configuration' | 'edits'> {
   if (before?.clusterId === undefined) return { configuration }
   const now = valuesIn(configuration)
   const last = valuesIn(before.configuration)
@@ -34,9 +41,12 @@ export function withEdits (before: NodeRecord | undefined, configuration: string
     const open = before.edits?.find((edit) => edit.setting === setting)
     if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
     // If the coordinator never answered the previous edit, it may not have recorded that edit. So that edit's `before` values are carried over.
-    const earlier = new Set([...open?.before ?? [], last?.[setting] ?? NO_FILE])
+    const earlier = new Set([...(open?.before ?? []), last?.[setting] ?? NO_FILE])
     earlier.delete(now[setting])
     return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]
   })
-  return { configuration: now === undefined ? before.configuration : configuration, ...(edits.length === 0 ? {} : { edits }) }
+  return {
+    configuration: now === undefined ? before.configuration : configuration,
+    ...(edits.length === 0 ? {} : { edits })
+  }
 }

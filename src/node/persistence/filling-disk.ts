@@ -5,7 +5,7 @@ import type { GroupCommit } from './group-commit.js'
  * to be given up: half of the free space is gone, or the reserve has run out. One that begins without any room goes on, because little is written
  * then, and it may be the only way to get the data off this disk.
  */
-export function watchFilling (commit: Pick<GroupCommit, 'freeBytes' | 'room'>): () => boolean {
+export function watchFilling(commit: Pick<GroupCommit, 'freeBytes' | 'room'>): () => boolean {
   const { freeBytes, room } = commit
   return () => commit.freeBytes < freeBytes / 2 || (room !== 'none' && commit.room === 'none')
 }

@@ -31,15 +31,15 @@ class Batch {
   /** The time by which the disk should have written this batch, not counting the fsync. Infinity until the batch is handed over. */
   dueMs = Infinity
 
-  constructor (number: BatchNumber) {
+  constructor(number: BatchNumber) {
     this.number = number
   }
 
-  get isEmpty (): boolean {
+  get isEmpty(): boolean {
     return this.operations.length === 0 && this.atClose.length === 0
   }
 
-  put (key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Uint8Array): void {
     this.operations.push({ kind: 'put', key, value })
     this.bytes += value.length
   }
@@ -77,7 +77,13 @@ export class GroupCommit {
    * can be replayed from the Raft log after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number
    * of fsyncs. It also keeps clients' writes from queueing behind flushes that contain nothing urgent.
    */
-  constructor (disk: DiskReader, effects: Effects, durable: BatchNumber, stamp: (number: BatchNumber) => DiskOperation, lazyFlushMs: number) {
+  constructor(
+    disk: DiskReader,
+    effects: Effects,
+    durable: BatchNumber,
+    stamp: (number: BatchNumber) => DiskOperation,
+    lazyFlushMs: number
+  ) {
     this.#lazyFlushMs = lazyFlushMs
     this.#disk = disk
     this.#effects = effects
@@ -87,60 +93,61 @@ export class GroupCommit {
   }
 
   /** The newest batch known to be durable. */
-  get durable (): BatchNumber {
+  get durable(): BatchNumber {
     return this.#durable
   }
 
   /** The number of the batch that `put` and `delete` add to. */
-  get gathering (): BatchNumber {
+  get gathering(): BatchNumber {
     return this.#gathering.number
   }
 
   /** The time at which the batch that is being flushed was handed to the disk, or Infinity if no batch is being flushed. */
-  get flushingSinceMs (): number {
+  get flushingSinceMs(): number {
     return this.#flushing?.begunMs ?? Infinity
   }
 
   /** The time by which the disk should have written the batch that is being flushed, not counting the fsync. Infinity if there is no such batch. */
-  get flushDueMs (): number {
+  get flushDueMs(): number {
     return this.#flushing?.dueMs ?? Infinity
   }
 
-  get failure (): DiskError | undefined {
+  get failure(): DiskError | undefined {
     return this.#failure
   }
 
   /** Whether no records are waiting or being flushed. */
-  get idle (): boolean {
+  get idle(): boolean {
     return this.#flushing === undefined && this.#closed.length === 0 && this.#gathering.isEmpty
   }
 
   /** How much room the disk has, if the records that wait here are counted as written. */
-  get room (): DiskRoom {
+  get room(): DiskRoom {
     return this.#disk.room(this.#waitingBytes)
   }
 
   /** The free bytes on the disk, if the records that wait here are counted as written. */
-  get freeBytes (): number {
+  get freeBytes(): number {
     return this.#disk.freeBytes(this.#waitingBytes)
   }
 
-  get #waitingBytes (): number {
+  get #waitingBytes(): number {
     return this.#closed.reduce((bytes, batch) => bytes + batch.bytes, this.#gathering.bytes)
   }
 
-  put (key: Uint8Array, value: Uint8Array): void {
+  put(key: Uint8Array, value: Uint8Array): void {
     this.#gathering.put(key, value)
   }
 
   /** Like `put`, without copying the parts. See `PutOfParts`. */
-  putParts (key: Uint8Array, parts: readonly Uint8Array[]): void {
-    const operation: DiskOperation = parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts)
+  putParts(key: Uint8Array, parts: readonly Uint8Array[]): void {
+    const operation: DiskOperation =
+      parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts)
     this.#gathering.operations.push(operation)
     this.#gathering.bytes += valueSizeOf(operation)
   }
 
-  delete (key: Uint8Array): void {
+  delete(key: Uint8Array): void {
     this.#gathering.operations.push({ kind: 'delete', key })
   }
 
@@ -148,34 +155,35 @@ export class GroupCommit {
    * Calls `write` when the gathering batch is closed. `write` can then add the batch's last records. So a large record that changes often is encoded
    * and written only once per batch.
    */
-  atClose (write: () => void): void {
+  atClose(write: () => void): void {
     this.#gathering.atClose.push(write)
   }
 
   /** Calls back in a later turn, once the gathering batch is durable, unless a flush fails. The batch is flushed as soon as possible. */
-  afterUrgentFlush (callback: () => void): void {
+  afterUrgentFlush(callback: () => void): void {
     this.#gathering.isUrgent = true
     this.#gathering.afterDurable.push(callback)
   }
 
   /** Calls back once the gathering batch is durable, but does not make its flush urgent. */
-  afterNextFlush (callback: () => void): void {
+  afterNextFlush(callback: () => void): void {
     this.#gathering.afterDurable.push(callback)
   }
 
   /** Calls back once batch `number` is durable. If it already is, calls back immediately. */
-  afterBatch (number: BatchNumber, callback: () => void): void {
+  afterBatch(number: BatchNumber, callback: () => void): void {
     if (this.#failure !== undefined) return
     if (number <= this.#durable) callback()
     else {
-      const batch = this.#flushing?.number === number ? this.#flushing : this.#closed.find((closed) => closed.number === number)
+      const batch =
+        this.#flushing?.number === number ? this.#flushing : this.#closed.find((closed) => closed.number === number)
       if (batch === undefined) this.afterUrgentFlush(callback)
       else batch.afterDurable.push(callback)
     }
   }
 
   /** Flushes without delay from now on, because the node is shutting down. */
-  hurry (): void {
+  hurry(): void {
     this.#isHurried = true
   }
 
@@ -183,18 +191,21 @@ export class GroupCommit {
    * The latest time at which `flush` has to be called. It is Infinity if there is nothing to flush. It is also Infinity during a flush, since the end
    * of the flush requests a turn anyway.
    */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#flushing === undefined ? this.#gathering.sinceMs + this.#lazyFlushMs : Infinity
   }
 
   /** Starts a flush at the end of a turn, if something is due to be written and no flush is in progress. */
-  flush (nowMs: number): void {
+  flush(nowMs: number): void {
     const gathering = this.#gathering
     if (this.#failure !== undefined) return
     if (gathering.bytes >= this.#disk.batchBytesMax) this.#closed.push(this.#close())
-    else if (!gathering.isEmpty || gathering.afterDurable.length > 0) gathering.sinceMs = Math.min(gathering.sinceMs, nowMs)
+    else if (!gathering.isEmpty || gathering.afterDurable.length > 0)
+      gathering.sinceMs = Math.min(gathering.sinceMs, nowMs)
     if (this.#flushing !== undefined) return
-    const batch = this.#closed.shift() ?? (this.#isDue(nowMs) ? this.#close() : nowMs >= this.#wroteMs + PROVE_EVERY_MS ? this.#proof() : undefined)
+    const batch =
+      this.#closed.shift() ??
+      (this.#isDue(nowMs) ? this.#close() : nowMs >= this.#wroteMs + PROVE_EVERY_MS ? this.#proof() : undefined)
     if (batch === undefined) return
     this.#wroteMs = nowMs
     batch.begunMs = nowMs
@@ -203,13 +214,13 @@ export class GroupCommit {
     this.#effects.ask({ kind: 'write-batch', operations: batch.operations })
   }
 
-  #isDue (nowMs: number): boolean {
+  #isDue(nowMs: number): boolean {
     const { sinceMs, isUrgent } = this.#gathering
     return sinceMs !== Infinity && (isUrgent || this.#isHurried || nowMs >= sinceMs + this.#lazyFlushMs)
   }
 
   /** Closes the gathering batch, and begins the next one. */
-  #close (): Batch {
+  #close(): Batch {
     const batch = this.#gathering
     for (const write of batch.atClose) write()
     batch.operations.push(this.#stamp(batch.number))
@@ -222,14 +233,14 @@ export class GroupCommit {
    * numbers to detect a disk that has lost writes. If a test write with a new number were lost in a power failure, those nodes would distrust the
    * disk, although no real data would be missing.
    */
-  #proof (): Batch {
+  #proof(): Batch {
     const batch = new Batch(this.#durable)
     batch.operations.push(this.#stamp(this.#durable))
     return batch
   }
 
   /** Called in a turn after a flush has ended. Releases the actions that waited for it. */
-  complete (error: DiskError | undefined): void {
+  complete(error: DiskError | undefined): void {
     const batch = this.#flushing
     if (batch === undefined) {
       assert(this.#failure !== undefined, 'a flush ended that was not begun')

@@ -11,7 +11,7 @@ export class HistoryBoot {
   /** The numbers of the chunks whose labels are damaged, in ascending order. */
   readonly damaged: number[] = []
 
-  load (key: MetaKey, record: Uint8Array): void {
+  load(key: MetaKey, record: Uint8Array): void {
     try {
       if (key.kind === 'history-label') this.labels.push(decodeHistoryLabel(key.sequence, record))
       else this.watched = decodeWatched(record)

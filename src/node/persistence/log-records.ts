@@ -1,6 +1,14 @@
 import { assert, DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
 import type { Logger, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
-import { encodeInParts, encodeLogStart, hardStateKey, logKey, logStartKey, verifiedPayload, withChecksum } from '../../disk-format/index.js'
+import {
+  encodeInParts,
+  encodeLogStart,
+  hardStateKey,
+  logKey,
+  logStartKey,
+  verifiedPayload,
+  withChecksum
+} from '../../disk-format/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { DiskReader } from '../../ports/index.js'
 import type { GroupEffects, LogReader } from '../../replication/index.js'
@@ -25,7 +33,7 @@ export interface LogRecordSpan {
 }
 
 /** The entries of a log record, with payloads that are views of `value`. @throws {DecodeError} */
-export function decodeLogRecord (key: Uint8Array, value: Uint8Array): LogEntry[] {
+export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] {
   const payload = verifiedPayload(key, value)
   return payload.length === 0 ? [] : decodeLogEntries(payload)
 }
@@ -50,7 +58,7 @@ export class LogRecords {
   #spans: LogRecordSpan[]
   #bytes: number
 
-  constructor (partition: PartitionId, commit: GroupCommit, spans: readonly LogRecordSpan[]) {
+  constructor(partition: PartitionId, commit: GroupCommit, spans: readonly LogRecordSpan[]) {
     this.#partition = partition
     this.#commit = commit
     this.#spans = [...spans]
@@ -58,7 +66,7 @@ export class LogRecords {
   }
 
   /** Bytes of all records, including `RECORD_OVERHEAD_BYTES` for each. */
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
@@ -67,7 +75,7 @@ export class LogRecords {
    * @returns whether the batch must be flushed soon, because it contains entries, a truncation, a new term or a vote. A new commit index alone can
    * wait, because a replica learns it again after a crash.
    */
-  store (persist: NonNullable<GroupEffects['persist']>): boolean {
+  store(persist: NonNullable<GroupEffects['persist']>): boolean {
     const { hardState, truncateFrom, entries, logStart } = persist
     let isUrgent = entries.length > 0 || truncateFrom !== undefined
     if (hardState !== undefined) {
@@ -82,7 +90,9 @@ export class LogRecords {
     const last = entries.at(-1)
     if (first !== undefined && last !== undefined) {
       const key = logKey(this.#partition, first.index)
-      const parts = encodeInParts(key, (writer) => { writeLogEntries(writer, entries) })
+      const parts = encodeInParts(key, (writer) => {
+        writeLogEntries(writer, entries)
+      })
       this.#commit.putParts(key, parts)
       this.#add({ first: first.index, last: last.index, bytes: parts.reduce((sum, { length }) => sum + length, 0) })
     }
@@ -94,7 +104,7 @@ export class LogRecords {
   }
 
   /** Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or unreadable. */
-  reader ({ disk, log }: { readonly disk: Pick<DiskReader, 'get'>, readonly log: Logger }): LogReader {
+  reader({ disk, log }: { readonly disk: Pick<DiskReader, 'get'>; readonly log: Logger }): LogReader {
     return (from) => {
       const { first, last } = this.#spanOf(from)
       const key = logKey(this.#partition, first)
@@ -104,13 +114,17 @@ export class LogRecords {
         return { lastIndex: last, entries: decodeLogRecord(key, value).slice(from - first, last - first + 1) }
       } catch (error) {
         if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-        log.warn('a record of the log cannot be read: a slave that needs it gets a snapshot', { partition: this.#partition, index: first, reason: error.message })
+        log.warn('a record of the log cannot be read: a slave that needs it gets a snapshot', {
+          partition: this.#partition,
+          index: first,
+          reason: error.message
+        })
         return { lastIndex: last, entries: undefined }
       }
     }
   }
 
-  #spanOf (index: LogIndex): LogRecordSpan {
+  #spanOf(index: LogIndex): LogRecordSpan {
     let low = 0
     for (let high = this.#spans.length - 1; low < high;) {
       const middle = Math.ceil((low + high) / 2)
@@ -123,7 +137,7 @@ export class LogRecords {
   }
 
   /** Bytes of the records that would be left if the log were compacted up to `index`. */
-  bytesAfter (index: LogIndex): number {
+  bytesAfter(index: LogIndex): number {
     let bytes = this.#bytes
     for (const span of this.#spans) {
       if (span.last > index) break
@@ -133,7 +147,7 @@ export class LogRecords {
   }
 
   /** The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if they already fit. */
-  compactable (bytesMax: number): LogIndex | undefined {
+  compactable(bytesMax: number): LogIndex | undefined {
     if (this.#bytes <= bytesMax) return undefined
     let bytes = 0
     // From the end, because the part that is kept for a slave can be far longer than `bytesMax`.
@@ -144,7 +158,7 @@ export class LogRecords {
    * Deletes all records of the log, and replaces the record of term, vote and commit index by `hardState`. If `hardState` is undefined, that record
    * is deleted too.
    */
-  deleteLog (hardState: HardState | undefined): void {
+  deleteLog(hardState: HardState | undefined): void {
     for (const span of this.#spans) this.#forget(span)
     this.#spans = []
     this.#commit.delete(logStartKey(this.#partition))
@@ -154,7 +168,7 @@ export class LogRecords {
   }
 
   /** @param overridden whether the caller now stores a record that begins at `from`; otherwise an empty record marks the truncation */
-  #truncate (from: LogIndex, overridden: boolean): void {
+  #truncate(from: LogIndex, overridden: boolean): void {
     let keep = this.#spans.length
     while (keep > 0 && (this.#spans[keep - 1] as LogRecordSpan).first >= from) keep--
     for (const span of this.#spans.slice(keep)) this.#forget(span)
@@ -169,7 +183,7 @@ export class LogRecords {
     this.#add({ first: from, last: toLogIndex(from - 1), bytes: record.length })
   }
 
-  #dropHead (upTo: LogIndex): void {
+  #dropHead(upTo: LogIndex): void {
     let drop = 0
     while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).last <= upTo) drop++
     if (drop === 0) return
@@ -178,7 +192,7 @@ export class LogRecords {
   }
 
   /** Adds the record that was just stored. If the previous record has the same first index, and so the same key, the new one has overwritten it. */
-  #add (span: LogRecordSpan): void {
+  #add(span: LogRecordSpan): void {
     const before = this.#spans.at(-1)
     if (before?.first === span.first) {
       this.#spans.pop()
@@ -188,7 +202,7 @@ export class LogRecords {
     this.#bytes += costOf(span)
   }
 
-  #forget (span: LogRecordSpan): void {
+  #forget(span: LogRecordSpan): void {
     this.#commit.delete(logKey(this.#partition, span.first))
     this.#bytes -= costOf(span)
   }

@@ -2,7 +2,16 @@ import { assert, DecodeError } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../disk-format/index.js'
 import type { StoredValue, ValueOverlay } from '../../kv/index.js'
-import type { Completion, DiskReader, DiskSnapshot, Effects, KeyRange, RangeRead, RangeResult, Turn } from '../../ports/index.js'
+import type {
+  Completion,
+  DiskReader,
+  DiskSnapshot,
+  Effects,
+  KeyRange,
+  RangeRead,
+  RangeResult,
+  Turn
+} from '../../ports/index.js'
 import type { BucketSides } from './bucket-sides.js'
 
 /** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
@@ -33,8 +42,8 @@ export interface BucketResult {
 
 /** `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being reopened. */
 export type RangeOutcome<Result> =
-  | { readonly kind: 'read', readonly results: readonly Result[] }
-  | { readonly kind: 'failed', readonly reason: string, readonly isDamage: boolean }
+  | { readonly kind: 'read'; readonly results: readonly Result[] }
+  | { readonly kind: 'failed'; readonly reason: string; readonly isDamage: boolean }
 
 /** The parts of the node that `RangeReader` works with. */
 export interface RangeReaderParts {
@@ -76,35 +85,60 @@ export class RangeReader {
   readonly #waiting: Job[] = []
   #jobCount = 0
 
-  constructor (parts: RangeReaderParts) {
+  constructor(parts: RangeReaderParts) {
     this.#parts = parts
   }
 
   /** Keeps the applied state of these buckets for later reads. @throws {DiskError} */
-  freeze ({ first, last }: BucketRange): FrozenState {
+  freeze({ first, last }: BucketRange): FrozenState {
     const { disk, sides, overlay } = this.#parts
     const isBack = [...sides.now]
     // These are copies, because the next write of a key changes the overlay's object.
-    const unflushed = [...overlay.unflushed].filter(({ bucket }) => bucket >= first && bucket <= last).map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
-    return { snapshot: disk.snapshot(), sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) }, overlay: { unflushed } }
+    const unflushed = [...overlay.unflushed]
+      .filter(({ bucket }) => bucket >= first && bucket <= last)
+      .map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
+    return {
+      snapshot: disk.snapshot(),
+      sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
+      overlay: { unflushed }
+    }
   }
 
   /** Reads records of buckets as they are in the applied state, including changes that are not on the disk yet, or as they were in `frozen`. */
-  read (plan: () => readonly BucketRead[], done: (outcome: RangeOutcome<BucketResult>) => void, frozen?: FrozenState): void {
+  read(
+    plan: () => readonly BucketRead[],
+    done: (outcome: RangeOutcome<BucketResult>) => void,
+    frozen?: FrozenState
+  ): void {
     const { sides, overlay } = frozen ?? this.#parts
     let reads: readonly BucketRead[] = []
     let unflushed: readonly Unflushed[][] = []
-    this.readRaw(() => {
-      reads = plan()
-      unflushed = unflushedOf(overlay, reads)
-      return reads.map(({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false }) => ({
-        from: sides.dataKey(bucket, from), to: sides.dataKey(bucket, to), reverse, countMax, bytesMax, headsSuffice
-      }))
-    }, (outcome) => { done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome) }, frozen?.snapshot)
+    this.readRaw(
+      () => {
+        reads = plan()
+        unflushed = unflushedOf(overlay, reads)
+        return reads.map(({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false }) => ({
+          from: sides.dataKey(bucket, from),
+          to: sides.dataKey(bucket, to),
+          reverse,
+          countMax,
+          bytesMax,
+          headsSuffice
+        }))
+      },
+      (outcome) => {
+        done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome)
+      },
+      frozen?.snapshot
+    )
   }
 
   /** Reads storage keys as they are on the disk. Records that still wait in the group commit may be missing, and no checksum is verified. */
-  readRaw (plan: () => readonly RangeRead[], done: (outcome: RangeOutcome<RangeResult>) => void, snapshot?: DiskSnapshot): void {
+  readRaw(
+    plan: () => readonly RangeRead[],
+    done: (outcome: RangeOutcome<RangeResult>) => void,
+    snapshot?: DiskSnapshot
+  ): void {
     if (this.#waiting.length < WAITING_MAX) {
       this.#waiting.push({ plan, done, snapshot })
       this.#begin()
@@ -112,45 +146,72 @@ export class RangeReader {
     }
     const job = ++this.#jobCount
     this.#refused.set(job, done)
-    this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome: { code: 'closed', reason: `${WAITING_MAX} range reads are waiting for the disk` } } })
+    this.#parts.turn.input({
+      kind: 'work-done',
+      completion: {
+        kind: 'ranges-read',
+        job,
+        outcome: { code: 'closed', reason: `${WAITING_MAX} range reads are waiting for the disk` }
+      }
+    })
   }
 
-  completed ({ job, outcome }: Completion & { readonly kind: 'ranges-read' }): void {
+  completed({ job, outcome }: Completion & { readonly kind: 'ranges-read' }): void {
     const done = this.#running.get(job) ?? this.#refused.get(job)
     assert(done !== undefined, 'a range read ended that was not begun')
     if (!this.#running.delete(job)) this.#refused.delete(job)
-    done('code' in outcome ? { kind: 'failed', reason: outcome.reason, isDamage: outcome.code !== 'closed' } : { kind: 'read', results: outcome })
+    done(
+      'code' in outcome
+        ? { kind: 'failed', reason: outcome.reason, isDamage: outcome.code !== 'closed' }
+        : { kind: 'read', results: outcome }
+    )
     this.#begin()
   }
 
-  #begin (): void {
+  #begin(): void {
     while (this.#running.size < RUNNING_MAX) {
       const next = this.#waiting.shift()
       if (next === undefined) return
       const job = ++this.#jobCount
       this.#running.set(job, next.done)
-      this.#parts.effects.ask({ kind: 'read-ranges', job, reads: next.plan(), ...next.snapshot && { snapshot: next.snapshot } })
+      this.#parts.effects.ask({
+        kind: 'read-ranges',
+        job,
+        reads: next.plan(),
+        ...(next.snapshot && { snapshot: next.snapshot })
+      })
     }
   }
 }
 
 /** For each read, copies of the overlay's writes in its range, in its order. */
-function unflushedOf (overlay: RangeReaderParts['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
+function unflushedOf(overlay: RangeReaderParts['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
-  for (const each of found) byBucket.set(each.read.bucket, [...byBucket.get(each.read.bucket) ?? [], each])
+  for (const each of found) byBucket.set(each.read.bucket, [...(byBucket.get(each.read.bucket) ?? []), each])
   for (const write of overlay.unflushed) {
     const ofBucket = byBucket.get(write.bucket)
     if (ofBucket === undefined) continue
     const { key } = write
-    for (const { read, writes } of ofBucket) if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0) writes.push({ key, stored: write.value })
+    for (const { read, writes } of ofBucket)
+      if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0)
+        writes.push({ key, stored: write.value })
   }
-  return found.map(({ read, writes }) => writes.sort((a, b) => read.reverse ? Buffer.compare(b.key, a.key) : Buffer.compare(a.key, b.key)))
+  return found.map(({ read, writes }) =>
+    writes.sort((a, b) => (read.reverse ? Buffer.compare(b.key, a.key) : Buffer.compare(a.key, b.key)))
+  )
 }
 
-function decoded (reads: readonly BucketRead[], results: readonly RangeResult[], unflushed: readonly Unflushed[][]): RangeOutcome<BucketResult> {
+function decoded(
+  reads: readonly BucketRead[],
+  results: readonly RangeResult[],
+  unflushed: readonly Unflushed[][]
+): RangeOutcome<BucketResult> {
   try {
-    return { kind: 'read', results: reads.map((read, at) => merged(read, results[at] as RangeResult, unflushed[at] as Unflushed[])) }
+    return {
+      kind: 'read',
+      results: reads.map((read, at) => merged(read, results[at] as RangeResult, unflushed[at] as Unflushed[]))
+    }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     return { kind: 'failed', reason: error.message, isDamage: true }
@@ -158,7 +219,11 @@ function decoded (reads: readonly BucketRead[], results: readonly RangeResult[],
 }
 
 /** Lays the unflushed writes over the disk's entries. Writes beyond the last entry count only if the disk has nothing more. @throws {DecodeError} */
-function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflushed: readonly Unflushed[]): BucketResult {
+function merged(
+  read: BucketRead,
+  { entries, isExhausted }: RangeResult,
+  unflushed: readonly Unflushed[]
+): BucketResult {
   const records: BucketRecord[] = []
   const direction = read.reverse ? -1 : 1
   let entryAt = 0
@@ -174,7 +239,8 @@ function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflus
       const key = entry.key.subarray(DATA_KEY_OVERHEAD_BYTES)
       const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
       if (order <= 0) entryAt++
-      if (order < 0) next = { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
+      if (order < 0)
+        next = { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
     }
     if (next === undefined) return { records, rest: undefined, last }
     if (next === write) writeAt++
@@ -183,11 +249,15 @@ function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflus
     records.push(next as BucketRecord)
     sizeBytes += next.key.length + next.stored.value.length
   }
-  return { records, rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse), last }
+  return {
+    records,
+    rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse),
+    last
+  }
 }
 
 /** The part of a range that follows `key`, in ascending order or with `reverse` in descending order. */
-export function rangeAfter ({ from, to }: KeyRange, key: Uint8Array, reverse: boolean): KeyRange {
+export function rangeAfter({ from, to }: KeyRange, key: Uint8Array, reverse: boolean): KeyRange {
   return reverse ? { from, to: key } : { from: Buffer.concat([key, ZERO]), to }
 }
 

@@ -9,10 +9,15 @@ import type { KeyRange } from '../../ports/index.js'
  * @param buckets the partition's hash buckets, or undefined if they are unknown or the partition has none
  * @param sides each bucket has two storage areas (sides); this tells which of them holds the bucket's data
  */
-export function stateRanges (partition: PartitionId, buckets: BucketRange | undefined, sides: Sides): readonly KeyRange[] {
+export function stateRanges(
+  partition: PartitionId,
+  buckets: BucketRange | undefined,
+  sides: Sides
+): readonly KeyRange[] {
   if (partition === SYSTEM_PARTITION) return [systemMapRange()]
-  return [...buckets === undefined ? [] : dataRanges(buckets, sides), sessionRange(partition)]
+  return [...(buckets === undefined ? [] : dataRanges(buckets, sides)), sessionRange(partition)]
 }
 
 /** The ranges of storage keys that contain the data of these buckets. */
-export const dataRanges = (buckets: BucketRange, sides: Sides): readonly KeyRange[] => sideRuns(buckets, sides).map((run) => dataRange(run, run.isBack))
+export const dataRanges = (buckets: BucketRange, sides: Sides): readonly KeyRange[] =>
+  sideRuns(buckets, sides).map((run) => dataRange(run, run.isBack))

@@ -35,7 +35,7 @@ export class Absences {
   #updatedMs: number | undefined
 
   /** @param owedMsMax the most ms that a member can owe, however long it was absent */
-  constructor (owedMsMax: number) {
+  constructor(owedMsMax: number) {
     this.#owedMsMax = owedMsMax
   }
 
@@ -44,19 +44,36 @@ export class Absences {
    * @param members all members
    * @param generationOf the generation of a member's newest process, whether the member is present or not
    */
-  update (members: readonly MemberId[], isPresent: (member: MemberId) => boolean, generationOf: (member: MemberId) => Generation | undefined, nowMs: number): void {
+  update(
+    members: readonly MemberId[],
+    isPresent: (member: MemberId) => boolean,
+    generationOf: (member: MemberId) => Generation | undefined,
+    nowMs: number
+  ): void {
     const passedMs = nowMs - (this.#updatedMs ?? nowMs)
     this.#updatedMs = nowMs
     const all = new Set(members)
     for (const member of this.#known.keys()) if (!all.has(member)) this.#known.delete(member)
-    for (const member of members) this.#known.set(member, this.#next(this.#known.get(member), !isPresent(member), generationOf(member), { passedMs, nowMs }))
+    for (const member of members)
+      this.#known.set(
+        member,
+        this.#next(this.#known.get(member), !isPresent(member), generationOf(member), { passedMs, nowMs })
+      )
   }
 
-  #next (known: Known | undefined, isAbsent: boolean, generation: Generation | undefined, { passedMs, nowMs }: { readonly passedMs: number, readonly nowMs: number }): Known {
+  #next(
+    known: Known | undefined,
+    isAbsent: boolean,
+    generation: Generation | undefined,
+    { passedMs, nowMs }: { readonly passedMs: number; readonly nowMs: number }
+  ): Known {
     const isNewProcess = generation !== undefined && known?.generation !== undefined && generation !== known.generation
-    const steadyAtMs = isNewProcess ? nowMs + Math.min(STEADY_MS, this.#owedMsMax / 2) : known?.steadyAtMs ?? nowMs
+    const steadyAtMs = isNewProcess ? nowMs + Math.min(STEADY_MS, this.#owedMsMax / 2) : (known?.steadyAtMs ?? nowMs)
     const countsAsAbsent = isAbsent || nowMs < steadyAtMs
-    const owedMs = Math.max(0, Math.min(this.#owedMsMax, (known?.owedMs ?? 0) + (countsAsAbsent ? passedMs : -passedMs / PRESENCE_PER_ABSENCE)))
+    const owedMs = Math.max(
+      0,
+      Math.min(this.#owedMsMax, (known?.owedMs ?? 0) + (countsAsAbsent ? passedMs : -passedMs / PRESENCE_PER_ABSENCE))
+    )
     // For a member that was absent in the previous update and now has a new process, there are two cases. If the member is present now, the restart
     // is part of the same absence. If the member is absent now too, it must have been present in between, so a new absence has begun.
     const isNewAbsence = known?.isAbsent === true ? isAbsent && isNewProcess : isAbsent || isNewProcess
@@ -65,12 +82,12 @@ export class Absences {
   }
 
   /** Called when this node cannot tell which members are absent. The time until the next `update` counts as neither presence nor absence. */
-  pause (): void {
+  pause(): void {
     this.#updatedMs = undefined
   }
 
   /** Milliseconds of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than `FLAPPING_COUNT` times. */
-  owedMs (member: MemberId): number {
+  owedMs(member: MemberId): number {
     const known = this.#known.get(member)
     return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owedMs
   }

@@ -21,24 +21,29 @@ export class Attendance {
   #watchingSinceMs: number | undefined
 
   /** @param replaceAfterMs how long a member can be absent before it is no longer awaited, in ms */
-  constructor (health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>, replaceAfterMs: number) {
+  constructor(health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>, replaceAfterMs: number) {
     this.#health = health
     this.#replaceAfterMs = replaceAfterMs
     this.#absences = new Absences(replaceAfterMs)
   }
 
   /** Records which members are absent. Called regularly while this node is the coordinator or reaches most members. @param members all members */
-  watch (members: readonly MemberId[], nowMs: number): void {
+  watch(members: readonly MemberId[], nowMs: number): void {
     this.#watchingSinceMs ??= nowMs
     const present = members.filter(this.isPresent)
     const answering = present.filter((member) => !this.#health.isSuspect(member))
     // A member that SWIM suspects counts as absent. But if most members are suspected, this node is probably at fault, so suspicions are ignored.
     const counted = new Set(2 * answering.length > present.length ? answering : present)
-    this.#absences.update(members, (member) => counted.has(member), (member) => this.#health.generationOf(member), nowMs)
+    this.#absences.update(
+      members,
+      (member) => counted.has(member),
+      (member) => this.#health.generationOf(member),
+      nowMs
+    )
   }
 
   /** Stops counting absences. Called while this node cannot tell which members are gone, because it reaches too few of them or its disk hangs. */
-  pause (): void {
+  pause(): void {
     this.#watchingSinceMs = undefined
     this.#absences.pause()
   }
@@ -46,12 +51,12 @@ export class Attendance {
   readonly isPresent = (member: MemberId): boolean => this.#health.goneSinceMs(member) === undefined
 
   /** Whether a member is absent again and again, so that replicas placed on it now would probably be missing soon. */
-  isFlapping (member: MemberId): boolean {
+  isFlapping(member: MemberId): boolean {
     return this.#absences.owedMs(member) > 0
   }
 
   /** Whether a member has been absent so often that it is no longer awaited, even while it is present. */
-  #isGivenUp (member: MemberId): boolean {
+  #isGivenUp(member: MemberId): boolean {
     return this.#absences.owedMs(member) >= this.#replaceAfterMs
   }
 
@@ -59,7 +64,7 @@ export class Attendance {
    * How long a member has been gone, in ms, as far as this node knows. If the member is absent again and again, its earlier absences count too.
    * Returns 0 if it is present and still awaited.
    */
-  goneMs (member: MemberId, nowMs: number): number {
+  goneMs(member: MemberId, nowMs: number): number {
     const owedMs = this.#absences.owedMs(member)
     const sinceMs = this.#health.goneSinceMs(member)
     if (sinceMs === undefined) return this.#isGivenUp(member) ? owedMs : 0
@@ -67,7 +72,7 @@ export class Attendance {
   }
 
   /** Whether a member is present or expected back. @param waitMsMax a shorter limit than `replaceAfterMs`, for callers that cannot wait as long */
-  isAwaited (map: ClusterMap, member: MemberId, nowMs: number, waitMsMax = Infinity): boolean {
+  isAwaited(map: ClusterMap, member: MemberId, nowMs: number, waitMsMax = Infinity): boolean {
     if (this.isPresent(member) && !this.#isGivenUp(member)) return true
     const isStaying = memberById(map, member)?.leaving === false
     return isStaying && this.goneMs(member, nowMs) < Math.min(waitMsMax, this.#replaceAfterMs)
@@ -77,8 +82,10 @@ export class Attendance {
    * Members that are not leaving and are absent now, or have been absent so often that they count as absent. The member that has been gone for the
    * shortest time comes first.
    */
-  missing (map: ClusterMap, nowMs: number): MemberId[] {
-    const missing = stayingMembers(map).map(({ id }) => id).filter((member) => !this.isPresent(member) || this.#isGivenUp(member))
+  missing(map: ClusterMap, nowMs: number): MemberId[] {
+    const missing = stayingMembers(map)
+      .map(({ id }) => id)
+      .filter((member) => !this.isPresent(member) || this.#isGivenUp(member))
     return missing.sort((a, b) => this.goneMs(a, nowMs) - this.goneMs(b, nowMs))
   }
 }

@@ -29,20 +29,23 @@ export class FitnessMonitor {
   #lostAtMs = -Infinity
   #isSound = true
 
-  constructor ({ heartbeatMs, electionTimeoutMsMin }: Pick<NodeTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>, nowMs: number) {
+  constructor(
+    { heartbeatMs, electionTimeoutMsMin }: Pick<NodeTuning, 'heartbeatMs' | 'electionTimeoutMsMin'>,
+    nowMs: number
+  ) {
     this.#toleratedMs = TOLERATED_BEATS * heartbeatMs
     this.#limitMs = electionTimeoutMsMin
     this.#lateCountsFromMs = nowMs + START_TIMEOUTS * electionTimeoutMsMin
     this.#nowMs = nowMs
   }
 
-  get fitness (): Fitness {
+  get fitness(): Fitness {
     if (this.#isSound) return 'fit'
     return this.#nowMs - this.#lostAtMs < this.#limitMs ? 'unfit' : 'recovering'
   }
 
   /** A turn ends. The next one should begin at `dueMs` at the latest. */
-  expect (dueMs: number): void {
+  expect(dueMs: number): void {
     this.#dueMs = dueMs
   }
 
@@ -50,7 +53,7 @@ export class FitnessMonitor {
    * A turn begins.
    * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
    */
-  turn (flushDueMs: number, nowMs: number): void {
+  turn(flushDueMs: number, nowMs: number): void {
     const beforeMs = this.#nowMs
     this.#nowMs = nowMs
     const isLate = nowMs > this.#dueMs + this.#toleratedMs
@@ -59,7 +62,10 @@ export class FitnessMonitor {
     // to notice.
     const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
     if (nowMs > lostSinceMs && isCounted) {
-      this.#lostMs = Math.min(this.#lostMs + nowMs - Math.max(beforeMs, lostSinceMs), REMEMBERED_TIMEOUTS * this.#limitMs)
+      this.#lostMs = Math.min(
+        this.#lostMs + nowMs - Math.max(beforeMs, lostSinceMs),
+        REMEMBERED_TIMEOUTS * this.#limitMs
+      )
       this.#lostAtMs = nowMs
       if (this.#lostMs >= this.#limitMs) this.#isSound = false
     } else if (this.#lostMs > 0) {

@@ -15,13 +15,13 @@ const FORGET_MS = 5000
  * on. So the coordinator, which decides on placement, counts them as gone from the moment when their disks began to hang.
  */
 export class HangingDisks {
-  readonly #known = new Map<MemberId, { readonly sinceMs: number, readonly heardMs: number }>()
+  readonly #known = new Map<MemberId, { readonly sinceMs: number; readonly heardMs: number }>()
   #reportAtMs = -Infinity
   #nowMs = -Infinity
   #isOwn = false
 
   /** Whether this node's own disk hangs. */
-  get isOwn (): boolean {
+  get isOwn(): boolean {
     return this.#isOwn
   }
 
@@ -30,7 +30,7 @@ export class HangingDisks {
    * @param lateMs how late this node's current disk flush is
    * @returns whether it is time to tell the other members that this node's disk hangs
    */
-  tick (lateMs: number, nowMs: number): boolean {
+  tick(lateMs: number, nowMs: number): boolean {
     this.#nowMs = nowMs
     this.#isOwn = lateMs >= REPORT_AFTER_MS
     for (const [member, { heardMs }] of this.#known) if (nowMs - heardMs >= FORGET_MS) this.#known.delete(member)
@@ -39,12 +39,12 @@ export class HangingDisks {
     return true
   }
 
-  heard (member: MemberId, lateMs: number, nowMs: number): void {
+  heard(member: MemberId, lateMs: number, nowMs: number): void {
     this.#known.set(member, { sinceMs: nowMs - lateMs, heardMs: nowMs })
   }
 
   /** The time (ms) at which a member's disk began to hang, or undefined if the disk works, as far as this node knows. */
-  sinceMs (member: MemberId): number | undefined {
+  sinceMs(member: MemberId): number | undefined {
     const known = this.#known.get(member)
     return known === undefined || this.#nowMs - known.heardMs >= FORGET_MS ? undefined : known.sinceMs
   }

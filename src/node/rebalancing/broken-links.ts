@@ -11,27 +11,27 @@ export class BrokenLinks {
   readonly #links: Setbacks<Link>
 
   /** @param silenceMs how long a member has to be silent before a master reports it, in ms */
-  constructor (silenceMs: number) {
+  constructor(silenceMs: number) {
     this.#links = new Setbacks<Link>((one, other) => one.every((member) => other.includes(member)), silenceMs)
   }
 
   /** A master reports a member of its group that it has not heard from for a long time. */
-  report (master: MemberId, silent: MemberId, nowMs: number): void {
+  report(master: MemberId, silent: MemberId, nowMs: number): void {
     this.#links.report([master, silent], nowMs)
   }
 
   /** Drops links that were reported long ago, because members do not report when they can reach each other again. */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#links.tick(nowMs)
   }
 
   /** Two members have connected: their link counts as working until it is reported again. */
-  connected (one: MemberId, other: MemberId): void {
+  connected(one: MemberId, other: MemberId): void {
     this.#links.ended([one, other])
   }
 
   /** The members whose link to this member is broken. */
-  unreachableFrom (member: MemberId): readonly MemberId[] {
-    return this.#links.current.flatMap(([one, other]) => one === member ? [other] : other === member ? [one] : [])
+  unreachableFrom(member: MemberId): readonly MemberId[] {
+    return this.#links.current.flatMap(([one, other]) => (one === member ? [other] : other === member ? [one] : []))
   }
 }

@@ -1,5 +1,13 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { goalOf, hasDesiredRole, hasSameReplicas, isSameList, memberById, rolesOf, stayingMembers } from '../../cluster-map/index.js'
+import {
+  goalOf,
+  hasDesiredRole,
+  hasSameReplicas,
+  isSameList,
+  memberById,
+  rolesOf,
+  stayingMembers
+} from '../../cluster-map/index.js'
 import type { GroupRoles } from '../../cluster-map/index.js'
 import { MoveBudget, nextMoves } from '../../placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
@@ -44,7 +52,7 @@ export interface CopyPlacerParts {
   readonly unusable: Setbacks<UnusableCopy>
   readonly fullDisks: FullDisks
   /** Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no use. */
-  isUseless (placement: GroupPlacement, member: MemberId): boolean
+  isUseless(placement: GroupPlacement, member: MemberId): boolean
 }
 
 /**
@@ -56,7 +64,7 @@ export class CopyPlacer implements CopyPlacement {
   readonly #reports: MasterReports
   readonly #attendance: Attendance
 
-  constructor (parts: CopyPlacerParts) {
+  constructor(parts: CopyPlacerParts) {
     this.#parts = parts
     this.#reports = parts.reports
     this.#attendance = parts.attendance
@@ -66,18 +74,25 @@ export class CopyPlacer implements CopyPlacement {
    * The members that may hold replicas: those that are not leaving, and are present or expected back. If there are too few such members, leaving or
    * absent members may be added.
    */
-  candidates (map: ClusterMap, nowMs: number): readonly MemberId[] {
+  candidates(map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
     const candidates = staying.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
     // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not return soon, the leaving
     // members will have to stay in the cluster (`ChangeProblems.isNeeded`).
     const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
-    if (lackingCount > 0) candidates.push(...map.members.filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id)).slice(0, lackingCount).map(({ id }) => id))
+    if (lackingCount > 0)
+      candidates.push(
+        ...map.members
+          .filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id))
+          .slice(0, lackingCount)
+          .map(({ id }) => id)
+      )
     // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and their number is even, add an
     // absent member: the number becomes odd, and all replicas vote. The partition still tolerates the same number of failures. But its quorum is
     // larger, so each write must reach more disks.
     const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
-    if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0) candidates.push(absent)
+    if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0)
+      candidates.push(absent)
     return candidates.sort((a, b) => a - b)
   }
 
@@ -86,18 +101,29 @@ export class CopyPlacer implements CopyPlacement {
    * @param how `repair` only replaces missing copies, as far as the limits on concurrent moves allow. `repair-all` does the same, but ignores those
    * limits. `balance` repairs and balances.
    */
-  placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly MapCommand[] {
+  placeCopies(
+    map: ClusterMap,
+    members: readonly MemberId[],
+    how: 'repair' | 'repair-all' | 'balance',
+    nowMs: number
+  ): readonly MapCommand[] {
     const present = members.filter(this.#attendance.isPresent)
     if (present.length === 0) return []
     // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay repairs of the others.
     const partitions = map.partitions.filter((partition) => !this.#parts.problems.isWithoutQuorum(partition))
     const unfit = this.#unfit(present)
     const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
-    const attainable = partitions.map((partition, index) => this.#attainable(map, partition, avoided[index] ?? [], nowMs))
+    const attainable = partitions.map((partition, index) =>
+      this.#attainable(map, partition, avoided[index] ?? [], nowMs)
+    )
     // `current` omits voters that the master cannot reach and copies for which a disk has no room, so that `nextMoves` replaces them. If there is no
     // replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
-    const current = partitions.map((partition, index) => (attainable[index] ?? []).filter((member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)))
+    const current = partitions.map((partition, index) =>
+      (attainable[index] ?? []).filter(
+        (member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)
+      )
+    )
     // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete (`#attainable`). `arriving` lists,
     // for each member, the busy partitions that are moving to that member.
     const busy = new Set<number>()
@@ -108,15 +134,31 @@ export class CopyPlacer implements CopyPlacement {
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
       // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member may receive other partitions.
       if (this.#lacksAbleVoters(partition.id)) return
-      for (const member of partition.replicas) if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) arriving.set(member, [...arriving.get(member) ?? [], index])
+      for (const member of partition.replicas)
+        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
+          arriving.set(member, [...(arriving.get(member) ?? []), index])
     })
-    const stalled = new Set(partitions.flatMap((partition, index) => busy.has(index) && this.#isStalled(partition) ? [index] : []))
+    const stalled = new Set(
+      partitions.flatMap((partition, index) => (busy.has(index) && this.#isStalled(partition) ? [index] : []))
+    )
     const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
     // In a cluster of two members, the same member is the only voter of every partition (`#inOrderOfRoles`), so preferred masters are not balanced.
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
-      nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, stalled, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)), repairsOnly, avoids })
+      nextMoves({
+        partitions: current,
+        members,
+        receivers: present,
+        replicaCount: map.replicaCount,
+        busy,
+        stalled,
+        arriving,
+        sizesBytes,
+        ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)),
+        repairsOnly,
+        avoids
+      })
     // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the copy stays missing. A pure repair
     // never chooses such a member. So if any member is avoided, repairs come first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
@@ -126,20 +168,27 @@ export class CopyPlacer implements CopyPlacement {
     // member earlier could leave two desired replicas, of which only one votes. The master would then take the vote away from a working replica.
     const awaitsTurn = (index: number): boolean => {
       const kept = attainable[index] ?? []
-      return kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
+      return (
+        kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
+      )
     }
     const commands = partitions.flatMap((partition, index): MapCommand[] => {
       const { id, replicas } = partition
-      const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : attainable[index] ?? replicas)
+      const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : (attainable[index] ?? replicas))
       const desired = this.#preferConnectedMaster(this.keepingVotes(map, partition, chosen, nowMs))
-      const to = desired.length % 2 === 0 ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs) : desired
+      const to =
+        desired.length % 2 === 0
+          ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs)
+          : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
     if (how === 'repair-all') return this.#limitTrials(commands)
     // Commands that only change the preferred master move no data, so the limits on moves do not apply to them. They have a limit of their own,
     // because clients wait for each new master.
     let largeCount = 0
-    return this.#limitTrials(commands).filter((command) => !this.#isLargeWithoutCopy(command) || ++largeCount <= LARGE_CHANGES_MAX).slice(0, MOVES_MAX)
+    return this.#limitTrials(commands)
+      .filter((command) => !this.#isLargeWithoutCopy(command) || ++largeCount <= LARGE_CHANGES_MAX)
+      .slice(0, MOVES_MAX)
   }
 
   /**
@@ -147,10 +196,17 @@ export class CopyPlacer implements CopyPlacement {
    * has only one voter, so going from three members to two would leave every write on a single disk. A voter that is not expected back is kept only
    * if that makes the number of replicas odd. Keeping such a voter does not reduce the number of further failures that the partition tolerates.
    */
-  keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[] {
+  keepingVotes(
+    map: ClusterMap,
+    partition: MapPartition,
+    chosen: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
     const count = Math.min(map.replicaCount, partition.replicas.length)
     if (chosen.length >= count) return chosen
-    const voters = this.#reports.votersOf(partition).filter((member) => !chosen.includes(member) && memberById(map, member)?.leaving === false)
+    const voters = this.#reports
+      .votersOf(partition)
+      .filter((member) => !chosen.includes(member) && memberById(map, member)?.leaving === false)
     const awaited = voters.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
     const kept = [...chosen, ...awaited]
     if (kept.length % 2 === 0) kept.push(...voters.filter((member) => !awaited.includes(member)).slice(0, 1))
@@ -162,7 +218,10 @@ export class CopyPlacer implements CopyPlacement {
    * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would probably never be complete.
    * If the placement were proposed anyway, that copy would be withdrawn immediately.
    */
-  takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
+  takeBackCheck(
+    map: ClusterMap,
+    nowMs: number
+  ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
     if (map.replicaCount === PLACED_BY_FILE) return () => undefined
     const present = this.candidates(map, nowMs).filter(this.#attendance.isPresent)
     const unfit = this.#unfit(present)
@@ -175,33 +234,44 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /** Whether a new copy on a member would probably never be complete. */
-  #isHopeless ({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
+  #isHopeless({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
     if (!avoided.includes(member)) return false
     const placement = this.#reports.of(id)
-    return this.#parts.fullDisks.wasFull(member) || this.#unusableOn(id).includes(member) ||
-      (placement !== undefined && (this.#parts.isUseless(placement, member) || this.#parts.links.unreachableFrom(placement.master).includes(member)))
+    return (
+      this.#parts.fullDisks.wasFull(member) ||
+      this.#unusableOn(id).includes(member) ||
+      (placement !== undefined &&
+        (this.#parts.isUseless(placement, member) ||
+          this.#parts.links.unreachableFrom(placement.master).includes(member)))
+    )
   }
 
   /** The members whose copies of a partition were of no use lately. */
-  #unusableOn (id: PartitionId): readonly MemberId[] {
-    return this.#parts.unusable.current.flatMap(({ partition, member }) => partition === id ? [member] : [])
+  #unusableOn(id: PartitionId): readonly MemberId[] {
+    return this.#parts.unusable.current.flatMap(({ partition, member }) => (partition === id ? [member] : []))
   }
 
   /** The members to avoid for every partition. */
-  #unfit (present: readonly MemberId[]): UnfitMembers {
+  #unfit(present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
     const failing = unusable.current.map(({ member }) => member) // the disk may be the reason, and fail for other partitions too
     const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#attendance.isFlapping(member))
-    return { all: present.filter((member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)), unsteady }
+    return {
+      all: present.filter(
+        (member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)
+      ),
+      unsteady
+    }
   }
 
   /** Leaves out moves that would bring too many copies at once to a member whose disk was full before. */
-  #limitTrials (commands: readonly MapCommand[]): readonly MapCommand[] {
+  #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
     const counts = new Map<MemberId, number>()
     return commands.filter((command) => {
       if (command.kind !== 'place') return true
       const newcomers = command.to.filter((member) => !command.from.includes(member))
-      if (newcomers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newCopiesMax(member))) return false
+      if (newcomers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newCopiesMax(member)))
+        return false
       for (const member of newcomers) counts.set(member, (counts.get(member) ?? 0) + 1)
       return true
     })
@@ -213,19 +283,33 @@ export class CopyPlacer implements CopyPlacement {
    * steps until enough are left: first to the `unsteady` members, then to the unsteady members that do not have the partition's data yet, and finally
    * to an empty list.
    */
-  #avoided (map: ClusterMap, { id, replicas }: MapPartition, present: readonly MemberId[], { all, unsteady }: UnfitMembers): readonly MemberId[] {
+  #avoided(
+    map: ClusterMap,
+    { id, replicas }: MapPartition,
+    present: readonly MemberId[],
+    { all, unsteady }: UnfitMembers
+  ): readonly MemberId[] {
     const placement = this.#reports.of(id)
     const master = replicas.find((member) => present.includes(member)) // the preferred master, or the next replica that is present
-    const useless = placement === undefined ? [] : [...placement.silent ?? [], ...placement.unusable ?? []].filter((member) => this.#parts.isUseless(placement, member))
-    useless.push(...master === undefined ? [] : this.#parts.links.unreachableFrom(master), ...this.#unusableOn(id))
+    const useless =
+      placement === undefined
+        ? []
+        : [...(placement.silent ?? []), ...(placement.unusable ?? [])].filter((member) =>
+            this.#parts.isUseless(placement, member)
+          )
+    useless.push(...(master === undefined ? [] : this.#parts.links.unreachableFrom(master)), ...this.#unusableOn(id))
     const unfit = [all, unsteady, unsteady.filter((member) => !this.#reports.hasData(id, member)), []]
-    const choices = useless.length === 0 ? unfit : unfit.map((members) => present.filter((member) => members.includes(member) || useless.includes(member)))
+    const choices =
+      useless.length === 0
+        ? unfit
+        : unfit.map((members) => present.filter((member) => members.includes(member) || useless.includes(member)))
     return choices.find((avoided) => present.length - avoided.length >= map.replicaCount) ?? []
   }
 
   /** The replicas, the preferred master first. If the first member does not reach all others, a present member that reaches them all comes first. */
-  #preferConnectedMaster (replicas: readonly MemberId[]): readonly MemberId[] {
-    const reachesAll = (member: MemberId): boolean => !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
+  #preferConnectedMaster(replicas: readonly MemberId[]): readonly MemberId[] {
+    const reachesAll = (member: MemberId): boolean =>
+      !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
     const [first] = replicas
     if (first === undefined || reachesAll(first)) return replicas
     const connected = replicas.find((member) => this.#attendance.isPresent(member) && reachesAll(member))
@@ -240,7 +324,13 @@ export class CopyPlacer implements CopyPlacement {
    * only voter of every other partition too, so that the cluster survives the loss of the other member. If each member were the voter of some
    * partitions, the loss of either member would stop the cluster.
    */
-  #inOrderOfRoles (map: ClusterMap, id: PartitionId, replicas: readonly MemberId[], soleVoter: MemberId | undefined, nowMs: number): readonly MemberId[] {
+  #inOrderOfRoles(
+    map: ClusterMap,
+    id: PartitionId,
+    replicas: readonly MemberId[],
+    soleVoter: MemberId | undefined,
+    nowMs: number
+  ): readonly MemberId[] {
     const mayYield = replicas.every((member) => this.#attendance.isPresent(member) && this.#reports.hasData(id, member))
     const rank = (member: MemberId): number => {
       if (member === soleVoter) return 0
@@ -255,13 +345,23 @@ export class CopyPlacer implements CopyPlacement {
    * are nearly full, or that the master does not reach. A voter that waits for a snapshot on a full disk is left out too. Otherwise the move would
    * never end, because the old copy is kept until that voter has its data.
    */
-  #attainable (map: ClusterMap, partition: MapPartition, avoided: readonly MemberId[], nowMs: number): readonly MemberId[] {
+  #attainable(
+    map: ClusterMap,
+    partition: MapPartition,
+    avoided: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
     const { id, replicas } = partition
     const placement = this.#reports.of(id)
     if (placement === undefined || this.#reports.isPlaced(id, replicas)) return replicas
     const { voters, full = [], unavailable = [] } = placement
-    const isKeptVoter = (member: MemberId): boolean => voters.includes(member) && !(full.includes(member) && unavailable.includes(member))
-    return replicas.filter((member) => isKeptVoter(member) || (this.#attendance.isAwaited(map, member, nowMs) && !this.#isHopeless(partition, member, avoided)))
+    const isKeptVoter = (member: MemberId): boolean =>
+      voters.includes(member) && !(full.includes(member) && unavailable.includes(member))
+    return replicas.filter(
+      (member) =>
+        isKeptVoter(member) ||
+        (this.#attendance.isAwaited(map, member, nowMs) && !this.#isHopeless(partition, member, avoided))
+    )
   }
 
   /**
@@ -269,29 +369,39 @@ export class CopyPlacer implements CopyPlacement {
    * number of partitions) gets its copies once it is present. If all members that the file names for a partition were absent at that time, other
    * members hold the partition's copies. The copies stay there until enough of the named members are present to take them all over.
    */
-  completeGroups (map: ClusterMap): MapCommand[] {
+  completeGroups(map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
     if (goal === undefined || goal.replicaCount !== PLACED_BY_FILE) return []
-    const arriving = map.partitions.filter((partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#attendance.isPresent))
+    const arriving = map.partitions.filter(
+      (partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#attendance.isPresent)
+    )
     const mayMove = this.throttle(map, arriving)
     return map.partitions.flatMap((partition): MapCommand[] => {
       const { id, range, replicas } = partition
       const group = groupAt(goal, range.first) ?? replicas
-      const to = group.filter((member) => replicas.includes(member) || (memberById(map, member)?.leaving === false && this.#attendance.isPresent(member)))
-      const isUnchanged = to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
+      const to = group.filter(
+        (member) =>
+          replicas.includes(member) ||
+          (memberById(map, member)?.leaving === false && this.#attendance.isPresent(member))
+      )
+      const isUnchanged =
+        to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
       return isUnchanged || !mayMove([partition], to) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
   }
 
   /** For each member whose disk has been full for too long, the partitions whose copies should move to other members. The largest are chosen. */
-  #surplus (map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
+  #surplus(map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
     const surplus = new Map<MemberId, ReadonlySet<PartitionId>>()
     for (const member of present) {
       const keptCount = this.#parts.fullDisks.keptCount(member)
       if (keptCount === Infinity) continue
       const held = map.partitions.filter(({ replicas }) => replicas.includes(member)).map(({ id }) => id)
       const sizeOf = (partition: PartitionId): number => this.#reports.of(partition)?.slice?.sizeBytes ?? 0
-      surplus.set(member, new Set(held.sort((a, b) => sizeOf(b) - sizeOf(a)).slice(0, Math.max(0, held.length - keptCount))))
+      surplus.set(
+        member,
+        new Set(held.sort((a, b) => sizeOf(b) - sizeOf(a)).slice(0, Math.max(0, held.length - keptCount)))
+      )
     }
     return surplus
   }
@@ -300,46 +410,73 @@ export class CopyPlacer implements CopyPlacement {
    * Whether a member should be replaced although the group already has its desired voters and learners: the partition's master does not reach the
    * member, its copy is of no use, or its disk is full. False if there are too few other members to replace it (see `#avoided`).
    */
-  #isToBeReplaced ({ id, replicas }: MapPartition, member: MemberId, avoided: readonly MemberId[], surplus: ReadonlyMap<MemberId, ReadonlySet<PartitionId>>): boolean {
+  #isToBeReplaced(
+    { id, replicas }: MapPartition,
+    member: MemberId,
+    avoided: readonly MemberId[],
+    surplus: ReadonlyMap<MemberId, ReadonlySet<PartitionId>>
+  ): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined || !avoided.includes(member) || !this.#reports.isPlaced(id, replicas)) return false
     return surplus.get(member)?.has(id) === true || this.#parts.isUseless(placement, member)
   }
 
   /** Whether a command changes the placement of a partition that is not small, and makes no new copy of it. */
-  #isLargeWithoutCopy (command: MapCommand): boolean {
-    return command.kind === 'place' && this.#reports.weightOf(command.partition) > 0 && command.to.every((member) => command.from.includes(member))
+  #isLargeWithoutCopy(command: MapCommand): boolean {
+    return (
+      command.kind === 'place' &&
+      this.#reports.weightOf(command.partition) > 0 &&
+      command.to.every((member) => command.from.includes(member))
+    )
   }
 
   /**
    * Whether a partition's move is waiting for something other than the transfer of data. That is so if the group has too few working voters, or if
    * no desired member both lacks the data and can accept it. Such a move may last indefinitely, so it must not keep other partitions from moving.
    */
-  #isStalled ({ id, replicas }: MapPartition): boolean {
+  #isStalled({ id, replicas }: MapPartition): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false
     const { full = [], silent = [], unusable = [] } = placement
     const lacking = replicas.filter((member) => !this.#reports.hasData(id, member))
-    return this.#lacksAbleVoters(id) || lacking.every((member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member))
+    return (
+      this.#lacksAbleVoters(id) ||
+      lacking.every(
+        (member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member)
+      )
+    )
   }
 
   /** Whether a partition lacks a majority of voters that are present and can store entries. It might then be unable to commit the steps of a move. */
-  #lacksAbleVoters (id: PartitionId): boolean {
+  #lacksAbleVoters(id: PartitionId): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false
     const { voters, full = [], unavailable = [] } = placement
-    return 2 * voters.filter((member) => this.#attendance.isPresent(member) && ![...full, ...unavailable].includes(member)).length <= voters.length
+    return (
+      2 *
+        voters.filter((member) => this.#attendance.isPresent(member) && ![...full, ...unavailable].includes(member))
+          .length <=
+      voters.length
+    )
   }
 
   /**
    * Returns a function that tells whether all the given partitions may now begin to move to the given members. The function counts the moves under
    * way, and those that it has allowed in earlier calls. A change that makes no new copy counts like the move of a small partition.
    */
-  throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
+  throttle(
+    map: ClusterMap,
+    underWay: readonly MapPartition[]
+  ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
     const budget = new MoveBudget<MemberId>(limitsOf(map, this.#reports.smallPartitionBytes))
-    for (const partition of underWay) if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
+    for (const partition of underWay)
+      if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
     return (partitions, to) => {
-      const weights = partitions.map(({ id, replicas }) => to.every((member) => replicas.includes(member) || this.#reports.hasCopy(id, member)) ? 0 : this.#reports.weightOf(id))
+      const weights = partitions.map(({ id, replicas }) =>
+        to.every((member) => replicas.includes(member) || this.#reports.hasCopy(id, member))
+          ? 0
+          : this.#reports.weightOf(id)
+      )
       if (!weights.every((weight) => budget.mayBegin(weight))) return false
       for (const weight of weights) budget.begin(weight)
       return true

@@ -26,14 +26,14 @@ export class Departures {
   #sinceMs: number | undefined
   #checkAtMs = 0
 
-  constructor (system: SystemPartition, health: MemberHealth, coordinator: Coordinator, log: Logger) {
+  constructor(system: SystemPartition, health: MemberHealth, coordinator: Coordinator, log: Logger) {
     this.#system = system
     this.#health = health
     this.#coordinator = coordinator
     this.#log = log
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     const map = this.#system.coordinatorMap
@@ -46,15 +46,22 @@ export class Departures {
     const leaving = map.members.filter((member) => member.leaving)
     const ended = leaving.filter((member) => this.#hasProcessEnded(member, nowMs))
     for (const { id } of ended) this.#system.proposeMap({ kind: 'stay', member: id })
-    const needed = ended.length > 0 ? undefined : leaving.find(({ id }) => this.#coordinator.problems.isNeeded(map, id, nowMs)) // one at a time: if this member stays, the others may be able to leave
+    const needed =
+      ended.length > 0 ? undefined : leaving.find(({ id }) => this.#coordinator.problems.isNeeded(map, id, nowMs)) // one at a time: if this member stays, the others may be able to leave
     if (needed !== undefined && this.#system.proposeMap({ kind: 'stay', member: needed.id })) {
-      this.#log.warn('a member that was leaving stays, because its replicas cannot be moved: too few other members are left, or the configuration places them there', { member: needed.name })
+      this.#log.warn(
+        'a member that was leaving stays, because its replicas cannot be moved: too few other members are left, or the configuration places them there',
+        { member: needed.name }
+      )
     }
   }
 
   /** Whether the process that asked to leave has exited. Always false if the request came from an operator. */
-  #hasProcessEnded ({ id, leavingProcess }: MapMember, nowMs: number): boolean {
+  #hasProcessEnded({ id, leavingProcess }: MapMember, nowMs: number): boolean {
     if (leavingProcess === undefined) return false
-    return this.#health.hasEnded(id, leavingProcess) || (!this.#health.isPresent(id) && nowMs >= (this.#sinceMs ?? nowMs) + SETTLE_MS)
+    return (
+      this.#health.hasEnded(id, leavingProcess) ||
+      (!this.#health.isPresent(id) && nowMs >= (this.#sinceMs ?? nowMs) + SETTLE_MS)
+    )
   }
 }

@@ -20,18 +20,35 @@ export interface Piece<Copy> {
  * @param copies all copies from which the partition's keys can be restored
  * @param sourceOf returns the best of these copies for a given range of buckets
  */
-export function dividedRange<Copy extends HeldCopy> (range: BucketRange, copies: readonly Copy[], sourceOf: (range: BucketRange) => Copy | undefined): ReadonlyArray<Piece<Copy>> {
+export function dividedRange<Copy extends HeldCopy>(
+  range: BucketRange,
+  copies: readonly Copy[],
+  sourceOf: (range: BucketRange) => Copy | undefined
+): ReadonlyArray<Piece<Copy>> {
   const { first, last } = range
   const source = sourceOf(range)
   const isWhole = source?.range !== undefined && source.range.first <= first && source.range.last >= last
-  if (source === undefined || isWhole || first === last || coveredCount(range, copies.filter(({ member }) => member === source.member)) === coveredCount(range, copies)) return [{ range, source }]
+  if (
+    source === undefined ||
+    isWhole ||
+    first === last ||
+    coveredCount(
+      range,
+      copies.filter(({ member }) => member === source.member)
+    ) === coveredCount(range, copies)
+  )
+    return [{ range, source }]
   const middle = (first + last + 1) / 2
-  return [{ first, last: toBucket(middle - 1) }, { first: toBucket(middle), last }].flatMap((half) => dividedRange(half, copies, sourceOf))
+  return [
+    { first, last: toBucket(middle - 1) },
+    { first: toBucket(middle), last }
+  ].flatMap((half) => dividedRange(half, copies, sourceOf))
 }
 
 /** How many of these buckets are in at least one of the copies. */
-function coveredCount ({ first, last }: BucketRange, copies: readonly HeldCopy[]): number {
+function coveredCount({ first, last }: BucketRange, copies: readonly HeldCopy[]): number {
   const covered = new Uint8Array(BUCKET_COUNT)
-  for (const { range } of copies) if (range !== undefined) covered.fill(1, Math.max(first, range.first), Math.min(last, range.last) + 1)
+  for (const { range } of copies)
+    if (range !== undefined) covered.fill(1, Math.max(first, range.first), Math.min(last, range.last) + 1)
   return covered.reduce((sum, each) => sum + each, 0)
 }

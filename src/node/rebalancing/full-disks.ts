@@ -54,20 +54,34 @@ export class FullDisks {
   #nowMs = -Infinity
 
   /** @param replaceAfterMs how long a disk has to be full before copies are moved off it, in ms */
-  constructor (replaceAfterMs: number) {
+  constructor(replaceAfterMs: number) {
     this.#replaceAfterMs = replaceAfterMs
   }
 
   /** Takes a master's report on its group. */
-  report ({ partition, voters, learners, full = [] }: Pick<GroupPlacement, 'partition' | 'voters' | 'learners' | 'full'>, nowMs: number): void {
+  report(
+    { partition, voters, learners, full = [] }: Pick<GroupPlacement, 'partition' | 'voters' | 'learners' | 'full'>,
+    nowMs: number
+  ): void {
     for (const [member, disk] of this.#disks) {
       if (full.includes(member)) continue
       disk.reportedMs.delete(partition)
       disk.hasRoom ||= voters.includes(member) || learners.includes(member)
     }
     for (const member of full) {
-      const disk = this.#disks.get(member) ?? { reportedMs: new Map<PartitionId, number>(), sinceMs: nowMs, lastMs: nowMs, hasRoom: false, avoidedMs: AVOIDED_MS, keptCount: Infinity, count: 0, roundCount: 1, nextRoundMs: 0 }
-      if (nowMs - disk.lastMs >= disk.avoidedMs) { // the backoff had ended, and the disk has filled up again
+      const disk = this.#disks.get(member) ?? {
+        reportedMs: new Map<PartitionId, number>(),
+        sinceMs: nowMs,
+        lastMs: nowMs,
+        hasRoom: false,
+        avoidedMs: AVOIDED_MS,
+        keptCount: Infinity,
+        count: 0,
+        roundCount: 1,
+        nextRoundMs: 0
+      }
+      if (nowMs - disk.lastMs >= disk.avoidedMs) {
+        // the backoff had ended, and the disk has filled up again
         disk.avoidedMs = Math.min(AVOIDED_MS_MAX, 2 * disk.avoidedMs)
         disk.sinceMs = nowMs
         disk.roundCount = 1
@@ -80,16 +94,17 @@ export class FullDisks {
   }
 
   /** Drops old reports. */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     for (const [member, disk] of this.#disks) {
-      for (const [partition, reportedMs] of disk.reportedMs) if (nowMs - reportedMs >= REPORT_VALID_MS) disk.reportedMs.delete(partition)
+      for (const [partition, reportedMs] of disk.reportedMs)
+        if (nowMs - reportedMs >= REPORT_VALID_MS) disk.reportedMs.delete(partition)
       if (nowMs - disk.lastMs >= disk.avoidedMs + REMEMBERED_MS) this.#disks.delete(member)
     }
   }
 
   /** Decides how many copies each full disk should keep. @param copiesOn the number of copies that a member holds or is assigned */
-  plan (copiesOn: (member: MemberId) => number): void {
+  plan(copiesOn: (member: MemberId) => number): void {
     const nowMs = this.#nowMs
     for (const [member, disk] of this.#disks) {
       const count = copiesOn(member)
@@ -110,40 +125,47 @@ export class FullDisks {
    * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for `avoidedMs` after the last
    * report. Without this delay, a copy could move back and forth between two full disks forever.
    */
-  isFull (member: MemberId): boolean {
+  isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
-    return disk !== undefined && (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoidedMs))
+    return (
+      disk !== undefined && (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoidedMs))
+    )
   }
 
   /** Whether a member's disk has been nearly full for `replaceAfterMs`. */
-  staysFull (member: MemberId): boolean {
-    return this.isFull(member) && this.#nowMs - (this.#disks.get(member)?.sinceMs ?? this.#nowMs) >= this.#replaceAfterMs
+  staysFull(member: MemberId): boolean {
+    return (
+      this.isFull(member) && this.#nowMs - (this.#disks.get(member)?.sinceMs ?? this.#nowMs) >= this.#replaceAfterMs
+    )
   }
 
   /**
    * Whether a member's disk is nearly full, or was a short time ago. The recent past counts because the disk's present free space might just come
    * from deleting a copy that did not fit.
    */
-  wasFull (member: MemberId): boolean {
+  wasFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < AVOIDED_MS)
   }
 
   /** Whether a member gets no further copies, because its disk was full or already has as many copies as `mostCopies` allows. */
-  isAvoided (member: MemberId): boolean {
+  isAvoided(member: MemberId): boolean {
     const disk = this.#disks.get(member)
-    return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoidedMs || disk.count >= mostCopies(disk))
+    return (
+      disk !== undefined &&
+      (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoidedMs || disk.count >= mostCopies(disk))
+    )
   }
 
   /** The most new copies that a member can be assigned in one pass over the placement, at least 1. */
-  newCopiesMax (member: MemberId): number {
+  newCopiesMax(member: MemberId): number {
     const disk = this.#disks.get(member)
     return disk === undefined ? Infinity : Math.max(1, mostCopies(disk) - disk.count)
   }
 
   /** The number of copies that should stay on a member, or Infinity if all of them should stay. */
-  keptCount (member: MemberId): number {
-    return this.isFull(member) ? this.#disks.get(member)?.keptCount ?? Infinity : Infinity
+  keptCount(member: MemberId): number {
+    return this.isFull(member) ? (this.#disks.get(member)?.keptCount ?? Infinity) : Infinity
   }
 }
 

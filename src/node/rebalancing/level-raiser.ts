@@ -36,27 +36,30 @@ export class LevelRaiser {
   readonly #answers = new Map<PeerId, LevelReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
 
-  constructor (parts: LevelRaiserParts) {
+  constructor(parts: LevelRaiserParts) {
     this.#parts = parts
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#checkAtMs
   }
 
   /** Answers a member's question, after the promise that it asks for is durable. */
-  request (from: PeerId, promise: number): void {
+  request(from: PeerId, promise: number): void {
     const { levels, relay, commit } = this.#parts
-    const answer = (): void => { relay.send([from], { kind: 'level-reply', known: levels.known, promised: levels.promised }) }
+    const answer = (): void => {
+      relay.send([from], { kind: 'level-reply', known: levels.known, promised: levels.promised })
+    }
     if (levels.promise(promise)) commit.afterUrgentFlush(answer)
     else answer()
   }
 
-  reply (from: PeerId, member: MemberId, reply: LevelReply): void {
-    if (this.#checkAtMs !== Infinity) this.#answers.set(from, { ...reply, generation: this.#parts.health.generationOf(member) })
+  reply(from: PeerId, member: MemberId, reply: LevelReply): void {
+    if (this.#checkAtMs !== Infinity)
+      this.#answers.set(from, { ...reply, generation: this.#parts.health.generationOf(member) })
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     const { cluster, levels, system } = this.#parts
     const map = cluster.level < levels.known ? system.coordinatorMap : undefined
     if (map === undefined) {
@@ -68,12 +71,20 @@ export class LevelRaiser {
     }
   }
 
-  #check (map: ClusterMap, level: number): void {
+  #check(map: ClusterMap, level: number): void {
     const { cluster, levels, system, health, relay } = this.#parts
     for (const peer of this.#answers.keys()) if (cluster.memberOf(peer) === undefined) this.#answers.delete(peer)
     const lacking = map.members.flatMap(({ id, peer }) =>
-      peer === undefined || id === cluster.selfMember || (this.#answers.get(peer)?.promised ?? 0) >= level ? [] : { id, peer })
-    const ask = (members: typeof lacking, promise: number): void => { relay.send(members.slice(0, ASKED_MAX).map(({ peer }) => peer), { kind: 'level-request', promise }) }
+      peer === undefined || id === cluster.selfMember || (this.#answers.get(peer)?.promised ?? 0) >= level
+        ? []
+        : { id, peer }
+    )
+    const ask = (members: typeof lacking, promise: number): void => {
+      relay.send(
+        members.slice(0, ASKED_MAX).map(({ peer }) => peer),
+        { kind: 'level-request', promise }
+      )
+    }
     // A promise cannot be taken back. So none is asked for while the upgrade may still be given up.
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < level)
     if (doubtful.length > 0) {
@@ -82,11 +93,12 @@ export class LevelRaiser {
     }
     levels.promise(level)
     if (lacking.length > 0) ask(lacking, level)
-    else if (levels.promised >= level && !system.isMapChanging) system.proposeMap({ kind: 'raise', level, epoch: map.epoch })
+    else if (levels.promised >= level && !system.isMapChanging)
+      system.proposeMap({ kind: 'raise', level, epoch: map.epoch })
   }
 
   /** The level that a member's running process knows, from its handshake or its answer. Undefined if it has given neither, or is not running. */
-  #knownBy (member: MemberId, peer: PeerId): number | undefined {
+  #knownBy(member: MemberId, peer: PeerId): number | undefined {
     const { levels, health } = this.#parts
     const answer = this.#answers.get(peer)
     const isCurrent = health.isRunning(member) && answer?.generation === health.generationOf(member)

@@ -30,6 +30,9 @@ export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinit
 export const limitsOf = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
   movesMax: MOVES_MAX,
   perMemberMax: MOVES_PER_MEMBER_MAX,
-  bytesMax: BYTES_PER_MEMBER_FACTOR * smallPartitionBytes * Math.min(RECEIVERS_MAX, Math.ceil(members.length / MEMBERS_PER_RECEIVER)),
+  bytesMax:
+    BYTES_PER_MEMBER_FACTOR *
+    smallPartitionBytes *
+    Math.min(RECEIVERS_MAX, Math.ceil(members.length / MEMBERS_PER_RECEIVER)),
   bytesPerMemberMax: BYTES_PER_MEMBER_FACTOR * smallPartitionBytes
 })

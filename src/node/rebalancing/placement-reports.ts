@@ -14,7 +14,9 @@ const REPORT_TO_ALL_MAX = 32
  * and use the reports for their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
-  members.filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id))).map(({ id }) => id)
+  members
+    .filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id)))
+    .map(({ id }) => id)
 
 /** Sends this node's reports about the partitions whose master it is, and gives access to the reports that other masters have sent here. */
 export class PlacementReports {
@@ -22,9 +24,12 @@ export class PlacementReports {
   readonly #relay: MessageRelay
   readonly #coordinator: Coordinator
   /** Whether masters report to this node, cached with the cluster map from which it was computed. */
-  #listening: { readonly map: ClusterMap | undefined, readonly isListener: boolean } = { map: undefined, isListener: false }
+  #listening: { readonly map: ClusterMap | undefined; readonly isListener: boolean } = {
+    map: undefined,
+    isListener: false
+  }
 
-  constructor (cluster: ClusterView, relay: MessageRelay, coordinator: Coordinator) {
+  constructor(cluster: ClusterView, relay: MessageRelay, coordinator: Coordinator) {
     this.#cluster = cluster
     this.#relay = relay
     this.#coordinator = coordinator
@@ -35,24 +40,29 @@ export class PlacementReports {
    * nodes the cluster can lose.
    * @param diskHangsMs how long this node's current disk write has been overdue, or undefined if its disk does not hang
    */
-  send (placements: readonly GroupPlacement[], diskHangsMs?: number): void {
+  send(placements: readonly GroupPlacement[], diskHangsMs?: number): void {
     const { map, selfMember: self } = this.#cluster
     if (map === undefined || self === undefined) return
     const listeners = listenersOf(map)
     if (listeners.includes(self)) this.#coordinator.report(placements, self)
     const peers = listeners.flatMap((member) => this.#cluster.peerOf(member) ?? [])
-    this.#relay.send(peers, { kind: 'placement-report', placements, ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) }) })
+    this.#relay.send(peers, {
+      kind: 'placement-report',
+      placements,
+      ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) })
+    })
   }
 
   /** The last report of a partition's master. Undefined if none has arrived yet, or if masters do not report to this node. */
-  of (partition: PartitionId): ReportedPlacement | undefined {
+  of(partition: PartitionId): ReportedPlacement | undefined {
     return this.isListener ? this.#coordinator.reportOf(partition) : undefined
   }
 
   /** Whether masters report to this node. */
-  get isListener (): boolean {
+  get isListener(): boolean {
     const { map } = this.#cluster
-    if (map !== this.#listening.map) { // this is called for every partition, so it is decided only once for each map
+    if (map !== this.#listening.map) {
+      // this is called for every partition, so it is decided only once for each map
       const self = this.#cluster.selfMember
       this.#listening = { map, isListener: map !== undefined && self !== undefined && listenersOf(map).includes(self) }
     }

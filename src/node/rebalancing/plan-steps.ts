@@ -19,7 +19,10 @@ export interface PlannedPartition {
  * The members that the configuration file assigns to the partition that begins at hash bucket `firstBucket`. Returns undefined if replicas are
  * placed automatically, by the coordinator (the node that directs rebalancing).
  */
-export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: number): readonly MemberId[] | undefined {
+export function groupAt(
+  { partitionCount, groups }: ClusterShape,
+  firstBucket: number
+): readonly MemberId[] | undefined {
   return groups[Math.floor(firstBucket / (BUCKET_COUNT / partitionCount)) % Math.max(1, groups.length)]
 }
 
@@ -29,31 +32,39 @@ export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: 
  * moves come last.
  * @param members the members that may hold replicas, if the coordinator places them
  */
-export function planSteps (partitions: readonly PlannedPartition[], goal: ClusterShape, members: readonly MemberId[]): PlanStep[] {
+export function planSteps(
+  partitions: readonly PlannedPartition[],
+  goal: ClusterShape,
+  members: readonly MemberId[]
+): PlanStep[] {
   const steps: PlanStep[] = []
   const sizeGoal = BUCKET_COUNT / goal.partitionCount
   let planned = [...partitions]
   while (planned.some(({ bucketCount }) => bucketCount > sizeGoal)) planned = split(planned, sizeGoal, steps)
   while (planned.some(({ bucketCount }) => bucketCount < sizeGoal)) planned = merge(planned, goal, steps)
-  const targets = goal.replicaCount !== PLACED_BY_FILE
-    ? balance({ partitions: planned.map(({ replicas }) => replicas), members, replicaCount: goal.replicaCount })
-    : planned.map(({ firstBucket, replicas }) => groupAt(goal, firstBucket) ?? replicas)
+  const targets =
+    goal.replicaCount !== PLACED_BY_FILE
+      ? balance({ partitions: planned.map(({ replicas }) => replicas), members, replicaCount: goal.replicaCount })
+      : planned.map(({ firstBucket, replicas }) => groupAt(goal, firstBucket) ?? replicas)
   for (const [index, to] of targets.entries()) move(planned, index, to, steps)
   return steps
 }
 
-function split (planned: readonly PlannedPartition[], sizeGoal: number, steps: PlanStep[]): PlannedPartition[] {
+function split(planned: readonly PlannedPartition[], sizeGoal: number, steps: PlanStep[]): PlannedPartition[] {
   return planned.flatMap((partition, index) => {
     if (partition.bucketCount <= sizeGoal) return [partition]
     const { firstBucket, replicas } = partition
     steps.push({ kind: 'split', partition: index, from: replicas, to: replicas, bytes: 0 })
     const half = { replicas, bucketCount: partition.bucketCount / 2, sizeBytes: Math.floor(partition.sizeBytes / 2) }
-    return [{ ...half, firstBucket }, { ...half, firstBucket: firstBucket + half.bucketCount }]
+    return [
+      { ...half, firstBucket },
+      { ...half, firstBucket: firstBucket + half.bucketCount }
+    ]
   })
 }
 
 /** Merges each of the smallest partitions with its right neighbour, which has the same size. Larger partitions are left as they are. */
-function merge (planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep[]): PlannedPartition[] {
+function merge(planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep[]): PlannedPartition[] {
   const smallest = Math.min(...planned.map(({ bucketCount }) => bucketCount))
   const merged: PlannedPartition[] = []
   for (let index = 0; index < planned.length; index++) {
@@ -62,20 +73,32 @@ function merge (planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep
       merged.push(left)
       continue
     }
-    const target = goal.replicaCount !== PLACED_BY_FILE ? left.replicas : groupAt(goal, left.firstBucket) ?? left.replicas
+    const target =
+      goal.replicaCount !== PLACED_BY_FILE ? left.replicas : (groupAt(goal, left.firstBucket) ?? left.replicas)
     move(planned, index, target, steps)
     move(planned, index + 1, target, steps)
     steps.push({ kind: 'merge', partition: merged.length, from: target, to: target, bytes: 0 })
-    merged.push({ firstBucket: left.firstBucket, bucketCount: 2 * smallest, replicas: target, sizeBytes: left.sizeBytes + (planned[index + 1]?.sizeBytes ?? 0) })
+    merged.push({
+      firstBucket: left.firstBucket,
+      bucketCount: 2 * smallest,
+      replicas: target,
+      sizeBytes: left.sizeBytes + (planned[index + 1]?.sizeBytes ?? 0)
+    })
     index++
   }
   return merged
 }
 
-function move (planned: PlannedPartition[], index: number, to: readonly MemberId[], steps: PlanStep[]): void {
+function move(planned: PlannedPartition[], index: number, to: readonly MemberId[], steps: PlanStep[]): void {
   const partition = planned[index]
   if (partition === undefined || hasSameReplicas(partition.replicas, to)) return
   const newcomers = to.filter((member) => !partition.replicas.includes(member)).length
-  steps.push({ kind: 'move', partition: index, from: partition.replicas, to, bytes: Math.min(Number.MAX_SAFE_INTEGER, newcomers * partition.sizeBytes) })
+  steps.push({
+    kind: 'move',
+    partition: index,
+    from: partition.replicas,
+    to,
+    bytes: Math.min(Number.MAX_SAFE_INTEGER, newcomers * partition.sizeBytes)
+  })
   planned[index] = { ...partition, replicas: to }
 }

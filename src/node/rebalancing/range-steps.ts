@@ -23,19 +23,29 @@ export interface RangeView {
  * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`). Otherwise it could repeat
  * changes that were made long ago.
  */
-export function nextSliceCommand ({ self, partition, slice: { range, sealed, mapEpoch: followed }, map }: RangeView): SliceCommand | undefined {
+export function nextSliceCommand({
+  self,
+  partition,
+  slice: { range, sealed, mapEpoch: followed },
+  map
+}: RangeView): SliceCommand | undefined {
   const placed = partitionById(map, partition)
   const { epoch: mapEpoch } = map
   if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined
-  if (sealed !== undefined) return placed.merge?.epoch === sealed ? undefined : { kind: 'unseal', mapEpoch, seal: sealed }
-  if (placed.merge !== undefined) return placed.merge.sealedAt === undefined ? { kind: 'seal', mapEpoch, seal: placed.merge.epoch } : undefined
+  if (sealed !== undefined)
+    return placed.merge?.epoch === sealed ? undefined : { kind: 'unseal', mapEpoch, seal: sealed }
+  if (placed.merge !== undefined)
+    return placed.merge.sealedAt === undefined ? { kind: 'seal', mapEpoch, seal: placed.merge.epoch } : undefined
   const neighbour = map.partitions[placed.position + 1]
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge
   const last = merge === undefined || neighbour === undefined ? placed.range.last : neighbour.range.last
   if (range.last > last) {
     // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition at a time, rightmost first.
     const right = partitionAt(map, range.last)
-    assert(right.id !== partition, 'if a partition has to split, the map must assign its last bucket to a different partition')
+    assert(
+      right.id !== partition,
+      'if a partition has to split, the map must assign its last bucket to a different partition'
+    )
     return { kind: 'split', mapEpoch, at: right.range.first, right: right.id, master: self }
   }
   if (range.last === last || merge?.sealedAt === undefined || neighbour === undefined) return undefined

@@ -1,6 +1,15 @@
 import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import type { Epoch, Logger, MemberId, PartitionId } from '../../base/index.js'
-import { hasSameRoles, isMergedAway, isMerging, isSameList, memberById, partitionById, rolesOf, runningPlan } from '../../cluster-map/index.js'
+import {
+  hasSameRoles,
+  isMergedAway,
+  isMerging,
+  isSameList,
+  memberById,
+  partitionById,
+  rolesOf,
+  runningPlan
+} from '../../cluster-map/index.js'
 import type { GroupRoles } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, SealReport, SliceReport } from '../../../protocols/cluster/index.js'
 import { encodeSliceCommand } from '../../../protocols/kv/index.js'
@@ -113,25 +122,28 @@ export class Reconciler {
   /** Whether a running plan or a leaving member is waiting for reports from every master. */
   #areReportsAwaited = false
 
-  constructor (parts: ReconcilerParts, { electionTimeoutMsMin, replaceAfterMs }: Pick<NodeTuning, 'electionTimeoutMsMin' | 'replaceAfterMs'>) {
+  constructor(
+    parts: ReconcilerParts,
+    { electionTimeoutMsMin, replaceAfterMs }: Pick<NodeTuning, 'electionTimeoutMsMin' | 'replaceAfterMs'>
+  ) {
     this.#parts = parts
     this.#silenceMsMax = electionTimeoutMsMin
     this.#replaceAfterMs = replaceAfterMs
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#checkAtMs
   }
 
   /** Checks at the next tick. */
-  checkSoon (): void {
+  checkSoon(): void {
     this.#checkBy(0)
   }
 
   /**
    * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted and lost them.
    */
-  memberConnected (member: MemberId): void {
+  memberConnected(member: MemberId): void {
     if (!this.#listeners.includes(member)) return
     for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
     this.#checkBy(0)
@@ -141,7 +153,7 @@ export class Reconciler {
    * @param replicas all replicas of this node
    * @param activity a number that changes whenever a replica is given something to do
    */
-  tick (replicas: readonly Replica[], activity: number, map: ClusterMap, self: MemberId, nowMs: number): void {
+  tick(replicas: readonly Replica[], activity: number, map: ClusterMap, self: MemberId, nowMs: number): void {
     if (activity !== this.#activity) this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
     this.#activity = activity
     if (nowMs < this.#checkAtMs && map === this.#map) return
@@ -152,15 +164,18 @@ export class Reconciler {
     this.#checkAtMs = nowMs + CHECK_AT_REST_EVERY_MS
     if (this.#areReportsAwaited) this.#checkBy(nowMs + STEP_EVERY_MS)
     const listeners = listenersOf(map)
-    if (!isSameList(this.#listeners, listeners)) { // a new listener has no reports yet
+    if (!isSameList(this.#listeners, listeners)) {
+      // a new listener has no reports yet
       this.#listeners = listeners
       for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
     }
     const reports: GroupPlacement[] = []
-    for (const replica of [...replicas]) { // copied, since retiring a replica removes it
+    for (const replica of [...replicas]) {
+      // copied, since retiring a replica removes it
       const { partition } = replica
       const isLeading = replica.isMaster && replica.group.isLeaderReady
-      if (!isLeading) { // done before any `continue`, so that no old state is left if this node leads the group again much later
+      if (!isLeading) {
+        // done before any `continue`, so that no old state is left if this node leads the group again much later
         this.#progress.delete(partition)
         this.#useless.delete(partition)
       }
@@ -183,33 +198,62 @@ export class Reconciler {
   }
 
   /** Drops the state of partitions that were merged into others: such a partition never comes back. */
-  #forgetMerged (map: ClusterMap): void {
+  #forgetMerged(map: ClusterMap): void {
     for (const known of [this.#progress, this.#useless, this.#proposed, this.#splitAtMs, this.#askAgainAtMs]) {
-      for (const partition of known.keys()) if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) known.delete(partition)
+      for (const partition of known.keys())
+        if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) known.delete(partition)
     }
   }
 
-  #checkBy (atMs: number): void {
+  #checkBy(atMs: number): void {
     if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
   }
 
   /** Takes the next step for a group whose master is this node. Returns the group's report if one is due. */
-  #reconcile (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): GroupPlacement | undefined {
-    const { partition, group: { configuration, term, fullMembers: full }, machine: { slice, sliceVersion } } = replica
+  #reconcile(
+    replica: Replica,
+    map: ClusterMap,
+    desired: readonly MemberId[],
+    self: MemberId,
+    nowMs: number
+  ): GroupPlacement | undefined {
+    const {
+      partition,
+      group: { configuration, term, fullMembers: full },
+      machine: { slice, sliceVersion }
+    } = replica
     if (slice !== undefined && slice.sealed !== undefined) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
-    const seal = slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
+    const seal =
+      slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax) // followers in quiescent (unused) groups answer rarely
     const { followers } = replica.group
-    const silent = followers.filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member)).map(({ member }) => member)
+    const silent = followers
+      .filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member))
+      .map(({ member }) => member)
     const unusable = this.#unusable(replica, nowMs)
     const unavailable = this.#unavailable(followers, nowMs)
     const lacking = this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
-    const isUnchanged = known !== undefined && isSameList(known.desired, desired) && known.configuration === configuration && known.term === term &&
-      known.sliceVersion === sliceVersion && known.unconfirmedCount === seal?.unconfirmed.length && isSameList(known.full, full) && isSameList(known.silent, silent) && isSameList(known.unavailable, unavailable) && isSameList(known.unusable, unusable) &&
+    const isUnchanged =
+      known !== undefined &&
+      isSameList(known.desired, desired) &&
+      known.configuration === configuration &&
+      known.term === term &&
+      known.sliceVersion === sliceVersion &&
+      known.unconfirmedCount === seal?.unconfirmed.length &&
+      isSameList(known.full, full) &&
+      isSameList(known.silent, silent) &&
+      isSameList(known.unavailable, unavailable) &&
+      isSameList(known.unusable, unusable) &&
       isSameList(known.incomplete, lacking)
-    const isDue = !isUnchanged || nowMs - known.reportedMs >= (known.isSettled && !this.#areReportsAwaited && unavailable.length === 0 ? REPORT_SETTLED_EVERY_MS : REPORT_MOVING_EVERY_MS)
-    if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map)) return undefined
+    const isDue =
+      !isUnchanged ||
+      nowMs - known.reportedMs >=
+        (known.isSettled && !this.#areReportsAwaited && unavailable.length === 0
+          ? REPORT_SETTLED_EVERY_MS
+          : REPORT_MOVING_EVERY_MS)
+    if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map))
+      return undefined
     const isCommitted = replica.group.isConfigurationCommitted
     if (isCommitted && known?.desired[0] !== desired[0]) replica.prefer(desired[0])
     const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
@@ -218,16 +262,41 @@ export class Reconciler {
     if (!isCommitted || !isDue) return undefined
     const roles = this.#currentRoles(replica, map, desired, nowMs)
     // The step may have added a learner, which has no data yet.
-    const incomplete = [...lacking, ...roles.learners.filter((member) => !configuration.learners.includes(member) && !configuration.voters.includes(member))]
+    const incomplete = [
+      ...lacking,
+      ...roles.learners.filter(
+        (member) => !configuration.learners.includes(member) && !configuration.voters.includes(member)
+      )
+    ]
     this.#progress.set(partition, {
-      term, desired, configuration, sliceVersion, unconfirmedCount: seal?.unconfirmed.length, full, silent, unavailable, unusable, incomplete, isSettled, reportedMs: nowMs
+      term,
+      desired,
+      configuration,
+      sliceVersion,
+      unconfirmedCount: seal?.unconfirmed.length,
+      full,
+      silent,
+      unavailable,
+      unusable,
+      incomplete,
+      isSettled,
+      reportedMs: nowMs
     })
-    const report: SliceReport | undefined = slice === undefined ? undefined : {
-      range: slice.range, keyCount: replica.machine.keyCount, sizeBytes: slice.sizeBytes, seal
-    }
+    const report: SliceReport | undefined =
+      slice === undefined
+        ? undefined
+        : { range: slice.range, keyCount: replica.machine.keyCount, sizeBytes: slice.sizeBytes, seal }
     return {
-      partition, term, index: configuration.index, ...roles, slice: report, mapEpoch: map.epoch,
-      ...(full.length === 0 ? {} : { full }), ...(silent.length === 0 ? {} : { silent }), ...(unavailable.length === 0 ? {} : { unavailable }), ...(unusable.length === 0 ? {} : { unusable }),
+      partition,
+      term,
+      index: configuration.index,
+      ...roles,
+      slice: report,
+      mapEpoch: map.epoch,
+      ...(full.length === 0 ? {} : { full }),
+      ...(silent.length === 0 ? {} : { silent }),
+      ...(unavailable.length === 0 ? {} : { unavailable }),
+      ...(unusable.length === 0 ? {} : { unusable }),
       ...(incomplete.length === 0 ? {} : { incomplete })
     }
   }
@@ -236,12 +305,17 @@ export class Reconciler {
    * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they lack the partition's data.
    * While there are any, the next check follows soon.
    */
-  #unavailable (followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
+  #unavailable(followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
     const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
-    const isStateless = ({ isLearner, hasState }: typeof followers[number]): boolean => !isLearner && !hasState
-    const unanswered = followers.filter((follower) => isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member)))
+    const isStateless = ({ isLearner, hasState }: (typeof followers)[number]): boolean => !isLearner && !hasState
+    const unanswered = followers.filter(
+      (follower) =>
+        isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member))
+    )
     if (unanswered.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
-    return unanswered.filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs).map(({ member }) => member)
+    return unanswered
+      .filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs)
+      .map(({ member }) => member)
   }
 
   /**
@@ -251,25 +325,42 @@ export class Reconciler {
    * lacks data, the next check follows soon.
    * @param known the members that this master has last reported as incomplete
    */
-  #incomplete ({ group: { configuration, followers } }: Replica, map: ClusterMap, known: readonly MemberId[], nowMs: number): readonly MemberId[] {
+  #incomplete(
+    { group: { configuration, followers } }: Replica,
+    map: ClusterMap,
+    known: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
     const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
-    const lacking = followers.filter(({ isLearner, hasState, matchIndex }) => isLearner && (!hasState || matchIndex < configuration.index))
-    const live = lacking.filter(({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member))
+    const lacking = followers.filter(
+      ({ isLearner, hasState, matchIndex }) => isLearner && (!hasState || matchIndex < configuration.index)
+    )
+    const live = lacking.filter(
+      ({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member)
+    )
     if (live.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
-    const lackedBefore = ({ member, answeredMs }: typeof followers[number]): boolean => answeredMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
-    return lacking.filter((follower) => live.includes(follower) || lackedBefore(follower) || memberById(map, follower.member)?.peer === undefined).map(({ member }) => member)
+    const lackedBefore = ({ member, answeredMs }: (typeof followers)[number]): boolean =>
+      answeredMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
+    return lacking
+      .filter(
+        (follower) =>
+          live.includes(follower) || lackedBefore(follower) || memberById(map, follower.member)?.peer === undefined
+      )
+      .map(({ member }) => member)
   }
 
   /**
    * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be read, contradicts this master's
    * log, does not fit on the disk, or cannot be created because another partition's replica on that node still holds the same buckets.
    */
-  #unusable ({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
-    const useless = followers.filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
-      const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy) // a new copy that got no snapshot, perhaps because it does not fit on the disk
-      const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
-      return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
-    }).map(({ member }) => member)
+  #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
+    const useless = followers
+      .filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
+        const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy) // a new copy that got no snapshot, perhaps because it does not fit on the disk
+        const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
+        return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
+      })
+      .map(({ member }) => member)
     const known = this.#useless.get(partition)
     if (useless.length === 0 && known === undefined) return []
     const copies = addUseless(known, useless, { nowMs, msMax: this.#replaceAfterMs })
@@ -280,18 +371,18 @@ export class Reconciler {
   }
 
   /** Whether a member's process is alive and connected to this node, so that its silence in one group concerns only that group. */
-  #isReached (member: MemberId): boolean {
+  #isReached(member: MemberId): boolean {
     return this.#parts.health.isConnected(member) === true && this.#isAlive(member)
   }
 
   /** Whether a member is alive, according to the failure detector. */
-  #isAlive (member: MemberId): boolean {
+  #isAlive(member: MemberId): boolean {
     const { health } = this.#parts
     return health.isPresent(member) && !health.isSuspect(member)
   }
 
   /** Whether a partition has to split or merge, because its buckets are not those that the map assigns to it. */
-  #hasOtherBuckets ({ partition, machine: { slice } }: Replica, map: ClusterMap): boolean {
+  #hasOtherBuckets({ partition, machine: { slice } }: Replica, map: ClusterMap): boolean {
     const placed = slice === undefined ? undefined : partitionById(map, partition)
     return placed !== undefined && (placed.range.last !== slice?.range.last || isMerging(map, placed.position))
   }
@@ -301,7 +392,7 @@ export class Reconciler {
    * not desired and has no contact with a leader asks its group whether it was removed. A desired replica need not ask: it is still a member, and the
    * leader will contact it.
    */
-  #retireIfRemoved (replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
+  #retireIfRemoved(replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
     const { retiredIndex } = replica
     if (replica.group.isContradicted) return // this replica may have the last copy of acknowledged writes: the operator has to decide
     const { lastLeaderContactMs, configuration, isInstalling, appliedIndex, commitIndex } = replica.group
@@ -313,14 +404,27 @@ export class Reconciler {
       this.#parts.replicas.retire(replica, retiredIndex)
       return
     }
-    if (isDesired || nowMs - lastLeaderContactMs < this.#silenceMsMax || nowMs < (this.#askAgainAtMs.get(replica.partition) ?? 0)) return
+    if (
+      isDesired ||
+      nowMs - lastLeaderContactMs < this.#silenceMsMax ||
+      nowMs < (this.#askAgainAtMs.get(replica.partition) ?? 0)
+    )
+      return
     this.#askAgainAtMs.set(replica.partition, nowMs + REPORT_MOVING_EVERY_MS)
     replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
   }
 
   /** The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies are left out. */
-  #currentRoles ({ partition, group: { configuration, followers } }: Replica, map: ClusterMap, desired: readonly MemberId[], nowMs: number): GroupRoles {
-    const lostCount = followers.filter(({ member, hasState, answeredMs }) => !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)).length
+  #currentRoles(
+    { partition, group: { configuration, followers } }: Replica,
+    map: ClusterMap,
+    desired: readonly MemberId[],
+    nowMs: number
+  ): GroupRoles {
+    const lostCount = followers.filter(
+      ({ member, hasState, answeredMs }) =>
+        !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)
+    ).length
     return withoutSpares(configuration, desired, spareCopiesOf(map, partition), lostCount)
   }
 
@@ -330,9 +434,13 @@ export class Reconciler {
    * replicas does not change until the merge is complete, so that all of them reach the seal in the log.
    * @returns whether there is nothing left to do
    */
-  #step (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
-    const { partition, machine: { slice } } = replica
-    const isPlaced = hasSameRoles(this.#currentRoles(replica, map, desired, nowMs), rolesOf(desired)) && !replica.group.isAnyLogLost
+  #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
+    const {
+      partition,
+      machine: { slice }
+    } = replica
+    const isPlaced =
+      hasSameRoles(this.#currentRoles(replica, map, desired, nowMs), rolesOf(desired)) && !replica.group.isAnyLogLost
     if (slice === undefined) {
       if (!isPlaced) this.#move(replica, map, desired, self, nowMs)
       return isPlaced
@@ -353,7 +461,7 @@ export class Reconciler {
    * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes with a replica busy. So
    * neighbours split one after another.
    */
-  #isSplitDue (partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
+  #isSplitDue(partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
     const position = partitionById(map, partition)?.position ?? 0
     const splitAtMs = this.#splitAtMs.get(partition) ?? nowMs + (position % SPLITS_IN_TURN) * SPLIT_EVERY_MS
     this.#splitAtMs.set(partition, splitAtMs)
@@ -363,7 +471,7 @@ export class Reconciler {
   }
 
   /** Whether a change of the partition's buckets is proposed but not applied yet. */
-  #isSliceChanging ({ partition, group: { term, appliedIndex } }: Replica): boolean {
+  #isSliceChanging({ partition, group: { term, appliedIndex } }: Replica): boolean {
     const proposed = this.#proposed.get(partition)
     if (proposed === undefined) return false
     if (proposed.term === term && appliedIndex < proposed.index) return true
@@ -372,24 +480,53 @@ export class Reconciler {
   }
 
   /** Takes the next step towards the desired replicas, if one is possible now. */
-  #move (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
+  #move(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
     const { configuration } = replica.group
-    const followers = replica.group.followers.map(({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
-      member, isUnfit, hasLostLog, hasState, isPresent: nowMs - answeredMs <= this.#silenceMsMax, isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
-      hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
-      // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that answers.
-      isCaughtUp: isCaughtUp && matchIndex >= configuration.index
-    }))
-    const step = nextStep({ self, configuration, followers, desired: rolesOf(desired), spares: spareCopiesOf(map, replica.partition) })
+    const followers = replica.group.followers.map(
+      ({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
+        member,
+        isUnfit,
+        hasLostLog,
+        hasState,
+        isPresent: nowMs - answeredMs <= this.#silenceMsMax,
+        isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
+        hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
+        // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that answers.
+        isCaughtUp: isCaughtUp && matchIndex >= configuration.index
+      })
+    )
+    const step = nextStep({
+      self,
+      configuration,
+      followers,
+      desired: rolesOf(desired),
+      spares: spareCopiesOf(map, replica.partition)
+    })
     if (step === undefined) return
     if (step.kind === 'hand-over') {
-      if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs)) this.#parts.log.info('handing a mastership over to a member of the desired placement', { partition: replica.partition, to: step.to })
+      if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs))
+        this.#parts.log.info('handing a mastership over to a member of the desired placement', {
+          partition: replica.partition,
+          to: step.to
+        })
       return
     }
     const proposal = replica.changeConfiguration(step, nowMs)
     const reason = proposal.kind === 'refused' ? proposal.reason : undefined
-    if (reason === undefined) this.#parts.log.info('a replica set changes', { partition: replica.partition, step: step.kind, member: step.member, voters: configuration.voters.length })
-    else if (reason === 'invalid') this.#parts.log.warn('a replica set did not change', { partition: replica.partition, step: step.kind, member: step.member, reason })
+    if (reason === undefined)
+      this.#parts.log.info('a replica set changes', {
+        partition: replica.partition,
+        step: step.kind,
+        member: step.member,
+        voters: configuration.voters.length
+      })
+    else if (reason === 'invalid')
+      this.#parts.log.warn('a replica set did not change', {
+        partition: replica.partition,
+        step: step.kind,
+        member: step.member,
+        reason
+      })
   }
 
   /**
@@ -397,11 +534,18 @@ export class Reconciler {
    * the seal, and lists the replicas that have not stored the log up to that position.
    * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log that far.
    */
-  #sealed ({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
+  #sealed({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group
-    const unconfirmed = followers.filter(({ matchIndex, hasState, answeredMs }) => matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax)
+    const unconfirmed = followers.filter(
+      ({ matchIndex, hasState, answeredMs }) =>
+        matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax
+    )
     const unconfirmedVoters = unconfirmed.filter(({ isLearner }) => !isLearner).length
     if (durableIndex < index || 2 * (voterCount - unconfirmedVoters) <= voterCount) return undefined
-    return { epoch, at: { index, term: group.termAt(index) ?? toTerm(0) }, unconfirmed: unconfirmed.map(({ member }) => member) }
+    return {
+      epoch,
+      at: { index, term: group.termAt(index) ?? toTerm(0) },
+      unconfirmed: unconfirmed.map(({ member }) => member)
+    }
   }
 }

@@ -13,7 +13,7 @@ export class ReplicaDirectory implements ReplicaLocations {
   readonly #reports: PlacementReports
   readonly #peers: PeerHealth
 
-  constructor (self: PeerId, cluster: ClusterView, reports: PlacementReports, peers: PeerHealth) {
+  constructor(self: PeerId, cluster: ClusterView, reports: PlacementReports, peers: PeerHealth) {
     this.#self = self
     this.#cluster = cluster
     this.#reports = reports
@@ -24,23 +24,25 @@ export class ReplicaDirectory implements ReplicaLocations {
    * The other nodes that should have a replica of the partition according to the map, or that are its current voters. The voters are included because
    * the master might be a voter that is about to be replaced.
    */
-  peersOf (partition: PartitionId): readonly PeerId[] {
-    const members = new Set([...this.#desired(partition), ...this.#reports.of(partition)?.voters ?? []])
+  peersOf(partition: PartitionId): readonly PeerId[] {
+    const members = new Set([...this.#desired(partition), ...(this.#reports.of(partition)?.voters ?? [])])
     return [...members].flatMap((member) => this.#cluster.peerOf(member) ?? []).filter((peer) => peer !== this.#self)
   }
 
-  absentNamesOf (partition: PartitionId): readonly string[] {
+  absentNamesOf(partition: PartitionId): readonly string[] {
     const { map } = this.#cluster
-    return map === undefined ? [] : absentNames(map, this.#desired(partition), (member) => this.#peers.isPresent(member))
+    return map === undefined
+      ? []
+      : absentNames(map, this.#desired(partition), (member) => this.#peers.isPresent(member))
   }
 
-  positionOf (partition: PartitionId): number {
+  positionOf(partition: PartitionId): number {
     const { map } = this.#cluster
     return (map && partitionById(map, partition)?.position) ?? partition
   }
 
-  #desired (partition: PartitionId): readonly MemberId[] {
+  #desired(partition: PartitionId): readonly MemberId[] {
     const { map } = this.#cluster
-    return map === undefined ? [] : partitionById(map, partition)?.replicas ?? []
+    return map === undefined ? [] : (partitionById(map, partition)?.replicas ?? [])
   }
 }

@@ -36,9 +36,9 @@ export interface StepView {
 
 /** A master's next step towards the desired placement. */
 export type Step =
-  | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove', readonly member: MemberId }
+  | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove'; readonly member: MemberId }
   /** This master is not in the desired placement. A desired member becomes master, and then removes the old master. */
-  | { readonly kind: 'hand-over', readonly to: MemberId }
+  | { readonly kind: 'hand-over'; readonly to: MemberId }
 
 /**
  * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first become learners, then voters.
@@ -64,8 +64,14 @@ export type Step =
  *   failure fewer, and with two voters it tolerates none. So if the group has a single voter, its replacement is not made a voter until all desired
  *   copies are complete.
  */
-export function nextStep (view: StepView): Step | undefined {
-  const { self, configuration: { voters, learners }, followers, desired, spares: { copyCount, mayKeep } } = view
+export function nextStep(view: StepView): Step | undefined {
+  const {
+    self,
+    configuration: { voters, learners },
+    followers,
+    desired,
+    spares: { copyCount, mayKeep }
+  } = view
   const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
   const isPresent = (member: MemberId): boolean => member === self || followerOf(member)?.isPresent === true
   const hasJustAnswered = (member: MemberId): boolean => member === self || followerOf(member)?.hasJustAnswered === true
@@ -81,20 +87,34 @@ export function nextStep (view: StepView): Step | undefined {
   const isSpare = (member: MemberId): boolean => {
     const desiredCount = desired.voters.length + desired.learners.length
     if (mayKeep(member) && desiredCount < copyCount) return true
-    const neededCount = mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(copyCount, desiredCount) : 0
+    const neededCount =
+      mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(copyCount, desiredCount) : 0
     const others = [...voters, ...learners.filter(isReady)].filter((other) => other !== member && hasState(other))
     return others.length < neededCount && hasState(member)
   }
-  const removeVote = (member: MemberId): Step => ({ kind: desired.learners.includes(member) || isSpare(member) ? 'demote' : 'remove', member })
-  const undesired = learners.filter((member) => !isDesired(member)).sort((a, b) => Number(isReady(a)) - Number(isReady(b)))
-  const newcomer = [...desired.voters, ...desired.learners].find((member) => !voters.includes(member) && !learners.includes(member))
+  const removeVote = (member: MemberId): Step => ({
+    kind: desired.learners.includes(member) || isSpare(member) ? 'demote' : 'remove',
+    member
+  })
+  const undesired = learners
+    .filter((member) => !isDesired(member))
+    .sort((a, b) => Number(isReady(a)) - Number(isReady(b)))
+  const newcomer = [...desired.voters, ...desired.learners].find(
+    (member) => !voters.includes(member) && !learners.includes(member)
+  )
   const needsRoom = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
   const removable = undesired.find((member) => needsRoom || (!isReady(member) && !isSpare(member)))
   if (removable !== undefined) return { kind: 'remove', member: removable }
   const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
   /** Voters that should not vote any more: unreachable ones first, then those that are behind, this master last. */
-  const leavers = voters.filter((member) => !desired.voters.includes(member))
-    .sort((a, b) => Number(isPresent(a)) - Number(isPresent(b)) || Number(isCurrent(a)) - Number(isCurrent(b)) || Number(a === self) - Number(b === self))
+  const leavers = voters
+    .filter((member) => !desired.voters.includes(member))
+    .sort(
+      (a, b) =>
+        Number(isPresent(a)) - Number(isPresent(b)) ||
+        Number(isCurrent(a)) - Number(isCurrent(b)) ||
+        Number(a === self) - Number(b === self)
+    )
   const leaver = leavers[0]
   const unreachableCount = leavers.filter((member) => !isPresent(member)).length
   const staying = voters.filter((member) => member !== leaver)
@@ -103,11 +123,17 @@ export function nextStep (view: StepView): Step | undefined {
   if (ready[0] !== undefined) {
     if (mayLeave && !isPresent(leaver)) return removeVote(leaver)
     const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
-    if (voters.length % 2 === 0 || ready.length > 1 || (leaver !== undefined && (voters.length > 1 || isLast))) return { kind: 'promote', member: ready[0] }
+    if (voters.length % 2 === 0 || ready.length > 1 || (leaver !== undefined && (voters.length > 1 || isLast)))
+      return { kind: 'promote', member: ready[0] }
   }
   if (newcomer !== undefined) return { kind: 'add-learner', member: newcomer }
-  if (learners.some((member) => isDesired(member) && !isReady(member)) || desired.voters.some((member) => !voters.includes(member))) {
-    return mayLeave && (unreachableCount > 1 || (unreachableCount === 1 && voters.length % 2 === 0)) ? removeVote(leaver) : undefined
+  if (
+    learners.some((member) => isDesired(member) && !isReady(member)) ||
+    desired.voters.some((member) => !voters.includes(member))
+  ) {
+    return mayLeave && (unreachableCount > 1 || (unreachableCount === 1 && voters.length % 2 === 0))
+      ? removeVote(leaver)
+      : undefined
   }
   if (leaver === undefined) {
     const surplus = undesired.find((member) => !isSpare(member))

@@ -24,33 +24,40 @@ export class Setbacks<Subject> {
   #nowMs = -Infinity
 
   /** @param noticedAfterMs how long a problem has to last before a master reports it, in ms */
-  constructor (isSame: (one: Subject, other: Subject) => boolean, noticedAfterMs: number) {
+  constructor(isSame: (one: Subject, other: Subject) => boolean, noticedAfterMs: number) {
     this.#isSame = isSame
     this.#noticedAfterMs = noticedAfterMs
   }
 
-  report (subject: Subject, nowMs: number): void {
+  report(subject: Subject, nowMs: number): void {
     const known = this.#known.find((each) => this.#isSame(each.subject, subject))
     const isFoundAgain = known !== undefined && nowMs - known.reportedMs >= known.forMs
-    const forMs = isFoundAgain ? Math.min(COUNTS_MS_MAX, 2 * known.forMs) : known?.forMs ?? COUNTS_MS
+    const forMs = isFoundAgain ? Math.min(COUNTS_MS_MAX, 2 * known.forMs) : (known?.forMs ?? COUNTS_MS)
     this.#known = [...this.#known.filter((each) => each !== known), { subject, reportedMs: nowMs, forMs }]
   }
 
   /**
    * Drops old problems. A problem that no longer counts is kept for some time: if a master reports it again in that time, it probably never ended.
    */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
-    if (this.#known.length > 0) this.#known = this.#known.filter(({ reportedMs, forMs }) => nowMs - reportedMs < 2 * forMs + this.#noticedAfterMs)
+    if (this.#known.length > 0)
+      this.#known = this.#known.filter(({ reportedMs, forMs }) => nowMs - reportedMs < 2 * forMs + this.#noticedAfterMs)
   }
 
   /** A problem has probably ended. It does not count until it is reported again. */
-  ended (subject: Subject): void {
-    this.#known = this.#known.map((each) => this.#isSame(each.subject, subject) ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.forMs) } : each)
+  ended(subject: Subject): void {
+    this.#known = this.#known.map((each) =>
+      this.#isSame(each.subject, subject)
+        ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.forMs) }
+        : each
+    )
   }
 
   /** The problems that count now. */
-  get current (): readonly Subject[] {
-    return this.#known.length === 0 ? [] : this.#known.filter(({ reportedMs, forMs }) => this.#nowMs - reportedMs < forMs).map(({ subject }) => subject)
+  get current(): readonly Subject[] {
+    return this.#known.length === 0
+      ? []
+      : this.#known.filter(({ reportedMs, forMs }) => this.#nowMs - reportedMs < forMs).map(({ subject }) => subject)
   }
 }

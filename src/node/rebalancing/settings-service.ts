@@ -31,18 +31,18 @@ export interface SettingsServiceParts {
 export class SettingsService implements SettingsSource {
   readonly #parts: SettingsServiceParts
   /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
-  #proposed: { readonly refusal: string, readonly answer: (answer: SettingsAnswer) => void } | undefined
+  #proposed: { readonly refusal: string; readonly answer: (answer: SettingsAnswer) => void } | undefined
   #nowMs = 0
 
-  constructor (parts: SettingsServiceParts) {
+  constructor(parts: SettingsServiceParts) {
     this.#parts = parts
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#proposed === undefined ? Infinity : this.#nowMs + RECHECK_MS
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     const proposed = this.#proposed
     if (proposed === undefined) return
@@ -52,7 +52,12 @@ export class SettingsService implements SettingsSource {
     if (map !== undefined) proposed.answer(answerOf(map, proposed.refusal))
   }
 
-  consider (node: NodeName | undefined, file: FileSettings | undefined, nowMs: number, answer: (answer: SettingsAnswer) => void): void {
+  consider(
+    node: NodeName | undefined,
+    file: FileSettings | undefined,
+    nowMs: number,
+    answer: (answer: SettingsAnswer) => void
+  ): void {
     const { system, coordinator } = this.#parts
     const map = system.coordinatorMap
     if (map === undefined || system.isMapOutdated) return
@@ -60,21 +65,31 @@ export class SettingsService implements SettingsSource {
     if (node === undefined || system.isMapChanging || this.#proposed !== undefined) return
     const { requests, command, refusal } = decideOnFile(map, node, file, coordinator.problems.ofScale(map))
     if (requests === undefined) return answer(answerOf(map, refusal))
-    const complete = command === undefined ? NO_CHANGE : { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
+    const complete =
+      command === undefined ? NO_CHANGE : { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
     if (!system.proposeMap(complete, requests)) return
     logReplaced(this.#parts.log, map, requests)
     this.#proposed = { refusal, answer }
   }
 }
 
-const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({ epoch: map.epoch, requests: requestsOf(map), refusal })
+const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({
+  epoch: map.epoch,
+  requests: requestsOf(map),
+  refusal
+})
 
 /** Compares `requests` with the requests in `map`. For each setting that gets a new value, logs the new request and the one that it replaces. */
-export function logReplaced (log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
+export function logReplaced(log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
   const before = requestsOf(map)
   for (const setting of SETTING_NAMES) {
     const [older, newer] = [followedRequest(before, setting), followedRequest(requests, setting)]
-    if (older === undefined || newer === undefined || older.value === newer.value || newer.source === 'founding') continue
-    log.info('a newer request replaces a setting of the cluster', { setting, newer: describeRequest(newer), older: describeRequest(older) })
+    if (older === undefined || newer === undefined || older.value === newer.value || newer.source === 'founding')
+      continue
+    log.info('a newer request replaces a setting of the cluster', {
+      setting,
+      newer: describeRequest(newer),
+      older: describeRequest(older)
+    })
   }
 }

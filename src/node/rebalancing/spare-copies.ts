@@ -17,18 +17,19 @@ export interface SpareCopies {
    */
   readonly copyCount: number
   /** Whether a member is allowed to keep a copy: the member is in the cluster map, and is not leaving. */
-  mayKeep (member: MemberId): boolean
+  mayKeep(member: MemberId): boolean
 }
 
 /**
  * The rules for a partition's spare copies, according to the cluster map. The system partition needs no spares: it holds only the map, which can be
  * recovered from any member.
  */
-export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCopies {
+export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCopies {
   const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
-  const group = placed === undefined || map.plan === undefined ? undefined : groupAt(goalOf(map.plan), placed.range.first)
+  const group =
+    placed === undefined || map.plan === undefined ? undefined : groupAt(goalOf(map.plan), placed.range.first)
   return {
-    copyCount: placed === undefined ? 0 : map.replicaCount === PLACED_BY_FILE ? group?.length ?? 0 : map.replicaCount,
+    copyCount: placed === undefined ? 0 : map.replicaCount === PLACED_BY_FILE ? (group?.length ?? 0) : map.replicaCount,
     mayKeep: (member) => memberById(map, member)?.leaving === false
   }
 }
@@ -38,6 +39,13 @@ export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCo
  * as the desired placement has too few copies, and the group must still count as matching that placement.
  * @param lostCount how many members of `desired` do not count as copies: they have stopped answering the master, and had no copy before they stopped
  */
-export function withoutSpares ({ voters, learners }: GroupRoles, desired: readonly MemberId[], { copyCount, mayKeep }: SpareCopies, lostCount: number): GroupRoles {
-  return desired.length - lostCount >= copyCount ? { voters, learners } : { voters, learners: learners.filter((member) => desired.includes(member) || !mayKeep(member)) }
+export function withoutSpares(
+  { voters, learners }: GroupRoles,
+  desired: readonly MemberId[],
+  { copyCount, mayKeep }: SpareCopies,
+  lostCount: number
+): GroupRoles {
+  return desired.length - lostCount >= copyCount
+    ? { voters, learners }
+    : { voters, learners: learners.filter((member) => desired.includes(member) || !mayKeep(member)) }
 }

@@ -19,20 +19,20 @@ export interface ToleranceView {
   readonly map: ClusterMap | undefined
   readonly replicas: readonly Replica[]
   /** The last report of a partition's master, or undefined if none has arrived yet. */
-  reportOf (partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
+  reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
   /** Whether a member's process is certainly running, and its disk does not hang. */
-  isRunning (member: MemberId): boolean
+  isRunning(member: MemberId): boolean
   /**
    * Whether the failure detector considers a member present. The detector notices a lost member seconds later than `isRunning` does, but also covers
    * members that this node is not connected to.
    */
-  isPresent (member: MemberId): boolean
+  isPresent(member: MemberId): boolean
   /**
    * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters report only to some nodes. If
    * masters report to this node, the result is 0. Otherwise it is the tolerance that the coordinator (the master of the system partition) has
    * computed from all reports, or undefined until the coordinator has sent that number.
    */
-  reported (): number | undefined
+  reported(): number | undefined
 }
 
 /**
@@ -45,11 +45,19 @@ export interface ToleranceView {
  * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
  */
-export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, isPresent, reported }: ToleranceView): number | undefined {
+export function failureTolerance({
+  nowMs,
+  map,
+  replicas,
+  reportOf,
+  isRunning,
+  isPresent,
+  reported
+}: ToleranceView): number | undefined {
   if (map === undefined) return 0
   const spare = (partition: PartitionId, voters: readonly MemberId[]): number => {
     const { full = [], silent = [], unavailable = [] } = reportOf(partition) ?? {}
-    const unusable = [...silent, ...unavailable, ...partition === SYSTEM_PARTITION ? [] : full]
+    const unusable = [...silent, ...unavailable, ...(partition === SYSTEM_PARTITION ? [] : full)]
     return spareOf(voters, (member) => isRunning(member) && !unusable.includes(member))
   }
   const local = new Set<PartitionId>()
@@ -60,7 +68,11 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
     if (failure !== undefined || !group.isMember || group.isContradicted) continue // contradicted: its log conflicts with the master's log
     local.add(partition)
     if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
-    lowest = Math.min(lowest, spare(partition, group.configuration.voters), spare(partition, group.configurationAt(group.commitIndex).voters))
+    lowest = Math.min(
+      lowest,
+      spare(partition, group.configuration.voters),
+      spare(partition, group.configurationAt(group.commitIndex).voters)
+    )
   }
   for (const { id, replicas: desired } of [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]) {
     if (local.has(id)) continue
@@ -76,12 +88,15 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
 }
 
 /** How many more voters may fail before the quorum is lost. Negative if it is lost already. */
-const spareOf = (voters: readonly MemberId[], isPresent: (member: MemberId) => boolean): number => voters.filter(isPresent).length - quorumOf(voters.length)
+const spareOf = (voters: readonly MemberId[], isPresent: (member: MemberId) => boolean): number =>
+  voters.filter(isPresent).length - quorumOf(voters.length)
 
 export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'replicas' | 'isRunning' | 'isPresent'> {
   readonly self: MemberId | undefined
   /** The last report of a partition's master, or undefined if none has arrived yet. */
-  reportOf (partition: PartitionId): Pick<ReportedPlacement, 'voters' | 'learners' | 'unavailable' | 'master' | 'receivedMs'> | undefined
+  reportOf(
+    partition: PartitionId
+  ): Pick<ReportedPlacement, 'voters' | 'learners' | 'unavailable' | 'master' | 'receivedMs'> | undefined
 }
 
 /**
@@ -91,22 +106,33 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
  * - This node has no replica of it, and too few of its voters are present for a quorum. The voters are taken from the master's last report or, if
  *   there is no report, from the cluster map.
  */
-export function masterlessCount (view: MastersView): number {
+export function masterlessCount(view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
   // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the replica is still here,
   // its partition probably has no master.
-  const local = new Map(replicas.filter(({ failure, isDamaged }) => failure === undefined || isDamaged).map((replica) => [replica.partition, replica]))
-  return map === undefined ? 0 : map.partitions.filter(({ id, replicas: desired }) => {
-    const replica = local.get(id)
-    return replica !== undefined ? replica.master === undefined && !isLedElsewhere(view, replica) : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
-  }).length
+  const local = new Map(
+    replicas
+      .filter(({ failure, isDamaged }) => failure === undefined || isDamaged)
+      .map((replica) => [replica.partition, replica])
+  )
+  return map === undefined
+    ? 0
+    : map.partitions.filter(({ id, replicas: desired }) => {
+        const replica = local.get(id)
+        return replica !== undefined
+          ? replica.master === undefined && !isLedElsewhere(view, replica)
+          : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
+      }).length
 }
 
 /**
  * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may separate the two nodes, or the
  * group may have removed this replica.
  */
-function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { partition, group: { lastLeaderContactMs } }: Replica): boolean {
+function isLedElsewhere(
+  { nowMs, self, reportOf, isRunning }: MastersView,
+  { partition, group: { lastLeaderContactMs } }: Replica
+): boolean {
   const report = reportOf(partition)
   if (self === undefined || report === undefined || report.master === self || !isRunning(report.master)) return false
   const { voters, learners, unavailable = [], receivedMs } = report

@@ -11,7 +11,11 @@ export interface UselessCopies {
  * instead of resetting the total to zero means that a copy that fails again soon after each repair is noticed too.
  * @param msMax the cap on each copy's total, in ms
  */
-export function addUseless (known: UselessCopies | undefined, useless: readonly MemberId[], { nowMs, msMax }: { readonly nowMs: number, readonly msMax: number }): UselessCopies {
+export function addUseless(
+  known: UselessCopies | undefined,
+  useless: readonly MemberId[],
+  { nowMs, msMax }: { readonly nowMs: number; readonly msMax: number }
+): UselessCopies {
   const msOf = new Map<MemberId, number>(useless.map((member) => [member, 0]))
   for (const [member, ms] of known?.msOf ?? []) {
     const passedMs = nowMs - (known?.atMs ?? nowMs)

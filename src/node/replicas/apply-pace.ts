@@ -28,32 +28,35 @@ interface PacedReplica extends ScheduledReplica {
 export class ApplyPace {
   readonly #commit: GroupCommit
   readonly #overlay: ValueOverlay
-  readonly #replicas: { touched (replica: ScheduledReplica): void }
+  readonly #replicas: { touched(replica: ScheduledReplica): void }
   readonly #waiting = new Set<PacedReplica>()
   /** Since the last pause: by all slaves, and by each. */
   #rewrittenBytes = 0
   #ownBytes = new WeakMap<PacedReplica, number>()
 
-  constructor (commit: GroupCommit, overlay: ValueOverlay, replicas: { touched (replica: ScheduledReplica): void }) {
+  constructor(commit: GroupCommit, overlay: ValueOverlay, replicas: { touched(replica: ScheduledReplica): void }) {
     this.#commit = commit
     this.#overlay = overlay
     this.#replicas = replicas
   }
 
   /** How many entries the replica may apply now. If none, it is scheduled again once the disk has caught up. */
-  allowance (replica: PacedReplica): number {
+  allowance(replica: PacedReplica): number {
     const { group, machine } = replica
     if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity
     if (machine.storedBytes < PACED_STATE_BYTES_MIN) return Infinity
     if (this.#rewrittenBytes < REWRITTEN_BYTES_MAX) return STEP_ENTRIES
     if ((this.#ownBytes.get(replica) ?? 0) < OWN_BYTES_MIN) return 1
-    if (this.#waiting.size === 0) this.#commit.afterUrgentFlush(() => { this.#resume() })
+    if (this.#waiting.size === 0)
+      this.#commit.afterUrgentFlush(() => {
+        this.#resume()
+      })
     this.#waiting.add(replica)
     return [...this.#waiting].reduce((sum, each) => sum + each.group.logBytes, 0) > WAITING_LOG_BYTES_MAX ? Infinity : 0
   }
 
   /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
-  measure (replica: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
+  measure(replica: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
     let expectedBytes = this.#overlay.writtenBytes
     apply()
     if (replica.group.role === 'leader') return
@@ -64,7 +67,7 @@ export class ApplyPace {
     this.#ownBytes.set(replica, (this.#ownBytes.get(replica) ?? 0) + bytes)
   }
 
-  #resume (): void {
+  #resume(): void {
     this.#rewrittenBytes = 0
     this.#ownBytes = new WeakMap()
     for (const replica of this.#waiting) this.#replicas.touched(replica)

@@ -17,14 +17,14 @@ export class AwaitedResults {
   #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 
   /** How many writes wait for their results. */
-  get count (): number {
+  get count(): number {
     let count = 0
     for (const works of this.#byPeer.values()) count += works.size
     return count
   }
 
   /** Whether a write with the same command is waiting here, which means that the command is already in the log. */
-  has ({ peer, sequence, generation }: PendingWrite): boolean {
+  has({ peer, sequence, generation }: PendingWrite): boolean {
     return this.#byPeer.get(peer)?.get(sequence)?.generation === generation
   }
 
@@ -32,7 +32,7 @@ export class AwaitedResults {
    * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the earlier write is settled
    * without the result.
    */
-  add (work: PendingWrite): void {
+  add(work: PendingWrite): void {
     let works = this.#byPeer.get(work.peer)
     if (works === undefined) {
       works = new Map()
@@ -48,12 +48,13 @@ export class AwaitedResults {
    * A command was applied: the write that waits for it gets the result.
    * @param misrouted the reason to give if the key does not belong to this partition
    */
-  applied ({ peer, generation, sequence, result }: AppliedCommand, misrouted: string): void {
+  applied({ peer, generation, sequence, result }: AppliedCommand, misrouted: string): void {
     const work = this.#byPeer.get(peer)?.get(sequence)
-    if (work?.generation === generation) this.#settle(work, result.kind === 'misrouted' ? failed('misrouted', misrouted) : { kind: 'result', result })
+    if (work?.generation === generation)
+      this.#settle(work, result.kind === 'misrouted' ? failed('misrouted', misrouted) : { kind: 'result', result })
   }
 
-  #settle (work: PendingWrite, result: RequestResult): void {
+  #settle(work: PendingWrite, result: RequestResult): void {
     const works = this.#byPeer.get(work.peer)
     const isPresent = works?.delete(work.sequence) === true
     assert(isPresent, 'a write that is being settled must still be waiting')
@@ -63,13 +64,13 @@ export class AwaitedResults {
   }
 
   /** Settles writes whose deadline has passed. Without this, writes would take up more and more memory while there is no quorum. */
-  expire (nowMs: number): void {
+  expire(nowMs: number): void {
     for (const works of this.#byPeer.values()) {
       for (const work of works.values()) if (work.deadlineMs <= nowMs) this.#settle(work, LATE)
     }
   }
 
-  settleAll (result: RequestResult): void {
+  settleAll(result: RequestResult): void {
     const all = [...this.#byPeer.values()]
     this.#byPeer.clear()
     for (const works of all) for (const work of works.values()) work.settle(result)

@@ -10,24 +10,25 @@ export class BucketOwners {
   readonly #owners = new Array<PartitionId | undefined>(BUCKET_COUNT).fill(undefined)
 
   /** Gives a partition exactly these buckets, and takes away any others that it had. */
-  claim (partition: PartitionId, { first, last }: BucketRange): void {
+  claim(partition: PartitionId, { first, last }: BucketRange): void {
     for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) {
       if (bucket >= first && bucket <= last) this.#owners[bucket] = partition
       else if (this.#owners[bucket] === partition) this.#owners[bucket] = undefined
     }
   }
 
-  release (partition: PartitionId): void {
-    for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) if (this.#owners[bucket] === partition) this.#owners[bucket] = undefined
+  release(partition: PartitionId): void {
+    for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
+      if (this.#owners[bucket] === partition) this.#owners[bucket] = undefined
   }
 
   /** The partition that has this bucket, or undefined if the bucket is free. */
-  at (bucket: Bucket): PartitionId | undefined {
+  at(bucket: Bucket): PartitionId | undefined {
     return this.#owners[bucket]
   }
 
   /** All partitions except `except` that have at least one of these buckets. */
-  others ({ first, last }: BucketRange, except?: PartitionId): ReadonlySet<PartitionId> {
+  others({ first, last }: BucketRange, except?: PartitionId): ReadonlySet<PartitionId> {
     const found = new Set<PartitionId>()
     for (let bucket: number = first; bucket <= last; bucket++) {
       const owner = this.#owners[bucket]

@@ -3,7 +3,7 @@ import type { LogIndex } from '../../base/index.js'
 /** The properties of a replica that show whether its log is committed. */
 export interface WrittenLog {
   readonly isMaster: boolean
-  readonly group: { readonly commitIndex: LogIndex, readonly lastIndex: LogIndex }
+  readonly group: { readonly commitIndex: LogIndex; readonly lastIndex: LogIndex }
 }
 
 /** Writes are delayed only if at least this many are waiting or uncommitted. With fewer, the wait costs more than batching saves. */
@@ -28,7 +28,7 @@ const FLUSH_WAIT_MS_MAX = 100
 export class CommitDelay {
   readonly #delayMsMax: number
   /** The replicas whose logs have uncommitted writes of the newest batch, and the index of the last such entry in each log. */
-  #uncommitted: Array<{ readonly replica: WrittenLog, readonly index: LogIndex }> = []
+  #uncommitted: Array<{ readonly replica: WrittenLog; readonly index: LogIndex }> = []
   /** Number of writes in the newest batch. */
   #batchSize = 0
   /**
@@ -43,12 +43,12 @@ export class CommitDelay {
   /** The time at which the waiting writes stop waiting for the flush in progress, or Infinity if they are not waiting for one. */
   #flushWaitEndsMs = Infinity
 
-  constructor (delayMsMax: number) {
+  constructor(delayMsMax: number) {
     this.#delayMsMax = delayMsMax
   }
 
   /** The latest time at which `holds` must be called again, so that the waiting writes are released on time. Infinity if no write is held back. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#isDelaying ? this.#sinceMs + this.#delayMsMax : this.#flushWaitEndsMs
   }
 
@@ -60,23 +60,27 @@ export class CommitDelay {
    * they cannot become durable on this node before the next flush anyway. They stop waiting after `FLUSH_WAIT_MS_MAX`, because the slaves'
    * disks may form a quorum without this disk.
    */
-  holds (waiting: number, flushingSinceMs: number, nowMs: number): boolean {
+  holds(waiting: number, flushingSinceMs: number, nowMs: number): boolean {
     const isFlushing = flushingSinceMs !== Infinity && nowMs < flushingSinceMs + FLUSH_WAIT_MS_MAX
     this.#flushWaitEndsMs = isFlushing && waiting > 0 ? flushingSinceMs + FLUSH_WAIT_MS_MAX : Infinity
-    if (this.#uncommitted.length > 0) this.#uncommitted = this.#uncommitted.filter(({ replica, index }) => replica.isMaster && replica.group.commitIndex < index)
+    if (this.#uncommitted.length > 0)
+      this.#uncommitted = this.#uncommitted.filter(
+        ({ replica, index }) => replica.isMaster && replica.group.commitIndex < index
+      )
     if (this.#uncommitted.length === 0) this.#expected ??= this.#batchSize + waiting
     if (waiting > 0 && this.#sinceMs === Infinity) this.#sinceMs = nowMs
-    this.#isDelaying = waiting > 0 && !isFlushing && nowMs < this.#sinceMs + this.#delayMsMax && this.#isWorthWaiting(waiting)
+    this.#isDelaying =
+      waiting > 0 && !isFlushing && nowMs < this.#sinceMs + this.#delayMsMax && this.#isWorthWaiting(waiting)
     return isFlushing || this.#isDelaying
   }
 
-  #isWorthWaiting (waiting: number): boolean {
+  #isWorthWaiting(waiting: number): boolean {
     if (this.#expected === undefined) return this.#batchSize + waiting >= WRITES_MIN
     return this.#expected >= WRITES_MIN && waiting < EXPECTED_SHARE * this.#expected
   }
 
   /** All waiting writes go into the logs now, as a new batch of `batchSize` writes. */
-  begin (batchSize: number): void {
+  begin(batchSize: number): void {
     this.#batchSize = batchSize
     this.#expected = undefined
     this.#sinceMs = Infinity
@@ -84,7 +88,7 @@ export class CommitDelay {
   }
 
   /** Writes of the newest batch were appended to this replica's log. The last entry of the log contains the last of these writes. */
-  proposed (replica: WrittenLog): void {
+  proposed(replica: WrittenLog): void {
     this.#uncommitted.push({ replica, index: replica.group.lastIndex })
   }
 }

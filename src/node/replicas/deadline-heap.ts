@@ -21,7 +21,7 @@ export class DeadlineHeap<Item extends Due> {
   readonly #atMs = new Map<Item, number>()
 
   /** Adds an item to the heap, or updates its position after its deadline has changed. */
-  plan (item: Item): void {
+  plan(item: Item): void {
     const atMs = item.nextDeadlineMs
     const planned = this.#atMs.get(item)
     if (atMs === Infinity || (planned !== undefined && planned <= atMs)) return
@@ -30,7 +30,7 @@ export class DeadlineHeap<Item extends Due> {
   }
 
   /** The earliest deadline of all items, or Infinity if there is none. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     for (;;) {
       const { first } = this.#heap
       if (first === undefined) return Infinity
@@ -42,13 +42,13 @@ export class DeadlineHeap<Item extends Due> {
   }
 
   /** Removes and returns all items whose deadlines have passed. The caller has to call `plan` for each of them again. */
-  take (nowMs: number): Item[] {
+  take(nowMs: number): Item[] {
     const due: Item[] = []
     while (this.nextDeadlineMs <= nowMs) due.push((this.#pop() as Entry<Item>).item)
     return due
   }
 
-  #pop (): Entry<Item> | undefined {
+  #pop(): Entry<Item> | undefined {
     const first = this.#heap.pop()
     if (first !== undefined && this.#atMs.get(first.item) === first.atMs) this.#atMs.delete(first.item)
     return first

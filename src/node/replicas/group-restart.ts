@@ -1,6 +1,14 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId, Term } from '../../base/index.js'
-import { encodeLogStart, encodeReplicaState, hardStateKey, logStartKey, replicaStateKey, sessionKey, withChecksum } from '../../disk-format/index.js'
+import {
+  encodeLogStart,
+  encodeReplicaState,
+  hardStateKey,
+  logStartKey,
+  replicaStateKey,
+  sessionKey,
+  withChecksum
+} from '../../disk-format/index.js'
 import { encodeSession } from '../../kv/index.js'
 import type { KvState } from '../../kv/index.js'
 import { recoveredStart } from '../../replication/index.js'
@@ -29,7 +37,7 @@ export interface GroupRestart {
  * split or merge, the keys are taken from those replicas. Otherwise the state is empty
  * @returns the replica's boot state
  */
-export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {
+export function restartedKeys(commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {
   const boot = restarted(commit, id, restart)
   return { ...boot, ...storedKeys(commit, id, state, boot.group.logStart) }
 }
@@ -38,11 +46,20 @@ export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvSt
  * Stores the sessions and metadata of a key-value state that a partition takes over from another partition.
  * @returns the corresponding fields of the replica's boot state
  */
-export function storedKeys (commit: GroupCommit, id: PartitionId, state: KvState, { index, term }: AppliedPosition): Pick<KeysBoot, 'revision' | 'slice' | 'sessions'> {
+export function storedKeys(
+  commit: GroupCommit,
+  id: PartitionId,
+  state: KvState,
+  { index, term }: AppliedPosition
+): Pick<KeysBoot, 'revision' | 'slice' | 'sessions'> {
   const { revision, keyCount, slice } = state
   const sessions = [...state.sessions()]
-  for (const session of sessions) commit.put(sessionKey(id, session.peer), withChecksum(sessionKey(id, session.peer), encodeSession(session)))
-  commit.put(replicaStateKey(id), encodeReplicaState(id, { appliedIndex: index, appliedTerm: term, revision, keyCount, slice }))
+  for (const session of sessions)
+    commit.put(sessionKey(id, session.peer), withChecksum(sessionKey(id, session.peer), encodeSession(session)))
+  commit.put(
+    replicaStateKey(id),
+    encodeReplicaState(id, { appliedIndex: index, appliedTerm: term, revision, keyCount, slice })
+  )
   return { revision, slice, sessions }
 }
 
@@ -51,13 +68,23 @@ export function storedKeys (commit: GroupCommit, id: PartitionId, state: KvState
  * copy of the map. The map itself is not stored here: the caller has to call the state machine's `store`.
  * @returns the replica's boot state
  */
-export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({ ...restarted(commit, SYSTEM_PARTITION, restart), map })
+export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({
+  ...restarted(commit, SYSTEM_PARTITION, restart),
+  map
+})
 
-function restarted (commit: GroupCommit, id: PartitionId, { self, term, before = emptyPartition }: GroupRestart): PartitionBoot {
+function restarted(
+  commit: GroupCommit,
+  id: PartitionId,
+  { self, term, before = emptyPartition }: GroupRestart
+): PartitionBoot {
   const start = recoveredStart(term)
   const configuration = { index: start.index, voters: [self], learners: [] }
   const hardState = { term, vote: undefined, commitIndex: start.index }
   commit.put(hardStateKey(id), withChecksum(hardStateKey(id), encodeHardState(hardState)))
   commit.put(logStartKey(id), encodeLogStart(id, { ...start, configuration }))
-  return { ...emptyPartition, group: { ...before.group, hardState, logStart: start, appliedIndex: start.index, configuration } }
+  return {
+    ...emptyPartition,
+    group: { ...before.group, hardState, logStart: start, appliedIndex: start.index, configuration }
+  }
 }

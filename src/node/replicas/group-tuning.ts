@@ -3,10 +3,25 @@ import { defaultGroupOptions } from '../../replication/index.js'
 import type { GroupTuning } from '../../replication/index.js'
 
 /** The settings of the Raft groups on a node with this tuning. */
-export function groupTuningOf (tuning: NodeTuning): GroupTuning {
-  const { heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax, clockDriftPercentMax, inflightAppendsMax, inflightBytesMax, appendEntriesMax } = tuning
+export function groupTuningOf(tuning: NodeTuning): GroupTuning {
+  const {
+    heartbeatMs,
+    electionTimeoutMsMin,
+    electionTimeoutMsMax,
+    clockDriftPercentMax,
+    inflightAppendsMax,
+    inflightBytesMax,
+    appendEntriesMax
+  } = tuning
   return {
-    ...defaultGroupOptions, heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax, clockDriftPercentMax, inflightAppendsMax, inflightBytesMax, appendEntriesMax,
+    ...defaultGroupOptions,
+    heartbeatMs,
+    electionTimeoutMsMin,
+    electionTimeoutMsMax,
+    clockDriftPercentMax,
+    inflightAppendsMax,
+    inflightBytesMax,
+    appendEntriesMax,
     uncommittedBytesMax: tuning.uncommittedBytesMax,
     thriftyDelayMs: Math.min(tuning.thriftyDelayMs, heartbeatMs)
   }

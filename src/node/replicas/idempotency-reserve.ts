@@ -23,7 +23,7 @@ export class IdempotencyReserve {
   #takenBefore = new Map<number, number>()
   #periodEndsMs = -Infinity
   /** The records of the entries that are not applied yet, oldest first. */
-  readonly #proposed: Array<{ readonly index: number, readonly bytes: number }> = []
+  readonly #proposed: Array<{ readonly index: number; readonly bytes: number }> = []
   #proposedBytes = 0
 
   /**
@@ -31,10 +31,19 @@ export class IdempotencyReserve {
    * @param storedValueBytes the stored values that the transaction returns
    * @param log `storedBytes`: those of all records as of `appliedIndex`
    */
-  admits (client: number, transaction: Transaction, storedValueBytes: number, log: { storedBytes: number, appliedIndex: number, lastIndex: number }, nowMs: number): boolean {
-    while ((this.#proposed[0]?.index ?? Infinity) <= log.appliedIndex) this.#proposedBytes -= this.#proposed.shift()?.bytes ?? 0
+  admits(
+    client: number,
+    transaction: Transaction,
+    storedValueBytes: number,
+    log: { storedBytes: number; appliedIndex: number; lastIndex: number },
+    nowMs: number
+  ): boolean {
+    while ((this.#proposed[0]?.index ?? Infinity) <= log.appliedIndex)
+      this.#proposedBytes -= this.#proposed.shift()?.bytes ?? 0
     const { operations } = transaction
-    const valueBytes = operations.some(({ op }) => op === 'get') ? Math.min(KEPT_VALUE_BYTES_MAX, storedValueBytes + transactionBytes(transaction)) : 0
+    const valueBytes = operations.some(({ op }) => op === 'get')
+      ? Math.min(KEPT_VALUE_BYTES_MAX, storedValueBytes + transactionBytes(transaction))
+      : 0
     const bytes = RECORD_BYTES + RESULT_BYTES * operations.length + valueBytes
     const allBytes = log.storedBytes + this.#proposedBytes + bytes
     if (allBytes > LIMIT_BYTES && !this.#takes(client, bytes, allBytes, nowMs)) return false
@@ -43,14 +52,15 @@ export class IdempotencyReserve {
     return true
   }
 
-  #takes (client: number, bytes: number, allBytes: number, nowMs: number): boolean {
+  #takes(client: number, bytes: number, allBytes: number, nowMs: number): boolean {
     if (nowMs >= this.#periodEndsMs) {
       this.#takenBefore = nowMs < this.#periodEndsMs + IDEMPOTENCY_MS ? this.#taken : new Map<number, number>()
       this.#taken = new Map()
       this.#periodEndsMs = nowMs + IDEMPOTENCY_MS
     }
     const taken = (this.#taken.get(client) ?? 0) + bytes
-    if (!fitsReserve(LIMIT_BYTES, taken + (this.#takenBefore.get(client) ?? 0), allBytes, client % 2 === 1)) return false
+    if (!fitsReserve(LIMIT_BYTES, taken + (this.#takenBefore.get(client) ?? 0), allBytes, client % 2 === 1))
+      return false
     this.#taken.set(client, taken)
     return true
   }

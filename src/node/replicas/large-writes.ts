@@ -18,12 +18,12 @@ export class LargeWrites {
   #nextAtMs = -Infinity
 
   /** @param memory undefined if the node has no memory limit */
-  constructor (memory: MemoryGauge | undefined) {
+  constructor(memory: MemoryGauge | undefined) {
     this.#memory = memory
   }
 
   /** Whether a value may go into a log now. A large value that is admitted while memory is short counts against the rate limit. */
-  admits (valueBytes: number, nowMs: number): boolean {
+  admits(valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
     if (nowMs < this.#nextAtMs) return false
     this.#nextAtMs = nowMs + valueBytes / SHORT_BYTES_PER_MS

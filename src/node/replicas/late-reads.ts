@@ -5,7 +5,7 @@ import type { PendingRead } from './pending-request.js'
 /** Has a partition's master log its time. `NodeParts` implements this interface. */
 export interface TimeLogging {
   /** `done` gets undefined once the entry is committed, or else the reason why it was not. */
-  logTime (bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
+  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
 }
 
 /**
@@ -18,31 +18,36 @@ export class LateReads {
   #waiting: PendingRead[] = []
   #isLogging = false
 
-  constructor (logging: TimeLogging, readAgain: (work: PendingRead) => void) {
+  constructor(logging: TimeLogging, readAgain: (work: PendingRead) => void) {
     this.#logging = logging
     this.#readAgain = readAgain
   }
 
-  add (work: PendingRead): void {
+  add(work: PendingRead): void {
     this.#waiting.push(work)
     this.#log()
   }
 
   /** An entry that is under way may have an earlier time than a new read needs, so that read waits for the next entry. */
-  #log (): void {
+  #log(): void {
     const reads = this.#waiting
     const [first] = reads
     if (this.#isLogging || first === undefined) return
     this.#waiting = []
     this.#isLogging = true
-    this.#logging.logTime(first.bucket, reads.reduce((least, { deadlineMs }) => Math.min(least, deadlineMs), Infinity), (problem) => {
-      this.#isLogging = false
-      for (const work of reads) {
-        work.isTimeLogged = problem === undefined
-        if (problem === undefined) this.#readAgain(work)
-        else work.settle(failed('misrouted', `the key has just ended, and the master has not logged that: ${problem}`))
+    this.#logging.logTime(
+      first.bucket,
+      reads.reduce((least, { deadlineMs }) => Math.min(least, deadlineMs), Infinity),
+      (problem) => {
+        this.#isLogging = false
+        for (const work of reads) {
+          work.isTimeLogged = problem === undefined
+          if (problem === undefined) this.#readAgain(work)
+          else
+            work.settle(failed('misrouted', `the key has just ended, and the master has not logged that: ${problem}`))
+        }
+        this.#log()
       }
-      this.#log()
-    })
+    )
   }
 }

@@ -12,27 +12,27 @@ export const OVERDRAFT_SHARE = 0.5
 /** Divides a node's disk space for logs among its replicas. */
 export class LogBudget {
   readonly #tuning: LogTuning
-  readonly #replicas: { readonly all: readonly unknown[], readonly logBytes: number }
+  readonly #replicas: { readonly all: readonly unknown[]; readonly logBytes: number }
   /** For each lagging slave, the time at which it last made progress in any partition. `LogPace` maintains it. */
   readonly slaveProgressMs = new Map<MemberId, number>()
 
-  constructor (tuning: LogTuning, replicas: { readonly all: readonly unknown[], readonly logBytes: number }) {
+  constructor(tuning: LogTuning, replicas: { readonly all: readonly unknown[]; readonly logBytes: number }) {
     this.#tuning = tuning
     this.#replicas = replicas
   }
 
   /** The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for entries that slaves need. */
-  get #sharedBytes (): number {
+  get #sharedBytes(): number {
     return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
   }
 
   /** Whether all logs together are too long to be in memory. */
-  get exceedsMemory (): boolean {
+  get exceedsMemory(): boolean {
     return this.#replicas.logBytes >= this.#sharedBytes
   }
 
   /** One replica's share, in bytes. */
-  get shareBytes (): number {
+  get shareBytes(): number {
     const { logBytesMin, logBytesMax } = this.#tuning
     return Math.min(logBytesMax, Math.max(logBytesMin, this.#sharedBytes / Math.max(1, this.#replicas.all.length)))
   }
@@ -42,18 +42,18 @@ export class LogBudget {
    * half of the space. Without the cap, the old entries of idle partitions would eventually fill the whole space, and leave nothing for a busy
    * partition.
    */
-  get spareBytes (): number {
+  get spareBytes(): number {
     const { shareBytes } = this
     return Math.min(shareBytes, Math.max(shareBytes, this.#sharedBytes / Math.max(1, this.#replicas.all.length)) / 2)
   }
 
   /** How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not need. */
-  get roomBytes (): number {
+  get roomBytes(): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
   }
 
   /** Whether logs may keep growing after `roomBytes` is used up, to hold entries that lagging slaves need. See `OVERDRAFT_SHARE`. */
-  get allowsOverdraft (): boolean {
+  get allowsOverdraft(): boolean {
     return this.roomBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
   }
 }

@@ -53,7 +53,7 @@ export class LogPace {
   #heldMs = Infinity
 
   /** @param slaveProgressMs shared by all logs of a node: for each lagging slave, the time at which it last made progress in any of them */
-  constructor (slaveProgressMs: Map<MemberId, number>) {
+  constructor(slaveProgressMs: Map<MemberId, number>) {
     this.#slaveProgressMs = slaveProgressMs
   }
 
@@ -61,7 +61,7 @@ export class LogPace {
    * Records that a snapshot of about `sizeBytes` bytes begins.
    * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
    */
-  begin (to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
+  begin(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     if (this.#snapshots.has(to)) return undefined
     const snapshot = { sizeBytes, sentBytes: 0 }
     this.#snapshots.set(to, snapshot)
@@ -69,22 +69,22 @@ export class LogPace {
   }
 
   /** The transfer of the snapshot to this slave has ended, successfully or not. */
-  end (to: MemberId): void {
+  end(to: MemberId): void {
     this.#snapshots.delete(to)
   }
 
   /** Writes were appended to the log. */
-  proposed (): void {
+  proposed(): void {
     this.#heldMs = Infinity
   }
 
   /** To be called when the log no longer has to keep extra entries for any slave that answers the master. */
-  lagEnded (): void {
+  lagEnded(): void {
     this.#progress = undefined
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
-  holds ({ bytes, bytesMax, neededIndex, slave }: NeededLog, nowMs: number): boolean {
+  holds({ bytes, bytesMax, neededIndex, slave }: NeededLog, nowMs: number): boolean {
     let sentShare = 1
     let progress: number = neededIndex
     for (const { sizeBytes, sentBytes } of this.#snapshots.values()) {
@@ -94,13 +94,15 @@ export class LogPace {
     if (progress !== this.#progress) {
       // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's shared time only if that time
       // is at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
-      for (const [member, atMs] of this.#slaveProgressMs) if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
+      for (const [member, atMs] of this.#slaveProgressMs)
+        if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
       if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)
       this.#progress = progress
       this.#progressMs = nowMs
     }
     const isAhead = bytes > bytesMax * (SHARE_BEFORE + (SHARE_AFTER - SHARE_BEFORE) * sentShare)
-    const isCatchingUp = nowMs - (this.#slaveProgressMs.get(slave) ?? -Infinity) < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
+    const isCatchingUp =
+      nowMs - (this.#slaveProgressMs.get(slave) ?? -Infinity) < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
     if (!isAhead || !isCatchingUp) return false
     this.#heldMs = Math.min(this.#heldMs, nowMs)
     return nowMs - this.#heldMs < WAIT_MS_MAX

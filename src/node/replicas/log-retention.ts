@@ -27,52 +27,55 @@ export class LogRetention {
   /** The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log keeps anyway. */
   #neededBytesMax: number | undefined
 
-  constructor (budget: LogBudget, records: LogRecords) {
+  constructor(budget: LogBudget, records: LogRecords) {
     this.#budget = budget
     this.#records = records
     this.#pace = new LogPace(budget.slaveProgressMs)
   }
 
   /** Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before entries have to be dropped. */
-  get isUrgent (): boolean {
+  get isUrgent(): boolean {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
   }
 
   /** Whether a replica without a state, whose new entries all stay in memory, has to stop taking them. */
-  get isFull (): boolean {
+  get isFull(): boolean {
     return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
   }
 
   /** The state has to be stored once the applied changes that are only in the log exceed this many bytes. */
-  get unstoredBytesMax (): number {
+  get unstoredBytesMax(): number {
     return UNSTORED_LOG_SHARE * this.#budget.shareBytes
   }
 
   /** Writes were appended to the log. */
-  proposed (): void {
+  proposed(): void {
     this.#pace.proposed()
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
-  holdsWrites (group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
+  holdsWrites(group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
     if (bytesMax === undefined) {
       this.#pace.lagEnded()
       return false
     }
     const { neededIndex, neededBy: slave } = group
-    return slave !== undefined && this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
+    return (
+      slave !== undefined &&
+      this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
+    )
   }
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
    * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
    */
-  beginSnapshot (to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
+  beginSnapshot(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     return this.#pace.begin(to, sizeBytes)
   }
 
-  endSnapshot (to: MemberId): void {
+  endSnapshot(to: MemberId): void {
     this.#pace.end(to)
   }
 
@@ -81,7 +84,10 @@ export class LogRetention {
    * stored state includes them. A slave that still needs them then gets a snapshot of that state.
    * @param applied the last entry that the state on the disk contains
    */
-  compactable (applied: LogIndex, group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByAnswering'>): LogIndex | undefined {
+  compactable(
+    applied: LogIndex,
+    group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByAnswering'>
+  ): LogIndex | undefined {
     const bytesMaxBefore = this.#neededBytesMax ?? 0
     this.#neededBytesMax = undefined
     const { shareBytes, spareBytes } = this.#budget
@@ -96,7 +102,9 @@ export class LogRetention {
       const bytesMax = Math.max(this.#records.bytes + this.#budget.roomBytes, keptBytes)
       // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave that answers gets one more
       // share, or as much as the overdraft of all logs allows.
-      const fits = this.#records.bytesAfter(neededIndex) < (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
+      const fits =
+        this.#records.bytesAfter(neededIndex) <
+        (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
       if (fits || (isAnswering && this.#budget.allowsOverdraft)) {
         if (isAnswering || isSendingSnapshot) this.#neededBytesMax = bytesMax
         upTo = neededIndex
@@ -110,12 +118,14 @@ export class LogRetention {
    * no reads.
    * @param applied the last entry that the state on the disk contains
    */
-  releasable (applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {
-    return neededIndex >= applied ? applied : toLogIndex(Math.max(neededIndex, this.#leaving(this.#budget.spareBytes, applied)))
+  releasable(applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {
+    return neededIndex >= applied
+      ? applied
+      : toLogIndex(Math.max(neededIndex, this.#leaving(this.#budget.spareBytes, applied)))
   }
 
   /** The last entry that has to be removed to leave at most `bytesMax` bytes. The result is capped at `applied`. */
-  #leaving (bytesMax: number, applied: LogIndex): LogIndex {
+  #leaving(bytesMax: number, applied: LogIndex): LogIndex {
     const index = this.#records.compactable(bytesMax) ?? toLogIndex(0)
     return index < applied ? index : applied
   }

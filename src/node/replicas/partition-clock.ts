@@ -22,22 +22,22 @@ export class PartitionClock {
   /** Undefined unless the log is ahead. */
   #anchor: Anchor | undefined
 
-  constructor (estimate: TimeEstimate) {
+  constructor(estimate: TimeEstimate) {
     this.#estimate = estimate
   }
 
   /** Whether the time went at half speed when it was last read. */
-  get isSlow (): boolean {
+  get isSlow(): boolean {
     return this.#anchor !== undefined
   }
 
   /** Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and end its keys early. */
-  mastershipLost (): void {
+  mastershipLost(): void {
     this.#anchor = undefined
   }
 
   /** The time at a slave, in ms since 1970: the estimate, or the logged time if that is ahead or there is no estimate. */
-  slaveTimeMs (loggedMs: number, nowMs: number): number {
+  slaveTimeMs(loggedMs: number, nowMs: number): number {
     return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
   }
 
@@ -46,7 +46,7 @@ export class PartitionClock {
    * @param loggedMs the partition's logged time
    * @param nowMs the monotonic time
    */
-  timeMs (loggedMs: number, nowMs: number): number | undefined {
+  timeMs(loggedMs: number, nowMs: number): number | undefined {
     if (!this.#estimate.isKnown) return undefined
     const estimateMs = this.#estimate.timeMs(nowMs)
     if (estimateMs >= loggedMs) {
@@ -59,7 +59,7 @@ export class PartitionClock {
   }
 
   /** `timeMs`, for a log entry. */
-  stamp (loggedMs: number, nowMs: number): Stamp | undefined {
+  stamp(loggedMs: number, nowMs: number): Stamp | undefined {
     const timeMs = this.timeMs(loggedMs, nowMs)
     if (timeMs === undefined) return undefined
     const aheadMs = timeMs - this.#estimate.timeMs(nowMs)

@@ -6,11 +6,22 @@ import type { KvMachine } from '../state-machines/kv-machine.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
-  | { readonly kind: 'result', readonly result: CommandResult }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
-  | { readonly kind: 'query', readonly result: QueryResult, readonly ageMsMax: number }
-  | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
-  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
+  | { readonly kind: 'result'; readonly result: CommandResult }
+  | {
+      readonly kind: 'value'
+      readonly value: Uint8Array
+      readonly revision: Revision
+      readonly ageMsMax: number
+      readonly expiresAtMs?: number
+    }
+  | { readonly kind: 'query'; readonly result: QueryResult; readonly ageMsMax: number }
+  | { readonly kind: 'missing'; readonly revision: Revision; readonly ageMsMax: number }
+  | {
+      readonly kind: 'failed'
+      readonly code: KvFailureCode
+      readonly master: MemberId | undefined
+      readonly reason: string
+    }
 
 /** A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly once, with the answer. */
 export interface PendingWrite {
@@ -28,14 +39,14 @@ export interface PendingWrite {
   /** Who has asked (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
   readonly deadlineMs: number
-  settle (result: RequestResult): void
+  settle(result: RequestResult): void
 }
 
 /** A replica whose state is new enough for a linearizable read. `RequestQueue` implements this interface. */
 export interface ReadableReplica {
   readonly machine: Pick<KvMachine, 'owns' | 'read'>
-  mayHaveEnded (expiresAtMs: number | undefined): boolean
-  countRead (bytes: number): void
+  mayHaveEnded(expiresAtMs: number | undefined): boolean
+  countRead(bytes: number): void
 }
 
 /** One read at a replica. `settle` is called exactly once, with the answer. */
@@ -45,17 +56,17 @@ export interface PendingRead {
   readonly key: Uint8Array
   readonly query?: Query | undefined
   /** If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs itself. */
-  readKeys? (replica: ReadableReplica): void
+  readKeys?(replica: ReadableReplica): void
   /** Whether the master has logged its time for this read (`LateReads`). */
   isTimeLogged?: boolean
   readonly deadlineMs: number
-  settle (result: RequestResult): void
+  settle(result: RequestResult): void
 }
 
 /** The `key` of a request that is not about one key. */
 export const NO_KEY = new Uint8Array(0)
 
-export function failed (code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
+export function failed(code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
   return { kind: 'failed', code, master, reason }
 }
 
@@ -66,7 +77,11 @@ export const MOVED = 'the key has moved to another partition, or is about to mov
  * Fails a request whose key cannot be read from the disk, and reports the damage to the replica.
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
-export function failUnreadable (work: PendingWrite | PendingRead, error: unknown, replica: { readFailed (reason: string): void }): void {
+export function failUnreadable(
+  work: PendingWrite | PendingRead,
+  error: unknown,
+  replica: { readFailed(reason: string): void }
+): void {
   if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
   work.settle(failed('storage_failed', error.message))
   replica.readFailed(error.message)

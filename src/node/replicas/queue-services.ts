@@ -18,5 +18,5 @@ export interface QueueServices extends TimeLogging {
   /** The epoch of the last revocation in this node's map, or 0. */
   readonly revokedEpoch: number
   /** See `Queries.answer`. */
-  answerQuery (partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
+  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

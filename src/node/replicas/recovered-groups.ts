@@ -35,14 +35,15 @@ export class RecoveredGroups {
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #givers: Replica[] = []
 
-  constructor (parts: RecoveredGroupsParts) {
+  constructor(parts: RecoveredGroupsParts) {
     this.#parts = parts
   }
 
   /** Carries out the recoveries that the cluster map assigns to this member, as far as they are possible now. */
-  recover (map: ClusterMap, self: MemberId, nowMs: number): void {
+  recover(map: ClusterMap, self: MemberId, nowMs: number): void {
     this.#self = self
-    for (const replica of this.#outdated) if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
+    for (const replica of this.#outdated)
+      if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
     const pending = map.partitions.filter((placed) => this.isPending(placed, self))
     if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
     // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come first: a merge entry needs
@@ -53,9 +54,11 @@ export class RecoveredGroups {
     }
     // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions. When one partition takes
     // its buckets, that replica also loses all higher buckets. So the partitions with the higher buckets must take theirs first.
-    for (const placed of pending.reverse()) if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
+    for (const placed of pending.reverse())
+      if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
     // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node gets snapshots instead.
-    for (const giver of this.#givers) if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
+    for (const giver of this.#givers)
+      if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
     this.#givers = []
   }
 
@@ -64,7 +67,7 @@ export class RecoveredGroups {
    * happens briefly after each start of the process. If a new replica were created now, the deletion would take away the new replica's sessions and
    * buckets. All other recoveries wait too: the replicas that they recover may still hold keys of this partition, and those keys would be deleted.
    */
-  #isForgetting ({ id, range }: MapPartition): boolean {
+  #isForgetting({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
     return replicas.get(id) === undefined && !retired.isClear(id) && buckets.at(range.first) !== id
   }
@@ -74,19 +77,30 @@ export class RecoveredGroups {
    * the left neighbour deletes that replica. So the result is false once such a merge is decided (`sealedAt`): the recovery was completed before the
    * merge began.
    */
-  isPending ({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
+  isPending({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
-    return recovery?.member === self && isRecoveryTerm(recovery.term) && merge?.sealedAt === undefined && (replicas.get(id)?.group.term ?? retired.get(id)?.group.hardState.term ?? 0) < recovery.term
+    return (
+      recovery?.member === self &&
+      isRecoveryTerm(recovery.term) &&
+      merge?.sealedAt === undefined &&
+      (replicas.get(id)?.group.term ?? retired.get(id)?.group.hardState.term ?? 0) < recovery.term
+    )
   }
 
   /**
    * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a split, and the split-off
    * partitions are either unreachable or about to continue from this replica after a recovery.
    */
-  mayHaveLastKeys ({ partition, hasState, machine: { slice } }: Replica): boolean {
-    const { replicas: { map }, replicas, owner } = this.#parts
+  mayHaveLastKeys({ partition, hasState, machine: { slice } }: Replica): boolean {
+    const {
+      replicas: { map },
+      replicas,
+      owner
+    } = this.#parts
     if (!hasState || slice === undefined || map === undefined) return false
-    const others = map.partitions.filter(({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first)
+    const others = map.partitions.filter(
+      ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
+    )
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
     if (isTaking) replicas.startAgain() // retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced
     return isTaking || others.some(({ replicas: desired }) => !owner.isMajorityPresent(rolesOf(desired).voters))
@@ -96,18 +110,19 @@ export class RecoveredGroups {
    * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if the replica has buckets that
    * the snapshot lacks, and might hold the last copy of their keys.
    */
-  bucketConflict (replica: Replica, { last }: BucketRange): string | undefined {
+  bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
     if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
     // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to finish first.
-    if (replica.serves && replica.group.hasUnapplied) return `the copy of partition ${replica.partition} here is still applying its log`
+    if (replica.serves && replica.group.hasUnapplied)
+      return `the copy of partition ${replica.partition} here is still applying its log`
     if (!this.mayHaveLastKeys(replica)) return undefined
     this.#outdated.add(replica)
     return `the copy of partition ${replica.partition} here may have the last keys of partitions that were split off`
   }
 
   /** Applies and stores the rest of a replica's log. @returns whether its state is still complete, and can be read */
-  #settle (replica: Replica): boolean {
+  #settle(replica: Replica): boolean {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
     if (machine !== undefined) machine.isLastCopy = true
     replica.settle()
@@ -115,7 +130,12 @@ export class RecoveredGroups {
     return replica.isReadable
   }
 
-  #recover (map: ClusterMap, placed: MapPartition, { member, term, isEmpty, lastBucket }: GroupRecovery, nowMs: number): void {
+  #recover(
+    map: ClusterMap,
+    placed: MapPartition,
+    { member, term, isEmpty, lastBucket }: GroupRecovery,
+    nowMs: number
+  ): void {
     const { replicas, buckets, retired, commit, log } = this.#parts
     const { id } = placed
     const replica = replicas.get(id)
@@ -135,18 +155,25 @@ export class RecoveredGroups {
       commit.delete(installingKey(id)) // if a snapshot was going to replace the replica's old state, that state is now kept
       return
     }
-    if (pieces.length === 0) log.warn('no copy of a partition is left: it starts again, without keys', { partition: id })
-    else log.warn('no copy of a partition is left: it continues from copies that are older than a split or merge', { partition: id, from: sources.map(({ partition }) => partition).join() })
+    if (pieces.length === 0)
+      log.warn('no copy of a partition is left: it starts again, without keys', { partition: id })
+    else
+      log.warn('no copy of a partition is left: it continues from copies that are older than a split or merge', {
+        partition: id,
+        from: sources.map(({ partition }) => partition).join()
+      })
     const boot = restartedKeys(commit, id, joined(range, pieces), { self: member, term, before })
     buckets.claim(id, range)
-    commit.afterUrgentFlush(() => { replicas.openSplitOff(id, boot, undefined) })
+    commit.afterUrgentFlush(() => {
+      replicas.openSplitOff(id, boot, undefined)
+    })
   }
 
   /**
    * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a bucket is not available yet:
    * either its data is being deleted, or it belongs to a replica that is still in use and has not applied the split.
    */
-  #sources (map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
+  #sources(map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
     const { replicas, buckets } = this.#parts
     for (const partition of buckets.others(range, taker)) {
       const source = replicas.get(partition)
@@ -169,7 +196,7 @@ export class RecoveredGroups {
   }
 
   /** Takes the keys in these buckets from a replica. A replica whose first bucket is among them is deleted. */
-  #take (source: Replica, { first, last }: BucketRange): KvState {
+  #take(source: Replica, { first, last }: BucketRange): KvState {
     const { replicas } = this.#parts
     const machine = replicas.queue(source.partition)?.machine
     if (machine === undefined) throw new Error('a replica with buckets has a state machine')
@@ -183,7 +210,7 @@ export class RecoveredGroups {
   }
 
   /** Deletes a replica without a state. When that is done, the recovery is tried again. */
-  #delete (replica: Replica): void {
+  #delete(replica: Replica): void {
     const { replicas } = this.#parts
     if (replica.isReceiving) replicas.startAgain() // the snapshot comes from a lost member, so it will fail
     else replicas.retire(replica, replica.group.lastIndex)
@@ -194,13 +221,15 @@ export class RecoveredGroups {
  * Whether a replica is of no use to its own group: the group has removed it, the partition was merged into another one, or the group continues after
  * a recovery that has not reached this replica yet.
  */
-function isSuperseded (map: ClusterMap, { partition, group, retiredIndex }: Replica): boolean {
+function isSuperseded(map: ClusterMap, { partition, group, retiredIndex }: Replica): boolean {
   const recovery = partitionById(map, partition)?.recovery
-  return retiredIndex !== undefined || isMergedAway(map, partition) || (recovery !== undefined && group.term < recovery.term)
+  return (
+    retiredIndex !== undefined || isMergedAway(map, partition) || (recovery !== undefined && group.term < recovery.term)
+  )
 }
 
 /** Joins the pieces into one state with exactly these buckets. Buckets that none of the pieces covers are empty. */
-function joined (range: BucketRange, pieces: readonly KvState[]): KvState {
+function joined(range: BucketRange, pieces: readonly KvState[]): KvState {
   const [head] = pieces
   const start = head?.slice.range.first ?? range.last + 1
   if (head !== undefined && start === range.first) {
@@ -208,7 +237,12 @@ function joined (range: BucketRange, pieces: readonly KvState[]): KvState {
     head.extend(pieces.slice(1), range.last)
     return head
   }
-  const state = new KvState({ revision: toRevision(0), slice: emptySlice({ first: range.first, last: toBucket(start - 1) }), sessions: [], bucketOf })
+  const state = new KvState({
+    revision: toRevision(0),
+    slice: emptySlice({ first: range.first, last: toBucket(start - 1) }),
+    sessions: [],
+    bucketOf
+  })
   state.extend(pieces, range.last)
   return state
 }

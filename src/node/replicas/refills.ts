@@ -22,18 +22,18 @@ export class Refills {
   #fromMs = -Infinity
 
   /** Called when the state could not be read: sets the time of the refill. */
-  begin (nowMs: number): void {
+  begin(nowMs: number): void {
     if (nowMs - this.#failedMs >= FORGET_MS) this.#count = 0
     this.#failedMs = nowMs
     this.#fromMs = nowMs + (DELAYS_MS[Math.min(this.#count++, DELAYS_MS.length - 1)] as number)
   }
 
-  isDue (nowMs: number): boolean {
+  isDue(nowMs: number): boolean {
     return nowMs >= this.#fromMs
   }
 
   /** Whether a replica that hears from no master may retry reading its old state. */
-  mayReread (nowMs: number): boolean {
+  mayReread(nowMs: number): boolean {
     return nowMs >= Math.min(this.#fromMs, this.#failedMs + REREAD_DELAY_MS_MAX)
   }
 
@@ -42,7 +42,7 @@ export class Refills {
    * @param isLogFull whether the replica's log has outgrown its space. If so, the refill is due at once, because the log cannot be compacted
    * until the replica has a new state.
    */
-  accepts (nowMs: number, isLogFull: boolean): boolean {
+  accepts(nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {
       this.#fromMs = nowMs
       this.#count-- // the delay was cut short, so do not back off further: the next failure gets the same delay
@@ -52,7 +52,12 @@ export class Refills {
 }
 
 /** Whether another replica of a group can be the master, and can send this one a new state. */
-export function canBeRefilled ({ role, isVoter, configuration: { voters }, followers }: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
+export function canBeRefilled({
+  role,
+  isVoter,
+  configuration: { voters },
+  followers
+}: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
   if (role !== 'leader') return !isVoter || voters.length > 1
   const successorCount = followers.filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp).length
   // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can still vote without its state.

@@ -1,15 +1,15 @@
 /** Events of a replica that concern the requests waiting for it. `RequestQueue` implements this interface. */
 export interface ReplicaListener {
   /** The reads that were requested with `id` may now be answered from the applied state. */
-  readReady (id: number): void
+  readReady(id: number): void
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
-  readRefused (id: number): void
+  readRefused(id: number): void
   /** This replica is no longer the master (Raft leader). Any of its proposed writes that are not yet applied may or may not take effect. */
-  mastershipLost (): void
+  mastershipLost(): void
   /** The replica has stopped, and stays stopped until the process restarts. */
-  stopped (reason: string): void
+  stopped(reason: string): void
   /** This replica is permanently gone, because its group removed it or its partition was merged. Requests have to go to other members. */
-  retired (): void
+  retired(): void
 }
 
 /**
@@ -17,9 +17,9 @@ export interface ReplicaListener {
  * code that proposes a change to the map watches the map to see whether the change took effect.
  */
 export const noRequestsListener: ReplicaListener = {
-  readReady () {},
-  readRefused () {},
-  mastershipLost () {},
-  stopped () {},
-  retired () {}
+  readReady() {},
+  readRefused() {},
+  mastershipLost() {},
+  stopped() {},
+  retired() {}
 }

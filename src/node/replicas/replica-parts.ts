@@ -9,14 +9,14 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
   /** The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline may have changed. */
-  touched (replica: ScheduledReplica): void
+  touched(replica: ScheduledReplica): void
   /**
    * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for a replica on this node;
    * `start` retries such recoveries.
    */
-  startAgain (): void
+  startAgain(): void
   /** How often replicas have become masters, and have ceased to be. */
-  readonly masterships: { won: number, lost: number }
+  readonly masterships: { won: number; lost: number }
 }
 
 /** The parts of the node that its replicas share. */
@@ -43,8 +43,17 @@ export interface GroupStart {
 }
 
 /** Counts and logs that a replica has become the master of its partition, or has ceased to be. */
-export function noteMastership ({ replicas: { masterships }, log }: ReplicaParts, replica: { readonly partition: PartitionId, readonly isMaster: boolean, readonly group: { readonly term: Term } }, effects: GroupEffects): void {
+export function noteMastership(
+  { replicas: { masterships }, log }: ReplicaParts,
+  replica: { readonly partition: PartitionId; readonly isMaster: boolean; readonly group: { readonly term: Term } },
+  effects: GroupEffects
+): void {
   masterships.won += Number(effects.becameLeader)
   masterships.lost += Number(effects.steppedDown)
-  log.debug(replica.isMaster ? 'this node is now the master of a partition' : 'this node is no longer the master of a partition', { partition: replica.partition, term: replica.group.term })
+  log.debug(
+    replica.isMaster
+      ? 'this node is now the master of a partition'
+      : 'this node is no longer the master of a partition',
+    { partition: replica.partition, term: replica.group.term }
+  )
 }

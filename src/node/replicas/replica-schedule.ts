@@ -9,12 +9,12 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 /** A replica, as the schedule uses it. */
 export interface ScheduledReplica {
   readonly nextDeadlineMs: number
-  tick (nowMs: number): void
+  tick(nowMs: number): void
   /** Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no heartbeats of its own). */
-  woken (wakeUp: WakeUp, nowMs: number): void
+  woken(wakeUp: WakeUp, nowMs: number): void
   /** Stores records and sends messages. @returns whether committed entries have to be applied */
-  carryOut (): boolean
-  apply (): void
+  carryOut(): boolean
+  apply(): void
 }
 
 /**
@@ -23,51 +23,56 @@ export interface ScheduledReplica {
  */
 export class ReplicaSchedule {
   readonly liveness: NodeLiveness
-  readonly #replicas: { get (partition: PartitionId): ScheduledReplica | undefined }
+  readonly #replicas: { get(partition: PartitionId): ScheduledReplica | undefined }
   readonly #owner: Pick<ReplicaSetOwner, 'sendToMember'>
   readonly #touched = new Set<ScheduledReplica>()
   readonly #due = new DeadlineHeap<ScheduledReplica>()
   /** Incremented whenever a replica is given something to do. */
   activity = 0
 
-  constructor (replicas: { get (partition: PartitionId): ScheduledReplica | undefined }, owner: Pick<ReplicaSetOwner, 'sendToMember'>, tuning: NodeTuning, random: Prng) {
+  constructor(
+    replicas: { get(partition: PartitionId): ScheduledReplica | undefined },
+    owner: Pick<ReplicaSetOwner, 'sendToMember'>,
+    tuning: NodeTuning,
+    random: Prng
+  ) {
     this.#replicas = replicas
     this.#owner = owner
     this.liveness = new NodeLiveness(tuning, random)
   }
 
   /** Notes that a replica has something to do. `carryOut` and `apply` do that work at the end of this turn. */
-  touch (replica: ScheduledReplica): void {
+  touch(replica: ScheduledReplica): void {
     this.#touched.add(replica)
     this.activity++
   }
 
   /** Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas on both nodes. */
-  heartbeat (from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
+  heartbeat(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     this.liveness.step(from, heartbeat, nowMs)
     this.#applyLiveness(nowMs)
   }
 
   /** The connection to a member closed. */
-  memberDisconnected (member: MemberId, nowMs: number): void {
+  memberDisconnected(member: MemberId, nowMs: number): void {
     this.liveness.disconnected(member)
     this.#applyLiveness(nowMs)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.liveness.tick(nowMs)
     this.#applyLiveness(nowMs)
     for (const replica of this.#due.take(nowMs)) replica.tick(nowMs)
   }
 
-  #applyLiveness (nowMs: number): void {
+  #applyLiveness(nowMs: number): void {
     const { heartbeats, wakeUps } = this.liveness.takeEffects()
     for (const { to, heartbeat } of heartbeats) this.#owner.sendToMember(to, heartbeat)
     for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.woken(wakeUp, nowMs)
   }
 
   /** Stores the records and sends the messages of all groups that had something to do. */
-  carryOut (): void {
+  carryOut(): void {
     for (const replica of this.#touched) {
       if (replica.carryOut()) continue
       this.#touched.delete(replica)
@@ -76,7 +81,7 @@ export class ReplicaSchedule {
   }
 
   /** Applies committed entries. If this gives other replicas something to do, they are handled too. */
-  apply (): void {
+  apply(): void {
     for (const replica of this.#touched) {
       this.#touched.delete(replica)
       replica.apply()
@@ -84,7 +89,7 @@ export class ReplicaSchedule {
     }
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return Math.min(this.liveness.nextDeadlineMs, this.#due.nextDeadlineMs)
   }
 }

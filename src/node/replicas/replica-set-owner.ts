@@ -10,16 +10,16 @@ export interface ReplicaSetOwner extends QueueServices, ResultListener, MapListe
    * Sends a message to another member, in one frame with the other messages from this pass of the main loop.
    * @param isUrgent see `AddressedMessage.isUrgent`
    */
-  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
+  sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
   /** Whether a majority of these members are alive or only suspect, according to the failure detector. This node counts as alive. */
-  isMajorityPresent (members: readonly MemberId[]): boolean
+  isMajorityPresent(members: readonly MemberId[]): boolean
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */
-  snapshotWanted (partition: PartitionId, to: MemberId): void
+  snapshotWanted(partition: PartitionId, to: MemberId): void
   /** A local replica's hash buckets have changed, or its partition was sealed (closed to requests before a merge) or unsealed. */
-  resliced (): void
+  resliced(): void
   /**
    * A replica was removed, or its data was deleted from this node's disk, which frees its hash buckets. `ReplicaSet.start` may now be able to create
    * the replicas that were waiting for that.
    */
-  replicasMayStart (): void
+  replicasMayStart(): void
 }

@@ -2,7 +2,14 @@ import { assert, emptySlice, SYSTEM_PARTITION, toLogIndex, toMemberId } from '..
 import type { Bucket, BucketRange, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import { isMergedAway, partitionAt, partitionById } from '../../cluster-map/index.js'
 import type { ValueOverlay } from '../../kv/index.js'
-import { encodeInstalling, encodeLogStart, installingKey, logRange, logStartKey, recordRanges } from '../../disk-format/index.js'
+import {
+  encodeInstalling,
+  encodeLogStart,
+  installingKey,
+  logRange,
+  logStartKey,
+  recordRanges
+} from '../../disk-format/index.js'
 import { bucketRange } from '../../placement/index.js'
 import { SendWindows } from '../../replication/index.js'
 import type { Fitness, GroupOptions } from '../../replication/index.js'
@@ -79,7 +86,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly #machineParts: KvMachineParts
   #replicas: Replica[] = []
   readonly #byPartition = new Map<PartitionId, Replica>()
-  #system: { readonly replica: Replica, readonly machine: MapMachine } | undefined
+  #system: { readonly replica: Replica; readonly machine: MapMachine } | undefined
   /** Each partition's boot state: its records as found on the disk when the process started. An entry is removed once its replica has started. */
   #boots: Map<PartitionId, PartitionBoot> | undefined
   #self: MemberId | undefined
@@ -98,7 +105,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
   #fitness: Fitness = 'fit'
 
-  constructor (parts: ReplicaSetParts, owner: ReplicaSetOwner, options: ReplicaSetOptions, random: Prng) {
+  constructor(parts: ReplicaSetParts, owner: ReplicaSetOwner, options: ReplicaSetOptions, random: Prng) {
     const { commit, disk, effects, sides, overlay, log } = parts
     const { tuning } = options
     const buckets = this.#owners
@@ -108,8 +115,21 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.queues = new RequestQueues(owner, commit, parts.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
-    this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), pace: new ApplyPace(commit, overlay, this), commit, log, random }
-    const isPlacedHere = (partition: PartitionId): boolean => this.map !== undefined && this.#self !== undefined && partitionById(this.map, partition)?.replicas.includes(this.#self) === true
+    this.#replicaParts = {
+      replicas: this,
+      owner,
+      liveness: this.#schedule.liveness,
+      windows: this.windows,
+      budget: new LogBudget(tuning, this),
+      pace: new ApplyPace(commit, overlay, this),
+      commit,
+      log,
+      random
+    }
+    const isPlacedHere = (partition: PartitionId): boolean =>
+      this.map !== undefined &&
+      this.#self !== undefined &&
+      partitionById(this.map, partition)?.replicas.includes(this.#self) === true
     this.retired = new RetiredReplicas({ commit, effects, sides, buckets, owner, isPlacedHere })
     const changing = { replicas: this, buckets, retired: this.retired, commit, log }
     this.#splitAndMerge = new SplitAndMerge(changing)
@@ -117,39 +137,39 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#machineParts = { commit, disk, sides, overlay, results: owner, neighbours: this.#splitAndMerge }
   }
 
-  touched (replica: ScheduledReplica): void {
+  touched(replica: ScheduledReplica): void {
     this.#schedule.touch(replica)
   }
 
-  startAgain (): void {
+  startAgain(): void {
     this.#isStartDue = true
   }
 
-  resliced (): void {
+  resliced(): void {
     this.#isStartDue = true
     this.#owner.resliced()
   }
 
-  get all (): readonly Replica[] {
+  get all(): readonly Replica[] {
     return this.#replicas
   }
 
-  queue (partition: PartitionId): RequestQueue | undefined {
+  queue(partition: PartitionId): RequestQueue | undefined {
     return this.queues.get(partition)
   }
 
   /** The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only an outdated copy. */
-  queueAt (bucket: Bucket): RequestQueue | undefined {
+  queueAt(bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
     return owner === undefined || this.hasLeft || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
   }
 
-  get (partition: PartitionId): Replica | undefined {
+  get(partition: PartitionId): Replica | undefined {
     return this.#byPartition.get(partition)
   }
 
   /** The map as applied by this node's replica of the system partition, if this node is the coordinator. */
-  get coordinatorMap (): ClusterMap | undefined {
+  get coordinatorMap(): ClusterMap | undefined {
     return this.#system?.replica.isMaster === true ? this.#system.machine.map : undefined
   }
 
@@ -157,7 +177,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Starts every replica that is on the disk. Also creates those that the map places on this member, unless another replica here has their hash
    * buckets. A replica that the map places elsewhere might still be in its Raft group, so it runs until the group reports its removal (`retire`).
    */
-  start (map: ClusterMap, self: MemberId, boots: Map<PartitionId, PartitionBoot>, nowMs: number): void {
+  start(map: ClusterMap, self: MemberId, boots: Map<PartitionId, PartitionBoot>, nowMs: number): void {
     this.#self = self
     this.map = map
     this.#boots ??= this.#readBoots(boots)
@@ -167,7 +187,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are taken from the map.
       const guessed = boot.failure === undefined ? foundingRange(map, partition) : placed?.range
       const buckets = boot.slice?.range ?? guessed ?? placed?.range
-      if (buckets !== undefined) this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs)
+      if (buckets !== undefined)
+        this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs)
     }
     this.#boots.clear()
     this.recoveredGroups.recover(map, self, nowMs)
@@ -176,7 +197,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** Revives the system partition after a permanent loss of quorum. Uses the local replica's state if there is any, or else this node's map. */
-  recoverMap (term: Term, nowMs: number): void {
+  recoverMap(term: Term, nowMs: number): void {
     const found = this.#system?.replica
     if (found?.hasState === true) {
       found.settle()
@@ -196,14 +217,20 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * new replica was never created. It is created now, even if the map places it elsewhere, because the group may need the vote. If an earlier replica
    * here was removed by the group, no new one is created.
    */
-  voteWanted (partition: PartitionId, nowMs: number): void {
+  voteWanted(partition: PartitionId, nowMs: number): void {
     const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
-    if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined) this.#startNewcomer(this.map, placed, nowMs)
+    if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined)
+      this.#startNewcomer(this.map, placed, nowMs)
   }
 
   /** Creates a replica that is missing here, if its buckets are free. */
-  #startNewcomer (map: ClusterMap, placed: MapPartition, nowMs: number): void {
-    if (this.#byPartition.has(placed.id) || !this.retired.isClear(placed.id) || this.#owners.others(placed.range).size > 0) return
+  #startNewcomer(map: ClusterMap, placed: MapPartition, nowMs: number): void {
+    if (
+      this.#byPartition.has(placed.id) ||
+      !this.retired.isClear(placed.id) ||
+      this.#owners.others(placed.range).size > 0
+    )
+      return
     this.#openKeys(placed.id, this.#newcomer(map, placed), placed, nowMs)
   }
 
@@ -211,7 +238,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Takes all boot states out of `boots`, and continues the deletion of retired replicas that earlier processes did not finish.
    * @returns the boot states of all other replicas
    */
-  #readBoots (boots: Map<PartitionId, PartitionBoot>): Map<PartitionId, PartitionBoot> {
+  #readBoots(boots: Map<PartitionId, PartitionBoot>): Map<PartitionId, PartitionBoot> {
     const found = new Map(boots)
     boots.clear()
     for (const [partition, boot] of found) {
@@ -227,32 +254,53 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * had a split and nothing was ever merged into this partition. Otherwise it waits for a snapshot: the group may have begun with keys
    * from a split, or its log may contain splits and merges that must not be carried out again.
    */
-  #newcomer (map: ClusterMap, { id, range }: MapPartition): KeysBoot {
-    const boot = { ...this.retired.get(id) ?? emptyPartition, isRetired: false, slice: emptySlice(range) }
+  #newcomer(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
+    const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
     this.#parts.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
     return { ...boot, group: { ...boot.group, installing: true } }
   }
 
-  #openKeys (partition: PartitionId, boot: KeysBoot, placed: MapPartition | undefined, nowMs: number, initialLeader?: MemberId): void {
+  #openKeys(
+    partition: PartitionId,
+    boot: KeysBoot,
+    placed: MapPartition | undefined,
+    nowMs: number,
+    initialLeader?: MemberId
+  ): void {
     const machine = new KvMachine(this.#machineParts, partition, boot)
     const queue = this.queues.open(machine)
     this.#owners.claim(partition, boot.slice.range)
-    queue.attach(this.#open(machine, boot, queue, { preferred: placed?.replicas[0], initialVoters: placed?.initialVoters, initialLeader }, nowMs))
+    queue.attach(
+      this.#open(
+        machine,
+        boot,
+        queue,
+        { preferred: placed?.replicas[0], initialVoters: placed?.initialVoters, initialLeader },
+        nowMs
+      )
+    )
   }
 
-  openSplitOff (partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void {
-    this.#openKeys(partition, boot, this.map === undefined ? undefined : partitionById(this.map, partition), this.#nowMs, initialLeader)
+  openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void {
+    this.#openKeys(
+      partition,
+      boot,
+      this.map === undefined ? undefined : partitionById(this.map, partition),
+      this.#nowMs,
+      initialLeader
+    )
     this.#isStartDue = true // the map may request a recovery of this group that had to wait for the replica
   }
 
   /** Retires replicas of partitions that were merged into others. */
-  #sweep (map: ClusterMap): void {
+  #sweep(map: ClusterMap): void {
     this.#oldHalves.clear()
     for (const replica of this.#replicas) {
       const { partition, machine, failure } = replica
-      if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged)) continue
+      if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged))
+        continue
       if (replica.group.isContradicted) continue // it may have the last copy of acknowledged writes: the operator has to decide
       // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the snapshot will replace this state too.
       const placed = partitionAt(map, machine.slice.range.first)
@@ -264,35 +312,47 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       // The map may show that these buckets were split off again after the merge. Even then, the local replica of the buckets just below them
       // may still have to apply the merge from its log, and needs this state for that (simulator, `--edits 7100044`).
       const { first } = machine.slice.range
-      const mayBeAbsorbed = !replica.isDamaged && this.#replicas.some(({ machine: { slice }, group, failure: stopped }) =>
-        slice?.range.last === first - 1 && stopped === undefined && !group.isInstalling && group.appliedIndex < group.lastIndex)
+      const mayBeAbsorbed =
+        !replica.isDamaged &&
+        this.#replicas.some(
+          ({ machine: { slice }, group, failure: stopped }) =>
+            slice?.range.last === first - 1 &&
+            stopped === undefined &&
+            !group.isInstalling &&
+            group.appliedIndex < group.lastIndex
+        )
       // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys (`RecoveredGroups`).
-      if (mayBeAbsorbed || !this.#owner.isMajorityPresent(placed.replicas) || (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))) {
+      if (
+        mayBeAbsorbed ||
+        !this.#owner.isMajorityPresent(placed.replicas) ||
+        (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))
+      ) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
       }
       if (replica.isReceiving) this.#isStartDue = true
       else this.retire(replica, replica.group.lastIndex)
     }
-    for (const partition of this.retired.settled) if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)
+    for (const partition of this.retired.settled)
+      if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)
   }
 
   /**
    * Deletes a replica that its group has removed: its records first, then the data of its state machine. Three facts are kept for a new replica of
    * the partition on this node: term, vote, and the log index up to which the old one may have acknowledged entries (`encodeRetired`).
    */
-  retire (replica: Replica, retiredIndex: LogIndex): void {
+  retire(replica: Replica, retiredIndex: LogIndex): void {
     const buckets = replica.machine.slice?.range
     // If a record was damaged, the replica's buckets are only a guess. If some of them belong to another replica, no data is deleted.
     const isOthers = buckets !== undefined && this.#owners.others(buckets, replica.partition).size > 0
     this.#retire(replica, retiredIndex, isOthers ? undefined : buckets)
   }
 
-  retireWithoutBuckets (replica: Replica): void {
+  retireWithoutBuckets(replica: Replica): void {
     this.#retire(replica, replica.group.lastIndex, undefined)
   }
 
-  #retire (replica: Replica, retiredIndex: LogIndex, buckets: BucketRange | undefined): void {
+  #retire(replica: Replica, retiredIndex: LogIndex, buckets: BucketRange | undefined): void {
     const { partition } = replica
     this.#parts.log.info('a replica is retired and deleted', { partition, index: retiredIndex })
     const hardState = replica.retire()
@@ -301,7 +361,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.retired.retire(partition, retiredIndex, hardState, buckets)
   }
 
-  remove (replica: Replica): void {
+  remove(replica: Replica): void {
     const { partition } = replica
     this.#replicas = this.#replicas.filter((each) => each !== replica)
     this.#byPartition.delete(partition)
@@ -310,31 +370,39 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** If a snapshot with these buckets would destroy keys that are still needed, returns the reason to refuse it. Otherwise returns undefined. */
-  bucketConflict (replica: Replica, range: BucketRange): string | undefined {
-    return this.recoveredGroups.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica.partition, range)
+  bucketConflict(replica: Replica, range: BucketRange): string | undefined {
+    return (
+      this.recoveredGroups.bucketConflict(replica, range) ??
+      this.#splitAndMerge.bucketConflict(replica.partition, range)
+    )
   }
 
   /** Retires other replicas that have some of these buckets, because a snapshot for this replica contains the buckets. */
-  freeBuckets (replica: Replica, range: BucketRange): void {
+  freeBuckets(replica: Replica, range: BucketRange): void {
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
 
   /** See `SplitAndMerge.keepSplitOff`. */
-  keepSplitOff (replica: Replica, last: Bucket): readonly BucketRange[] {
+  keepSplitOff(replica: Replica, last: Bucket): readonly BucketRange[] {
     return this.#self === undefined ? [] : this.#splitAndMerge.keepSplitOff(replica.partition, last, this.#self)
   }
 
   /** Starts the replica of the system partition if the disk has one or the map places it here, or starts it again after a recovery. */
-  #startSystem (map: ClusterMap, self: MemberId, nowMs: number): void {
+  #startSystem(map: ClusterMap, self: MemberId, nowMs: number): void {
     const found = this.#boots?.get(SYSTEM_PARTITION)
     this.#boots?.delete(SYSTEM_PARTITION)
     if (this.#byPartition.has(SYSTEM_PARTITION) || !this.retired.isClear(SYSTEM_PARTITION)) return
     if (this.#mapRestartTerm !== undefined) {
-      const boot = restartedMap(this.#parts.commit, map, { self, term: this.#mapRestartTerm, before: this.retired.get(SYSTEM_PARTITION) })
+      const boot = restartedMap(this.#parts.commit, map, {
+        self,
+        term: this.#mapRestartTerm,
+        before: this.retired.get(SYSTEM_PARTITION)
+      })
       this.#mapRestartTerm = undefined
       this.#system = this.#openSystem(map, boot, nowMs)
       this.#system.machine.store(boot.group.logStart)
-    } else if (found !== undefined || map.systemVoters.includes(self)) this.#system = this.#openSystem(map, found ?? this.retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
+    } else if (found !== undefined || map.systemVoters.includes(self))
+      this.#system = this.#openSystem(map, found ?? this.retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
   }
 
   /**
@@ -342,19 +410,33 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * their initial state. A voter that is added later only has a newer map, and would apply those commands a second time. So such a voter begins
    * without a state and waits for a snapshot.
    */
-  #openSystem (map: ClusterMap, boot: PartitionBoot, nowMs: number): { readonly replica: Replica, readonly machine: MapMachine } {
+  #openSystem(
+    map: ClusterMap,
+    boot: PartitionBoot,
+    nowMs: number
+  ): { readonly replica: Replica; readonly machine: MapMachine } {
     const { commit } = this.#parts
     const machine = new MapMachine(commit, boot.map ?? map, boot.group.appliedIndex, this.#owner)
     const isNew = boot.map === undefined && !boot.group.installing && boot.failure === undefined
     const isStateless = isNew && map.epoch !== FOUNDING_EPOCH
     const { logStart } = emptyPartition.group
-    if (isStateless) commit.put(installingKey(SYSTEM_PARTITION), encodeInstalling(SYSTEM_PARTITION, { ...logStart, range: undefined }))
+    if (isStateless)
+      commit.put(installingKey(SYSTEM_PARTITION), encodeInstalling(SYSTEM_PARTITION, { ...logStart, range: undefined }))
     else if (isNew) machine.store(logStart)
     const found = isStateless ? { ...boot, group: { ...boot.group, installing: true } } : boot
-    return { machine, replica: this.#open(machine, found, noRequestsListener, { preferred: map.systemVoters[0], initialVoters: map.systemInitialVoters, initialLeader: undefined }, nowMs) }
+    return {
+      machine,
+      replica: this.#open(
+        machine,
+        found,
+        noRequestsListener,
+        { preferred: map.systemVoters[0], initialVoters: map.systemInitialVoters, initialLeader: undefined },
+        nowMs
+      )
+    }
   }
 
-  #open (machine: Machine, boot: PartitionBoot, listener: ReplicaListener, group: GroupStart, nowMs: number): Replica {
+  #open(machine: Machine, boot: PartitionBoot, listener: ReplicaListener, group: GroupStart, nowMs: number): Replica {
     const { commit } = this.#parts
     const { tuning, promisedMs } = this.#options
     const { partition } = machine
@@ -363,11 +445,25 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
     // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps this replica a non-voter.
-    const configuration = boot.group.configuration ?? { index: toLogIndex(0), voters: initialVoters ?? [toMemberId(self + 1)], learners: [] }
+    const configuration = boot.group.configuration ?? {
+      index: toLogIndex(0),
+      voters: initialVoters ?? [toMemberId(self + 1)],
+      learners: []
+    }
     this.retired.returned(partition)
-    if (boot.group.configuration === undefined && boot.failure === undefined) commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
+    if (boot.group.configuration === undefined && boot.failure === undefined)
+      commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
     const records = new LogRecords(partition, commit, boot.records)
-    const replica = new Replica(this.#replicaParts, listener, machine, records, tuning.lazyFlushMs, options, { ...boot.group, configuration, reader: records.reader(this.#parts), initialLeader, promisedMs }, nowMs)
+    const replica = new Replica(
+      this.#replicaParts,
+      listener,
+      machine,
+      records,
+      tuning.lazyFlushMs,
+      options,
+      { ...boot.group, configuration, reader: records.reader(this.#parts), initialLeader, promisedMs },
+      nowMs
+    )
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure)
     else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
     this.#room.started(replica, nowMs)
@@ -377,22 +473,25 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** Whether this node's log of the system partition has entries that are not applied yet. */
-  get isMapChanging (): boolean {
+  get isMapChanging(): boolean {
     const group = this.#system?.replica.group
     return group !== undefined && group.appliedIndex < group.lastIndex
   }
 
-  get isMapOutdated (): boolean {
+  get isMapOutdated(): boolean {
     const group = this.#system?.replica.group
     return group !== undefined && (!group.isLeaderReady || group.appliedIndex < group.commitIndex)
   }
 
-  proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean {
-    return this.#system !== undefined && this.#system.replica.isMaster &&
+  proposeMap(command: MapCommand, requests?: readonly SettingRequest[]): boolean {
+    return (
+      this.#system !== undefined &&
+      this.#system.replica.isMaster &&
       this.#system.replica.propose('map', encodeMapEntry({ command, requests })).kind === 'accepted'
+    )
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#isStartDue || nowMs >= this.#sweepAtMs) {
       this.#isStartDue = false
@@ -402,47 +501,48 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#schedule.tick(nowMs)
   }
 
-  expire (nowMs: number): void {
+  expire(nowMs: number): void {
     this.#room.tell(this.#replicas, nowMs)
     this.queues.expire(nowMs)
   }
 
-  carryOut (): void {
+  carryOut(): void {
     this.#schedule.carryOut()
   }
 
-  apply (): void {
+  apply(): void {
     this.#schedule.apply()
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#schedule.nextDeadlineMs
   }
 
   /** Handles a message of a replica on another node, or a heartbeat of that node for all quiescent (unused) groups that the two nodes share. */
-  step (from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
+  step(from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
     if (message.kind === 'node-heartbeat') this.#schedule.heartbeat(from, message, nowMs)
     else this.get(message.partition)?.step(from, message, nowMs)
-    if (message.kind === 'append-reply' && message.quiesceSession !== 0) this.#schedule.liveness.checkAcceptance(from, message.partition, message.term)
+    if (message.kind === 'append-reply' && message.quiesceSession !== 0)
+      this.#schedule.liveness.checkAcceptance(from, message.partition, message.term)
   }
 
-  memberDisconnected (member: MemberId, nowMs: number): void {
+  memberDisconnected(member: MemberId, nowMs: number): void {
     this.#schedule.memberDisconnected(member, nowMs)
     for (const replica of this.#replicas) replica.memberDisconnected(member, nowMs)
   }
 
   /** A member that was not reachable has connected. */
-  memberConnected (member: MemberId, nowMs: number): void {
+  memberConnected(member: MemberId, nowMs: number): void {
     for (const replica of this.#replicas) replica.memberConnected(member, nowMs)
   }
 
   /** Hands every mastership to a slave that has caught up. */
-  handOver (nowMs: number): void {
+  handOver(nowMs: number): void {
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
   /** Tells all replicas whether this node is fast enough to be a master. 'unfit' is passed on even if unchanged, so that masters retry handovers. */
-  setFitness (fitness: Fitness, nowMs: number): void {
+  setFitness(fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness
     this.queues.fitness = fitness
@@ -450,47 +550,48 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** Puts the states of all replicas into the next disk batch, so that the next process has no log entries to apply again. */
-  store (): void {
+  store(): void {
     for (const replica of this.#replicas) replica.store()
   }
 
-  get logBytes (): number {
+  get logBytes(): number {
     return this.#replicas.reduce((sum, { logBytes }) => sum + logBytes, 0)
   }
 
   /** The key ranges that the disk should hold, with their sizes. All other ranges are empty or being deleted. */
-  get diskUses (): readonly DiskUse[] {
+  get diskUses(): readonly DiskUse[] {
     const uses: DiskUse[] = recordRanges().map((range) => ({ ...range, neededBytes: Infinity }))
     for (const { partition, logBytes } of this.#replicas) uses.push({ ...logRange(partition), neededBytes: logBytes })
-    for (const { machine } of this.queues.all()) uses.push(...this.#parts.sides.usesOf(machine.slice, machine.storedBytes))
+    for (const { machine } of this.queues.all())
+      uses.push(...this.#parts.sides.usesOf(machine.slice, machine.storedBytes))
     return [...uses, ...this.#parts.sides.drafts]
   }
 
   /** A number that rises whenever a replica is given something to do. */
-  get activity (): number {
+  get activity(): number {
     return this.#schedule.activity
   }
 
   /** Counts of work in progress: waiting requests, request queues that the main loop handles on each pass, and waiting read indexes. */
-  get underWay (): Readonly<Record<string, number>> {
+  get underWay(): Readonly<Record<string, number>> {
     let reads = 0
     for (const { group } of this.#replicas) reads += group.readCount
     return { ...this.queues.underWay, readIndexes: reads }
   }
 
   /** Whether this node is the master of a partition that another replica could take over. */
-  get canHandOver (): boolean {
+  get canHandOver(): boolean {
     return this.#replicas.some((replica) => replica.isMaster && replica.voterCount > 1)
   }
 
-  get masteredCount (): number {
+  get masteredCount(): number {
     let count = 0
     for (const queue of this.queues.all()) if (queue.replica.isMaster) count++
     return count
   }
 
   /** Stops every replica, because the disk has failed, and data that is only in memory must not be relied on. */
-  stop (reason: string): void {
+  stop(reason: string): void {
     for (const replica of this.#replicas) replica.stop(reason)
   }
 }

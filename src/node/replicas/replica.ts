@@ -1,7 +1,15 @@
 import { assert, DecodeError, toLogIndex, toTerm } from '../../base/index.js'
 import type { BatchNumber, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
 import { DamagedReplica, ReplicationGroup } from '../../replication/index.js'
-import type { ConfigurationChange, Fitness, GroupBoot, GroupEffects, GroupOptions, GroupView, WakeUp } from '../../replication/index.js'
+import type {
+  ConfigurationChange,
+  Fitness,
+  GroupBoot,
+  GroupEffects,
+  GroupOptions,
+  GroupView,
+  WakeUp
+} from '../../replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError, type DiskRoom } from '../../ports/index.js'
@@ -54,7 +62,16 @@ export class Replica {
   #nowMs: number
 
   /** @param storeDelayMs how many ms applied changes may wait to be stored together with later ones */
-  constructor (parts: ReplicaParts, listener: ReplicaListener, machine: Machine, records: LogRecords, storeDelayMs: number, options: GroupOptions, boot: GroupBoot, nowMs: number) {
+  constructor(
+    parts: ReplicaParts,
+    listener: ReplicaListener,
+    machine: Machine,
+    records: LogRecords,
+    storeDelayMs: number,
+    options: GroupOptions,
+    boot: GroupBoot,
+    nowMs: number
+  ) {
     this.partition = options.partition
     this.machine = machine
     this.#parts = parts
@@ -75,58 +92,60 @@ export class Replica {
   }
 
   /** Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have effects to carry out. */
-  #touch (): ReplicationGroup {
+  #touch(): ReplicationGroup {
     this.#parts.replicas.touched(this)
     return this.#group
   }
 
   /** The group's state, for reading. Inputs go through the replica. */
-  get group (): GroupView {
+  get group(): GroupView {
     return this.#group
   }
 
-  get logBytes (): number {
+  get logBytes(): number {
     return this.#records.bytes
   }
 
-  get voterCount (): number {
+  get voterCount(): number {
     return this.#group.configuration.voters.length
   }
 
   /** Why the replica has stopped, or undefined if it is running. */
-  get failure (): string | undefined {
+  get failure(): string | undefined {
     return this.#failure
   }
 
-  get isMaster (): boolean {
+  get isMaster(): boolean {
     return this.#failure === undefined && this.#group.role === 'leader'
   }
 
   /** The partition's master as far as this replica knows, or undefined if it knows of none. */
-  get master (): MemberId | undefined {
+  get master(): MemberId | undefined {
     return this.#failure === undefined ? this.#group.leader : undefined
   }
 
   /** Whether clients may read the applied state here. */
-  get serves (): boolean {
+  get serves(): boolean {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
   /** Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or conflict with a master's log. */
-  get hasState (): boolean {
+  get hasState(): boolean {
     return this.isReadable || this.#hasStoppedWithKeys || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
 
   /** Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as readable (`#holdBefore`). */
-  get isReadable (): boolean {
+  get isReadable(): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
   }
 
-  get nextDeadlineMs (): number {
-    return this.#failure === undefined ? Math.min(this.#group.nextDeadlineMs, this.#unstored.dueMs, this.#rereadAtMs) : Infinity
+  get nextDeadlineMs(): number {
+    return this.#failure === undefined
+      ? Math.min(this.#group.nextDeadlineMs, this.#unstored.dueMs, this.#rereadAtMs)
+      : Infinity
   }
 
-  step (from: MemberId, message: ReplicationMessage, nowMs: number): void {
+  step(from: MemberId, message: ReplicationMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#group.isInstalling) this.#group.setLogFull(this.#retention.isFull)
     if (this.#failure === undefined) this.#touch().step(from, message, nowMs)
@@ -134,7 +153,7 @@ export class Replica {
     if (answer !== undefined) this.#parts.owner.sendToMember(from, answer)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#failure !== undefined) return
     this.#touch().tick(nowMs)
@@ -143,138 +162,157 @@ export class Replica {
   }
 
   /** Ends quiescence, in which an idle group relies on its nodes' heartbeats. Called when another member wakes the group or falls silent. */
-  woken (wakeUp: WakeUp, nowMs: number): void {
+  woken(wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
 
-  propose (kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
+  propose(kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
     assert(this.#failure === undefined, 'a stopped replica proposes nothing')
     this.#retention.proposed()
     return this.#touch().propose(kind, payload, mayLag)
   }
 
   /** Begins one step of a membership change, if this replica is the group's master. */
-  changeConfiguration (change: ConfigurationChange, nowMs: number): ReturnType<ReplicationGroup['changeConfiguration']> {
-    return this.#failure === undefined ? this.#touch().changeConfiguration(change, nowMs) : { kind: 'refused', reason: 'not_leader' }
+  changeConfiguration(change: ConfigurationChange, nowMs: number): ReturnType<ReplicationGroup['changeConfiguration']> {
+    return this.#failure === undefined
+      ? this.#touch().changeConfiguration(change, nowMs)
+      : { kind: 'refused', reason: 'not_leader' }
   }
 
   /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
-  settle (): void {
+  settle(): void {
     if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry the split or merge; skip it if still blocked
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
-    if (this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) && this.#failure === undefined && !this.#group.isInstalling) this.storeAll()
+    if (
+      this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) &&
+      this.#failure === undefined &&
+      !this.#group.isInstalling
+    )
+      this.storeAll()
   }
 
   /** Restarts a group that has permanently lost its quorum, with this replica as its only voter (`GroupRecovery`). Call `settle` first. */
-  recover (term: Term, nowMs: number): void {
+  recover(term: Term, nowMs: number): void {
     const { lastIndex, commitIndex } = this.#group
     if (this.#failure !== undefined || !this.#touch().recover(term, nowMs)) return
-    this.#parts.log.warn('a group has lost its quorum for good, and continues from the copy on this node', { partition: this.partition, lastIndex, commitIndex })
+    this.#parts.log.warn('a group has lost its quorum for good, and continues from the copy on this node', {
+      partition: this.partition,
+      lastIndex,
+      commitIndex
+    })
     this.storeAll()
   }
 
   /** Sets the preferred master: the voter to which mastership returns once it is reachable and has caught up. */
-  prefer (member: MemberId | undefined): void {
+  prefer(member: MemberId | undefined): void {
     this.#touch().setPreferred(member)
   }
 
   /** Hands mastership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the most up-to-date voter. */
-  transfer (to: MemberId | undefined, nowMs: number): boolean {
+  transfer(to: MemberId | undefined, nowMs: number): boolean {
     return this.#failure === undefined && this.#touch().transferLeadership(to, nowMs)
   }
 
   /** Asks members whether the group has removed this replica. */
-  askIfRemoved (members: readonly MemberId[], nowMs: number): void {
+  askIfRemoved(members: readonly MemberId[], nowMs: number): void {
     if (this.#failure === undefined) this.#touch().askIfRemoved(members, nowMs)
-    for (const { to, message } of this.#damaged?.askIfRemoved(members) ?? []) this.#parts.owner.sendToMember(to, message)
+    for (const { to, message } of this.#damaged?.askIfRemoved(members) ?? [])
+      this.#parts.owner.sendToMember(to, message)
   }
 
   /** Requests one read index for several reads, which share `id`. The listener gets the answer. */
-  read (id: number, nowMs: number): void {
+  read(id: number, nowMs: number): void {
     this.#touch().read(id, nowMs)
   }
 
   /** The node's disk has more or less room than before. */
-  setRoom (room: DiskRoom, nowMs: number): void {
+  setRoom(room: DiskRoom, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().setRoom(room, nowMs)
   }
 
-  memberDisconnected (member: MemberId, nowMs: number): void {
+  memberDisconnected(member: MemberId, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().memberDisconnected(member, nowMs)
   }
 
-  memberConnected (member: MemberId, nowMs: number): void {
+  memberConnected(member: MemberId, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().memberConnected(member, nowMs)
   }
 
   /** Sets whether this node can do a master's work. If it cannot, mastership moves to another node as soon as possible. */
-  setFitness (fitness: Fitness, nowMs: number): void {
+  setFitness(fitness: Fitness, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().setFitness(fitness, nowMs)
   }
 
   /** Whether clients' writes have to wait a moment, so that the log can keep the entries that slaves still need. */
-  holdsWrites (nowMs: number): boolean {
+  holdsWrites(nowMs: number): boolean {
     return this.isMaster && this.#retention.holdsWrites(this.#group, nowMs)
   }
 
   /** Begins a snapshot for a slave. @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already under way */
-  beginSnapshot (to: MemberId): SnapshotProgress | undefined {
+  beginSnapshot(to: MemberId): SnapshotProgress | undefined {
     return this.#retention.beginSnapshot(to, this.machine.storedBytes)
   }
 
-  snapshotSent (to: MemberId, ok: boolean, nowMs: number): void {
+  snapshotSent(to: MemberId, ok: boolean, nowMs: number): void {
     this.#retention.endSnapshot(to)
     if (this.#failure === undefined) this.#touch().snapshotSent(to, ok, nowMs)
   }
 
   /** Returns true if this replica accepts the offer. @param keepsState if true, it keeps using its old state until the snapshot is complete */
-  offerSnapshot (from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
-    return this.#failure === undefined && this.#refills.accepts(nowMs, this.#retention.isFull) && this.#touch().offerSnapshot(from, header, nowMs, keepsState)
+  offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
+    return (
+      this.#failure === undefined &&
+      this.#refills.accepts(nowMs, this.#retention.isFull) &&
+      this.#touch().offerSnapshot(from, header, nowMs, keepsState)
+    )
   }
 
   /** Gives up the old state in favour of a complete snapshot. @returns false if the snapshot is no longer needed, so the old state stays */
-  giveUpState (header: SnapshotHeader, nowMs: number): boolean {
+  giveUpState(header: SnapshotHeader, nowMs: number): boolean {
     if (this.#failure !== undefined || !this.#touch().giveUpState(header, nowMs)) return false
     this.forgetState()
     return true
   }
 
   /** Called when the old state is given up: to make room for a snapshot, or because the snapshot is complete. */
-  forgetState (): void {
+  forgetState(): void {
     this.#unstored.forget()
     this.#rereadAtMs = Infinity
     this.#heldIndex = undefined
   }
 
-  snapshotInstalled (header: Parameters<ReplicationGroup['snapshotInstalled']>[0], nowMs: number): void {
+  snapshotInstalled(header: Parameters<ReplicationGroup['snapshotInstalled']>[0], nowMs: number): void {
     this.#touch().snapshotInstalled(header, nowMs)
     this.#storeState({ index: header.lastIndex, term: header.lastTerm })
   }
 
   /** A snapshot for this replica has failed. Schedules the replica: if its group has removed it, the node can now delete it. */
-  snapshotFailed (): void {
+  snapshotFailed(): void {
     if (this.#failure === undefined) this.#parts.replicas.touched(this)
   }
 
   /** Stops a replica with damaged records, so that it cannot vote with an incomplete log. Once its group removes it, an empty replica can start. */
-  stopDamaged (reason: string): void {
-    this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', { partition: this.partition, reason })
+  stopDamaged(reason: string): void {
+    this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', {
+      partition: this.partition,
+      reason
+    })
     this.stop(reason)
     this.#damaged = new DamagedReplica(this.partition, this.#group)
   }
 
-  get isDamaged (): boolean {
+  get isDamaged(): boolean {
     return this.#damaged !== undefined
   }
 
   /** A committed log index at or before which the group removed this replica. Undefined if no removal is known. */
-  get retiredIndex (): LogIndex | undefined {
+  get retiredIndex(): LogIndex | undefined {
     return this.#damaged === undefined ? this.#group.retiredIndex : this.#damaged.retiredIndex
   }
 
   /** Stops this replica until the process starts again. */
-  stop (reason: string): void {
+  stop(reason: string): void {
     this.#damaged = undefined
     if (this.#failure !== undefined) return
     this.#failure = reason
@@ -283,24 +321,28 @@ export class Replica {
   }
 
   /** Ends this replica and deletes its log in the next disk batch. The caller deletes the state. @returns the term and vote, which are kept */
-  retire (): HardState {
-    const hardState = this.#damaged?.hardState ?? { term: this.#group.term, vote: this.#group.vote, commitIndex: toLogIndex(0) }
+  retire(): HardState {
+    const hardState = this.#damaged?.hardState ?? {
+      term: this.#group.term,
+      vote: this.#group.vote,
+      commitIndex: toLogIndex(0)
+    }
     this.#end('its group has removed it')
     this.#records.deleteLog(hardState)
     return hardState
   }
 
   /** Ends this replica because another partition has absorbed its state. Once the merged state is stored, the caller deletes the log. */
-  endAbsorbed (): void {
+  endAbsorbed(): void {
     this.#end('its partition was merged into another one')
   }
 
   /** Deletes the log, the term and the vote in the next disk batch. The caller deletes the data of the state machine. */
-  deleteRecords (): void {
+  deleteRecords(): void {
     this.#records.deleteLog(undefined)
   }
 
-  #end (reason: string): void {
+  #end(reason: string): void {
     this.#failure = reason
     this.#unstored.forget()
     this.machine.discard()
@@ -313,8 +355,12 @@ export class Replica {
    * has started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
-  carryOut (): boolean {
-    while (this.#failure === undefined && this.#unapplied === undefined && (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.pace.allowance(this) > 0))) {
+  carryOut(): boolean {
+    while (
+      this.#failure === undefined &&
+      this.#unapplied === undefined &&
+      (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.pace.allowance(this) > 0))
+    ) {
       this.#guard(() => {
         const effects = this.#group.takeEffects(this.#parts.pace.allowance(this))
         this.#persistAndSend(effects)
@@ -326,15 +372,18 @@ export class Replica {
   }
 
   /** Applies committed entries, answers requests, and carries out the effects that follow. */
-  apply (): void {
+  apply(): void {
     do {
       const effects = this.#unapplied
       this.#unapplied = undefined
-      if (effects !== undefined && this.#failure === undefined) this.#guard(() => { this.#settle(effects) })
+      if (effects !== undefined && this.#failure === undefined)
+        this.#guard(() => {
+          this.#settle(effects)
+        })
     } while (this.carryOut())
   }
 
-  #guard (work: () => void): void {
+  #guard(work: () => void): void {
     try {
       work()
     } catch (error) {
@@ -345,21 +394,26 @@ export class Replica {
   }
 
   /** Keeps the log, and the state up to the entry before. A process that can decode the entry continues from there. */
-  #stopBefore ({ message: reason }: UndecodableEntry): void {
-    this.#parts.log.error('a replica has stopped at a log entry that it cannot decode', { partition: this.partition, reason })
+  #stopBefore({ message: reason }: UndecodableEntry): void {
+    this.#parts.log.error('a replica has stopped at a log entry that it cannot decode', {
+      partition: this.partition,
+      reason
+    })
     this.store()
     this.stop(reason)
     this.#hasStoppedWithKeys = this.machine.slice !== undefined
   }
 
-  #persistAndSend (effects: GroupEffects): void {
+  #persistAndSend(effects: GroupEffects): void {
     const { commit } = this.#parts
     const { persist } = effects
     if (persist !== undefined) {
       const isUrgent = this.#records.store(persist)
       this.#recordsBatch = commit.gathering
       const { token } = persist
-      const persisted = (): void => { if (this.#failure === undefined) this.#touch().persisted(token) }
+      const persisted = (): void => {
+        if (this.#failure === undefined) this.#touch().persisted(token)
+      }
       if (isUrgent) commit.afterUrgentFlush(persisted)
       else commit.afterNextFlush(persisted)
     }
@@ -372,10 +426,13 @@ export class Replica {
     }
   }
 
-  #settle (effects: GroupEffects): void {
+  #settle(effects: GroupEffects): void {
     if (effects.steppedDown) this.#listener.mastershipLost()
     if (effects.steppedDown || effects.becameLeader) noteMastership(this.#parts, this, effects)
-    if (effects.committed.length > 0) this.#parts.pace.measure(this, effects.committed, () => { this.#apply(effects.committed) })
+    if (effects.committed.length > 0)
+      this.#parts.pace.measure(this, effects.committed, () => {
+        this.#apply(effects.committed)
+      })
     for (const id of effects.readsReady) {
       if (this.serves) this.#listener.readReady(id)
       else this.#listener.readRefused(id) // an entry that was just applied has invalidated the state
@@ -385,7 +442,7 @@ export class Replica {
     this.#warnings.anomaly(effects.anomalies.at(0), this.#nowMs)
   }
 
-  #apply (committed: readonly LogEntry[]): void {
+  #apply(committed: readonly LogEntry[]): void {
     for (const entry of committed) {
       if (this.#failure !== undefined) return // applying the previous entry has ended this replica
       if (!this.machine.apply(entry)) {
@@ -402,20 +459,20 @@ export class Replica {
   }
 
   /** Puts the state into the next disk batch. Until that batch is durable, the log keeps all entries since the previous stored state. */
-  store (): void {
+  store(): void {
     const upTo = this.#failure === undefined ? this.#unstored.take() : undefined
     if (upTo !== undefined) this.#storeState(upTo)
   }
 
   /** Puts the state into the next disk batch, even if no entry was applied since the last time. */
-  storeAll (): void {
+  storeAll(): void {
     if (this.#failure !== undefined) return // the group's applied index may be ahead of the state
     const { appliedIndex: index } = this.#group
     this.#unstored.forget()
     this.#storeState({ index, term: this.#group.termAt(index) ?? toTerm(0) })
   }
 
-  #storeState (applied: AppliedPosition): void {
+  #storeState(applied: AppliedPosition): void {
     this.machine.store(applied)
     this.#stateBatch = this.#parts.commit.gathering
     const hasShrunk = this.#unstored.hasShrunk(this.machine.storedBytes)
@@ -427,15 +484,18 @@ export class Replica {
   }
 
   /** A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests for the value fail. */
-  readFailed (reason: string): void {
+  readFailed(reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
     else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
   /** The state cannot be read. Log and vote are kept, and the master sends a new state. While no master is heard, the old one is tried again. */
-  #failState (reason: string): void {
+  #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
-    this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', { partition: this.partition, reason })
+    this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', {
+      partition: this.partition,
+      reason
+    })
     this.#refills.begin(this.#nowMs)
     this.#unapplied = undefined
     this.#unstored.forget()
@@ -444,7 +504,7 @@ export class Replica {
     this.#rereadAtMs = this.#nowMs + REREAD_EVERY_MS
   }
 
-  #reread (): void {
+  #reread(): void {
     this.#rereadAtMs = this.#nowMs + REREAD_EVERY_MS
     const isLed = this.#nowMs - this.#group.lastLeaderContactMs < this.#silenceMsMax
     if (isLed || this.#stateBatch > this.#parts.commit.durable || !this.#refills.mayReread(this.#nowMs)) return
@@ -456,7 +516,10 @@ export class Replica {
       return
     }
     if (appliedIndex < this.#durableApplied) return // the disk has lost a newer state that was durable
-    this.#parts.log.info('a replica has read its state from its own disk again, since no master sent one', { partition: this.partition, index: appliedIndex })
+    this.#parts.log.info('a replica has read its state from its own disk again, since no master sent one', {
+      partition: this.partition,
+      index: appliedIndex
+    })
     this.#rereadAtMs = Infinity
     this.#touch().restoreState(appliedIndex, this.#nowMs)
     this.apply()
@@ -467,8 +530,11 @@ export class Replica {
    * Called if a split or merge cannot be carried out, usually because the other partition involved has no usable state here. This replica waits for a
    * snapshot. Meanwhile it keeps its state, which may be one of the last copies. After a restart, it stops at the same entry again.
    */
-  #holdBefore ({ index }: LogEntry): void {
-    this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', { partition: this.partition, index })
+  #holdBefore({ index }: LogEntry): void {
+    this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', {
+      partition: this.partition,
+      index
+    })
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
@@ -476,23 +542,24 @@ export class Replica {
   }
 
   /** Applies all entries up to the given one, which must be committed. @returns false if this replica lacks that entry, or has no usable state */
-  catchUpWith ({ index, term }: AppliedPosition): boolean {
+  catchUpWith({ index, term }: AppliedPosition): boolean {
     return this.#learnCommitted(index, term) && this.serves && this.#group.appliedIndex >= index
   }
 
-  #learnCommitted (index: LogIndex, term: Term): boolean {
+  #learnCommitted(index: LogIndex, term: Term): boolean {
     if (this.#failure !== undefined || !this.#touch().learnCommitted(index, term)) return false
     this.apply()
     return true
   }
 
   /** Whether snapshots for slaves are urgent, because the log that is kept for them is getting long. */
-  get isSnapshotUrgent (): boolean {
+  get isSnapshotUrgent(): boolean {
     return this.#retention.isUrgent
   }
 
-  #compact (): void {
-    if (releasesEntries(this.partition)) this.#group.release(this.#retention.releasable(this.#durableApplied, this.#group))
+  #compact(): void {
+    if (releasesEntries(this.partition))
+      this.#group.release(this.#retention.releasable(this.#durableApplied, this.#group))
     const upTo = this.#retention.compactable(this.#durableApplied, this.#group)
     if (upTo !== undefined) this.#touch().compact(upTo)
   }

@@ -58,7 +58,7 @@ export interface RequestQueueOwner {
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
   wantsTurn: boolean
   /** Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until `isBusy` is false. */
-  busy (queue: RequestQueue): void
+  busy(queue: RequestQueue): void
 }
 
 /**
@@ -83,9 +83,13 @@ export class RequestQueue implements ReplicaListener {
   /** The time at which a read last gave up after it had waited for `READ_WAIT_MS_MAX`. */
   #lateReadMs = -Infinity
   /** The last result of `ageMsMax`, and the time and role for which it was computed. */
-  #age: { readonly atMs: number, readonly as: string | undefined, readonly ms: number } = { atMs: -Infinity, as: undefined, ms: 0 }
+  #age: { readonly atMs: number; readonly as: string | undefined; readonly ms: number } = {
+    atMs: -Infinity,
+    as: undefined,
+    ms: 0
+  }
 
-  constructor (owner: RequestQueueOwner, machine: KvMachine) {
+  constructor(owner: RequestQueueOwner, machine: KvMachine) {
     this.#owner = owner
     this.machine = machine
     this.clock = new PartitionClock(owner.services.time)
@@ -96,37 +100,37 @@ export class RequestQueue implements ReplicaListener {
     })
   }
 
-  attach (replica: Replica): void {
+  attach(replica: Replica): void {
     this.#replica = replica
   }
 
-  get replica (): Replica {
+  get replica(): Replica {
     if (this.#replica === undefined) throw new Error('the queue has no replica yet')
     return this.#replica
   }
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
-  get isBusy (): boolean {
+  get isBusy(): boolean {
     return this.#writes.waitingCount > 0 || this.readsWaiting > 0 || this.#pendingReads.length > 0
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
-  get workCount (): number {
+  get workCount(): number {
     return this.#writes.waitingCount + this.readsWaiting + this.#writes.proposedCount + this.#pendingReads.length
   }
 
   /** The number of writes that are not in the log yet. */
-  get writesWaiting (): number {
+  get writesWaiting(): number {
     return this.#writes.waitingCount
   }
 
   /** Number of reads for which no read index has been requested yet, and of postponed reads. */
-  get readsWaiting (): number {
+  get readsWaiting(): number {
     return this.#reads.length + this.#postponed.length
   }
 
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
-  write (work: PendingWrite): void {
+  write(work: PendingWrite): void {
     this.#writes.add(work)
     this.#owner.busy(this)
   }
@@ -136,12 +140,16 @@ export class RequestQueue implements ReplicaListener {
    * the replica cannot answer its master, and may get no new entries. And after a disconnection or with a full disk, the replica may be so far behind
    * that a read would wait too long.
    */
-  sendsReadsToMaster (nowMs: number): boolean {
-    return !this.replica.isMaster && this.replica.master !== undefined && (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
+  sendsReadsToMaster(nowMs: number): boolean {
+    return (
+      !this.replica.isMaster &&
+      this.replica.master !== undefined &&
+      (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
+    )
   }
 
   /** Queues a linearizable read. */
-  read (work: PendingRead): void {
+  read(work: PendingRead): void {
     this.#reads.push(work)
     this.#owner.busy(this)
   }
@@ -152,20 +160,20 @@ export class RequestQueue implements ReplicaListener {
    * the latter as a voter, but like a learner it must not vote until it has caught up. A restarted learner does not count as new while there is no
    * master, because it may hold the last copy of the data.
    */
-  isNew (nowMs: number): boolean {
+  isNew(nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
     if ((isVoter && mayVote) || this.ageMsMax(nowMs) !== Number.MAX_SAFE_INTEGER) return false
     return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
   }
 
   /** Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up. */
-  readLocal (work: PendingRead, nowMs: number): void {
+  readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
     else if (this.#owner.readRoomBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
     else this.#postpone(work, undefined)
   }
 
-  #postpone (work: PendingRead, appliedIndex: LogIndex | undefined): void {
+  #postpone(work: PendingRead, appliedIndex: LogIndex | undefined): void {
     this.#postponed.push({ work, appliedIndex })
     this.#owner.busy(this)
   }
@@ -174,11 +182,12 @@ export class RequestQueue implements ReplicaListener {
    * Answers as many postponed reads as this turn has room for. A linearizable read needs a new read index if, while it was postponed, the replica's
    * state was replaced by one with a lower applied index.
    */
-  answerPostponed (nowMs: number): void {
+  answerPostponed(nowMs: number): void {
     while (this.#owner.readRoomBytes > 0) {
       const read = this.#postponed.shift()
       if (read === undefined) return
-      if (read.work.deadlineMs <= nowMs) read.work.settle(failed('read_timeout', 'too many large values were being read'))
+      if (read.work.deadlineMs <= nowMs)
+        read.work.settle(failed('read_timeout', 'too many large values were being read'))
       else if (read.appliedIndex === undefined) this.readLocal(read.work, nowMs)
       else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#answer(read.work, LINEARIZABLE)
       else this.#reads.push(read.work)
@@ -189,29 +198,29 @@ export class RequestQueue implements ReplicaListener {
    * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per
    * turn, and again if the role changes. The result remains an upper bound for the rest of the turn.
    */
-  ageMsMax (nowMs: number): number {
+  ageMsMax(nowMs: number): number {
     const { role } = this.replica.group
     if (nowMs !== this.#age.atMs || role !== this.#age.as) this.#age = { atMs: nowMs, as: role, ms: this.#ageMs(nowMs) }
     return this.#age.ms
   }
 
-  #ageMs (nowMs: number): number {
+  #ageMs(nowMs: number): number {
     const { asOfMs } = this.replica.group
     return Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil(nowMs - asOfMs)))
   }
 
   /** Whether writes are held back here (`WriteProposer.holdsWrites`). */
-  holdsWrites (nowMs: number): boolean {
+  holdsWrites(nowMs: number): boolean {
     return this.#writes.waitingCount > 0 && this.#writes.holdsWrites(nowMs)
   }
 
   /** Proposes the gathered writes to the group, in as few log entries as possible. */
-  submitWrites (nowMs: number): void {
+  submitWrites(nowMs: number): void {
     this.#writes.submit(nowMs)
   }
 
   /** Requests one read index for all gathered reads. */
-  submitReads (nowMs: number): void {
+  submitReads(nowMs: number): void {
     if (this.#reads.length === 0) return
     const { replica } = this
     const reads = this.#reads
@@ -227,17 +236,17 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** A command was applied. If a write waits here for this command, the write gets the result. */
-  applied (result: AppliedCommand): void {
+  applied(result: AppliedCommand): void {
     this.#writes.applied(result)
   }
 
   /** Settles writes in the log whose deadline has passed. */
-  expireProposed (nowMs: number): void {
+  expireProposed(nowMs: number): void {
     this.#writes.expireProposed(nowMs)
   }
 
   /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
-  expire (nowMs: number): void {
+  expire(nowMs: number): void {
     for (const pending of this.#pendingReads.slice()) {
       if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== undefined) {
         this.#lateReadMs = nowMs
@@ -254,40 +263,46 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.expireWaiting(nowMs)
   }
 
-  readReady (id: number): void {
+  readReady(id: number): void {
     for (const work of this.#takeReads(id)) {
       if (this.#owner.readRoomBytes > 0) this.#answer(work, LINEARIZABLE)
       else this.#postpone(work, this.replica.group.appliedIndex)
     }
   }
 
-  readRefused (id: number, reason = 'the mastership changed before the read was confirmed'): void {
+  readRefused(id: number, reason = 'the mastership changed before the read was confirmed'): void {
     for (const work of this.#takeReads(id)) work.settle(failed('not_master', reason, this.replica.master))
   }
 
   /** Removes and returns the reads that wait for the read index `id`. There are none if they have given up. */
-  #takeReads (id: number): readonly PendingRead[] {
+  #takeReads(id: number): readonly PendingRead[] {
     const pending = this.#pendingReads
     if (pending[0]?.id === id) return (pending.shift() as ReadBatch).reads
     const at = pending.findIndex((each) => each.id === id)
     return at < 0 ? [] : (pending.splice(at, 1)[0] as ReadBatch).reads
   }
 
-  mastershipLost (): void {
+  mastershipLost(): void {
     this.clock.mastershipLost()
-    this.#writes.settleProposed(failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master))
+    this.#writes.settleProposed(
+      failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)
+    )
   }
 
-  stopped (reason: string): void {
+  stopped(reason: string): void {
     this.#settleAll(failed('storage_failed', reason))
   }
 
-  retired (): void {
+  retired(): void {
     this.#settleAll(failed('misrouted', 'the replica has moved to another node'))
   }
 
-  #settleAll (answer: RequestResult): void {
-    const reads = [...this.#reads, ...this.#postponed.splice(0).map(({ work }) => work), ...this.#pendingReads.flatMap(({ reads }) => reads)]
+  #settleAll(answer: RequestResult): void {
+    const reads = [
+      ...this.#reads,
+      ...this.#postponed.splice(0).map(({ work }) => work),
+      ...this.#pendingReads.flatMap(({ reads }) => reads)
+    ]
     const writes = this.#writes.takeWaiting()
     this.#reads = []
     this.#pendingReads = []
@@ -297,10 +312,12 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it cannot tell. */
-  get timeMs (): number {
+  get timeMs(): number {
     const loggedMs = this.machine.counts.timeMs
     const { nowMs } = this.#owner.services
-    return this.replica.isMaster ? this.clock.timeMs(loggedMs, nowMs) ?? loggedMs : this.clock.slaveTimeMs(loggedMs, nowMs)
+    return this.replica.isMaster
+      ? (this.clock.timeMs(loggedMs, nowMs) ?? loggedMs)
+      : this.clock.slaveTimeMs(loggedMs, nowMs)
   }
 
   /**
@@ -308,14 +325,14 @@ export class RequestQueue implements ReplicaListener {
    * with an expiry may have ended long ago.
    * @returns whether it did
    */
-  waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
+  waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
     if (work.isTimeLogged === true || !this.mayHaveEnded(expiresAtMs)) return false
     this.#late.add(work)
     return true
   }
 
   /** Whether a key that has not ended by the log may have ended by the clock. */
-  mayHaveEnded (expiresAtMs: number | undefined): boolean {
+  mayHaveEnded(expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
     return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
   }
@@ -324,7 +341,7 @@ export class RequestQueue implements ReplicaListener {
    * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no master for a while.
    * @param firstEndMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
    */
-  pageWaitsForTime (work: PendingRead, firstEndMs: number): boolean {
+  pageWaitsForTime(work: PendingRead, firstEndMs: number): boolean {
     if (firstEndMs === Infinity || work.isTimeLogged === true) return false
     if (this.#owner.services.time.isKnown && firstEndMs + SCAN_OVERDUE_MS_MAX > this.timeMs) return false
     this.#late.add(work)
@@ -332,18 +349,19 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Whether something is left of this turn's byte budget for reads. */
-  get hasReadRoom (): boolean {
+  get hasReadRoom(): boolean {
     return this.#owner.readRoomBytes > 0
   }
 
   /** Charges the values of an answer to this turn's byte budget for reads. */
-  countRead (bytes: number): void {
+  countRead(bytes: number): void {
     this.#owner.readRoomBytes -= bytes
   }
 
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
-  #answer (work: PendingRead, moment: ReadMoment): void {
-    if (!this.replica.serves) { // the previous read has found the state to be damaged
+  #answer(work: PendingRead, moment: ReadMoment): void {
+    if (!this.replica.serves) {
+      // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))
       return
     }
@@ -360,10 +378,11 @@ export class RequestQueue implements ReplicaListener {
     }
   }
 
-  #get (work: PendingRead, { isLocal, ageMsMax }: ReadMoment): void {
+  #get(work: PendingRead, { isLocal, ageMsMax }: ReadMoment): void {
     const stored = this.machine.read(work.bucket, work.key)
     const expiresAtMs = stored?.expiresAtMs
-    if (stored === undefined || (isLocal && expiresAtMs !== undefined && expiresAtMs <= this.timeMs)) work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
+    if (stored === undefined || (isLocal && expiresAtMs !== undefined && expiresAtMs <= this.timeMs))
+      work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
     else if (isLocal || !this.waitsForTime(work, expiresAtMs)) {
       this.countRead(stored.value.length)
       work.settle(withExpiry({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax }, expiresAtMs))

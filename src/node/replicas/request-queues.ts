@@ -36,7 +36,12 @@ export class RequestQueues implements RequestQueueOwner {
   /** Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been postponed. */
   #wasFull = false
 
-  constructor (services: QueueServices, commit: GroupCommit, memory: MemoryGauge | undefined, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
+  constructor(
+    services: QueueServices,
+    commit: GroupCommit,
+    memory: MemoryGauge | undefined,
+    { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>
+  ) {
     this.readRoomBytes = turnReadBytesMax
     this.#turnReadBytesMax = turnReadBytesMax
     this.services = services
@@ -45,33 +50,33 @@ export class RequestQueues implements RequestQueueOwner {
     this.#delay = new CommitDelay(commitDelayMsMax)
   }
 
-  get size (): number {
+  get size(): number {
     return this.#queues.size
   }
 
-  get (partition: PartitionId): RequestQueue | undefined {
+  get(partition: PartitionId): RequestQueue | undefined {
     return this.#queues.get(partition)
   }
 
-  all (): IterableIterator<RequestQueue> {
+  all(): IterableIterator<RequestQueue> {
     return this.#queues.values()
   }
 
-  get isUnfit (): boolean {
+  get isUnfit(): boolean {
     return this.fitness === 'unfit'
   }
 
-  busy (queue: RequestQueue): void {
+  busy(queue: RequestQueue): void {
     this.#busy.add(queue)
   }
 
-  open (machine: KvMachine): RequestQueue {
+  open(machine: KvMachine): RequestQueue {
     const queue = new RequestQueue(this, machine)
     this.#queues.set(machine.partition, queue)
     return queue
   }
 
-  close (partition: PartitionId): void {
+  close(partition: PartitionId): void {
     this.#queues.delete(partition)
   }
 
@@ -79,7 +84,7 @@ export class RequestQueues implements RequestQueueOwner {
    * Passes waiting requests to the groups. While the disk flushes a batch, writes wait here, because they could not become durable before the next
    * flush. Batched together, they then need only one log entry, one network frame and one fsync instead of several.
    */
-  submit (nowMs: number): void {
+  submit(nowMs: number): void {
     let writesWaiting = 0
     this.#holdEndsMs = Infinity
     for (const queue of this.#busy) {
@@ -105,7 +110,7 @@ export class RequestQueues implements RequestQueueOwner {
    * Called at the start of each turn: answers postponed reads before newer ones can use the turn's byte budget. A queue that exhausts the budget
    * moves to the end of the line, so that one partition cannot keep the others waiting.
    */
-  beginTurn (nowMs: number): void {
+  beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
     for (const queue of this.#busy) {
       queue.answerPostponed(nowMs)
@@ -117,7 +122,7 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /** Called at the end of each turn. @returns whether reads may be waiting for another turn */
-  endTurn (): boolean {
+  endTurn(): boolean {
     this.#wasFull = this.readRoomBytes <= 0
     this.readRoomBytes = this.#turnReadBytesMax
     const wantsTurn = this.#wasFull || this.wantsTurn
@@ -126,12 +131,12 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */
-  get submitDeadlineMs (): number {
+  get submitDeadlineMs(): number {
     return Math.min(this.#holdEndsMs, this.#delay.nextDeadlineMs)
   }
 
   /** Settles requests whose deadline has passed. */
-  expire (nowMs: number): void {
+  expire(nowMs: number): void {
     for (const queue of this.#busy) queue.expire(nowMs)
     if (nowMs < this.#expireProposedAtMs) return
     this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
@@ -139,7 +144,7 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /** The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited in every turn. */
-  get underWay (): Readonly<Record<string, number>> {
+  get underWay(): Readonly<Record<string, number>> {
     let work = 0
     for (const queue of this.#queues.values()) work += queue.workCount
     return { partitionWork: work, partitionsBusy: this.#busy.size }

@@ -35,58 +35,64 @@ export class RetiredReplicas {
   /** For each partition, how many deletions of data are running. No replica is created before the last one has ended. */
   readonly #clearing = new Map<PartitionId, number>()
 
-  constructor (parts: RetiredReplicasParts) {
+  constructor(parts: RetiredReplicasParts) {
     this.#parts = parts
   }
 
   /** What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a replica here again. */
-  get (partition: PartitionId): PartitionBoot | undefined {
+  get(partition: PartitionId): PartitionBoot | undefined {
     return this.#kept.get(partition)
   }
 
   /** Whether a replica of the partition may be created here: no data of a retired replica of the partition is being deleted. */
-  isClear (partition: PartitionId): boolean {
+  isClear(partition: PartitionId): boolean {
     return !this.#clearing.has(partition)
   }
 
   /** Called at startup for a replica that an earlier process retired: its data may still be on the disk. */
-  found (partition: PartitionId, boot: PartitionBoot): void {
+  found(partition: PartitionId, boot: PartitionBoot): void {
     this.#kept.set(partition, boot)
     this.#beginClearing(partition)
     this.#clear(partition, boot.slice?.range)
   }
 
   /** The replica has ended. Adds a retirement record to the next disk batch, and starts to delete the replica's data once that batch is durable. */
-  retire (partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
+  retire(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
     const { commit } = this.#parts
     commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
-    this.#kept.set(partition, { ...emptyPartition, group: { ...emptyPartition.group, hardState, voteFloor: index }, isRetired: true })
+    this.#kept.set(partition, {
+      ...emptyPartition,
+      group: { ...emptyPartition.group, hardState, voteFloor: index },
+      isRetired: true
+    })
     this.#beginClearing(partition)
-    commit.afterUrgentFlush(() => { this.#clear(partition, buckets) })
+    commit.afterUrgentFlush(() => {
+      this.#clear(partition, buckets)
+    })
   }
 
   /** This node has a new replica of the partition. */
-  returned (partition: PartitionId): void {
+  returned(partition: PartitionId): void {
     this.#kept.delete(partition)
   }
 
   /** Called when the partition itself no longer exists, so that it will never have a replica again. */
-  forget (partition: PartitionId): void {
+  forget(partition: PartitionId): void {
     if (!this.#kept.delete(partition)) return
     this.#parts.commit.delete(retiredKey(partition))
     this.#parts.commit.delete(hardStateKey(partition))
   }
 
   /** The partitions of retired replicas whose data is completely deleted. */
-  get settled (): readonly PartitionId[] {
+  get settled(): readonly PartitionId[] {
     return [...this.#kept.keys()].filter((partition) => !this.#clearing.has(partition))
   }
 
-  #beginClearing (partition: PartitionId): void {
+  #beginClearing(partition: PartitionId): void {
     this.#clearing.set(partition, (this.#clearing.get(partition) ?? 0) + 1)
   }
 
-  #clear (partition: PartitionId, buckets: BucketRange | undefined): void {
+  #clear(partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
     // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged records.
     this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)])
@@ -96,15 +102,19 @@ export class RetiredReplicas {
    * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to another partition. They
    * are therefore removed from the retirement record; otherwise a restart would clear them again and delete the new owner's data.
    */
-  #cleared (partition: PartitionId): void {
-    const runningCount = this.#clearing.get(partition) as number - 1
+  #cleared(partition: PartitionId): void {
+    const runningCount = (this.#clearing.get(partition) as number) - 1
     if (runningCount > 0) {
       this.#clearing.set(partition, runningCount)
       return
     }
     this.#clearing.delete(partition)
     const kept = this.#kept.get(partition)
-    if (kept !== undefined) this.#parts.commit.put(retiredKey(partition), encodeRetired(partition, { index: kept.group.voteFloor, range: undefined }))
+    if (kept !== undefined)
+      this.#parts.commit.put(
+        retiredKey(partition),
+        encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })
+      )
     this.#parts.buckets.release(partition)
     this.#parts.owner.replicasMayStart()
   }
@@ -113,12 +123,17 @@ export class RetiredReplicas {
    * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a crash, all ranges can safely be
    * deleted again, because no new replica uses them before the last one is deleted.
    */
-  clearRanges (partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
+  clearRanges(partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
     if (range === undefined) {
       this.#cleared(partition)
       return
     }
     const { effects, isPlacedHere } = this.#parts
-    effects.ask({ kind: 'clear-range', range, completion: { kind: 'retired-range-cleared', partition, rest }, isAwaited: () => isPlacedHere(partition) })
+    effects.ask({
+      kind: 'clear-range',
+      range,
+      completion: { kind: 'retired-range-cleared', partition, rest },
+      isAwaited: () => isPlacedHere(partition)
+    })
   }
 }

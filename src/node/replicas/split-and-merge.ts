@@ -2,7 +2,18 @@ import { assert, toLogIndex, toTerm } from '../../base/index.js'
 import type { Bucket, BucketRange, LogIndex, Logger, MemberId, PartitionId } from '../../base/index.js'
 import { isMergedAway, partitionById } from '../../cluster-map/index.js'
 import type { KvState } from '../../kv/index.js'
-import { ALL_BUCKETS, encodeInstalling, encodeLogStart, hardStateKey, installingKey, logStartKey, replicaStateKey, retiredKey, sessionKey, withChecksum } from '../../disk-format/index.js'
+import {
+  ALL_BUCKETS,
+  encodeInstalling,
+  encodeLogStart,
+  hardStateKey,
+  installingKey,
+  logStartKey,
+  replicaStateKey,
+  retiredKey,
+  sessionKey,
+  withChecksum
+} from '../../disk-format/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -26,23 +37,23 @@ const FIRST_TERM = toTerm(2)
 export interface ReplicaRegistry {
   /** The cluster map as of the last `ReplicaSet.start`. */
   readonly map: ClusterMap | undefined
-  get (partition: PartitionId): Replica | undefined
-  queue (partition: PartitionId): RequestQueue | undefined
+  get(partition: PartitionId): Replica | undefined
+  queue(partition: PartitionId): RequestQueue | undefined
   /**
    * Starts a replica of a partition that was created here, by a split or a recovery.
    * @param initialLeader the group's first master, which leads without an election. If it is undefined, an election decides
    */
-  openSplitOff (partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
+  openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
   /** See `ReplicaSet.retire`. */
-  retire (replica: Replica, retiredIndex: LogIndex): void
+  retire(replica: Replica, retiredIndex: LogIndex): void
   /** See `ReplicaOwner.startAgain`. */
-  startAgain (): void
+  startAgain(): void
   /** Removes a replica from the set once it has ended. */
-  remove (replica: Replica): void
+  remove(replica: Replica): void
   /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
-  retireWithoutBuckets (replica: Replica): void
+  retireWithoutBuckets(replica: Replica): void
   /** A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or unsealed. */
-  resliced (): void
+  resliced(): void
 }
 
 /** The parts of the node that splits and merges need. */
@@ -66,26 +77,32 @@ export class SplitAndMerge implements Neighbours {
    */
   readonly #absorbed = new Map<PartitionId, Replica>()
 
-  constructor (parts: SplitAndMergeParts) {
+  constructor(parts: SplitAndMergeParts) {
     this.#parts = parts
   }
 
-  resliced ({ partition, slice }: KvMachine): void {
+  resliced({ partition, slice }: KvMachine): void {
     this.#parts.buckets.claim(partition, slice.range)
     this.#parts.replicas.resliced()
   }
 
-  maySplitOff (right: PartitionId): boolean {
+  maySplitOff(right: PartitionId): boolean {
     const { replicas, retired, buckets } = this.#parts
-    return replicas.get(right) === undefined && (this.#isObsolete(right) || (retired.isClear(right) && !buckets.others(ALL_BUCKETS).has(right)))
+    return (
+      replicas.get(right) === undefined &&
+      (this.#isObsolete(right) || (retired.isClear(right) && !buckets.others(ALL_BUCKETS).has(right)))
+    )
   }
 
   /**
    * Whether it is too late to start a replica of the split-off partition `right`. True if this node has already had a replica of `right`, or if
    * `right` has since been merged into another partition.
    */
-  #isObsolete (right: PartitionId): boolean {
-    const { retired, replicas: { map } } = this.#parts
+  #isObsolete(right: PartitionId): boolean {
+    const {
+      retired,
+      replicas: { map }
+    } = this.#parts
     return retired.get(right) !== undefined || (map !== undefined && isMergedAway(map, right))
   }
 
@@ -96,7 +113,7 @@ export class SplitAndMerge implements Neighbours {
    * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries that the state from the split
    * does not reflect. In that case no replica is started from that state, and a new replica gets a snapshot later.
    */
-  splitOff (left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
+  splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas } = this.#parts
     const { range } = state.slice
     const isObsolete = this.#isObsolete(right)
@@ -114,34 +131,51 @@ export class SplitAndMerge implements Neighbours {
     commit.put(hardStateKey(right), withChecksum(hardStateKey(right), encodeHardState(hardState)))
     commit.put(logStartKey(right), encodeLogStart(right, { ...FIRST_POSITION, configuration }))
     const keys = storedKeys(commit, right, state, FIRST_POSITION)
-    const group = { ...emptyPartition.group, hardState, logStart: FIRST_POSITION, appliedIndex: FIRST_POSITION.index, configuration }
-    commit.afterUrgentFlush(() => { replicas.openSplitOff(right, { ...emptyPartition, ...keys, group }, master) })
+    const group = {
+      ...emptyPartition.group,
+      hardState,
+      logStart: FIRST_POSITION,
+      appliedIndex: FIRST_POSITION.index,
+      configuration
+    }
+    commit.afterUrgentFlush(() => {
+      replicas.openSplitOff(right, { ...emptyPartition, ...keys, group }, master)
+    })
   }
 
-  dropBuckets ({ first, last }: BucketRange): void {
+  dropBuckets({ first, last }: BucketRange): void {
     const { map } = this.#parts.replicas
     assert(map !== undefined, 'buckets are dropped because the map says so')
     for (const { id, range } of map.partitions) {
       if (range.first < first || range.last > last) continue
-      this.#parts.log.warn('a copy on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other copies', { right: id })
+      this.#parts.log.warn(
+        'a copy on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other copies',
+        { right: id }
+      )
       this.#parts.buckets.claim(id, range)
       this.#drop(id, range)
     }
   }
 
   /** Deletes the keys of a partition that has no replica here. The term and vote of an earlier replica are kept. */
-  #drop (partition: PartitionId, range: BucketRange): void {
+  #drop(partition: PartitionId, range: BucketRange): void {
     const { retired } = this.#parts
     const { hardState, voteFloor } = retired.get(partition)?.group ?? emptyPartition.group
     retired.retire(partition, voteFloor, hardState, range)
   }
 
-  takeOver (command: AbsorbCommand, last: Bucket): KvMachine | undefined {
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined {
     const { replicas, log } = this.#parts
     const replica = replicas.get(command.right)
     const machine = replicas.queue(command.right)?.machine
     if (machine?.slice.range.first !== last + 1) return undefined
-    if (replica === undefined || machine === undefined || !replica.catchUpWith(command) || machine.sealed !== command.seal) return undefined
+    if (
+      replica === undefined ||
+      machine === undefined ||
+      !replica.catchUpWith(command) ||
+      machine.sealed !== command.seal
+    )
+      return undefined
     log.info('a partition absorbs its right neighbour', { right: command.right, keyCount: machine.keyCount })
     replica.endAbsorbed()
     replicas.remove(replica)
@@ -149,7 +183,7 @@ export class SplitAndMerge implements Neighbours {
     return machine
   }
 
-  forget (machine: KvMachine): void {
+  forget(machine: KvMachine): void {
     const { commit } = this.#parts
     const { partition } = machine
     this.#absorbed.get(partition)?.deleteRecords()
@@ -163,15 +197,18 @@ export class SplitAndMerge implements Neighbours {
    * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can. It cannot be installed if, on
    * this node, some of the buckets belong to another partition, and the cluster may still be using that partition.
    */
-  bucketConflict (receiver: PartitionId, range: BucketRange): string | undefined {
+  bucketConflict(receiver: PartitionId, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
     for (const partition of this.#parts.buckets.others(range, receiver)) {
-      const hasEnded = map !== undefined && (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
+      const hasEnded =
+        map !== undefined &&
+        (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
       const replica = this.#parts.replicas.get(partition)
       // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from `receiver`, but the group of
       // `receiver` may be unable to commit that split until this snapshot is installed (simulator, `--losses 910023`).
       const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
-      if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank)) return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
+      if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank))
+        return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
     }
     return undefined
   }
@@ -180,7 +217,7 @@ export class SplitAndMerge implements Neighbours {
    * Retires the replicas of other partitions that have some of these buckets, because a snapshot for the partition `receiver` contains the buckets'
    * keys. The data of the retired replicas is deleted together with the old state of `receiver`.
    */
-  freeBuckets (receiver: PartitionId, range: BucketRange): void {
+  freeBuckets(receiver: PartitionId, range: BucketRange): void {
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const other = this.#parts.replicas.get(partition)
       assert(other !== undefined, '`bucketConflict` was asked before')
@@ -194,25 +231,30 @@ export class SplitAndMerge implements Neighbours {
    * stale copy until it gets a snapshot of its own. If that partition loses its quorum in the meantime, a recovery can fall back on the copy.
    * @returns the buckets of these copies
    */
-  keepSplitOff (left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {
+  keepSplitOff(left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {
     const { replicas, retired, commit } = this.#parts
     const machine = replicas.queue(left)?.machine
     const kept: BucketRange[] = []
-    for (const { id, range, replicas: desired } of [...replicas.map?.partitions ?? []].reverse()) {
+    for (const { id, range, replicas: desired } of [...(replicas.map?.partitions ?? [])].reverse()) {
       if (machine === undefined || range.first <= last || range.last !== machine.slice.range.last) continue
       const state = machine.splitFrom(range.first)
-      if (state.keyCount === 0 || !desired.includes(self) || replicas.get(id) !== undefined || !retired.isClear(id)) continue
+      if (state.keyCount === 0 || !desired.includes(self) || replicas.get(id) !== undefined || !retired.isClear(id))
+        continue
       kept.push(range)
-      const boot = { ...retired.get(id) ?? emptyPartition, isRetired: false }
+      const boot = { ...(retired.get(id) ?? emptyPartition), isRetired: false }
       const { logStart } = boot.group
       commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
-      replicas.openSplitOff(id, { ...boot, ...storedKeys(commit, id, state, logStart), group: { ...boot.group, installing: true } }, undefined)
+      replicas.openSplitOff(
+        id,
+        { ...boot, ...storedKeys(commit, id, state, logStart), group: { ...boot.group, installing: true } },
+        undefined
+      )
     }
     return kept
   }
 }
 
 /** Deletes, in the next disk batch, the records that say how far a partition's state was applied or installed. */
-export function forgetState (commit: GroupCommit, partition: PartitionId): void {
+export function forgetState(commit: GroupCommit, partition: PartitionId): void {
   for (const key of [replicaStateKey(partition), installingKey(partition)]) commit.delete(key)
 }

@@ -17,10 +17,10 @@ export interface SystemPartition {
    * @param requests a new value for `ClusterMap.requests`, the list of changes to cluster settings that operators have asked for. Pass it only while
    * `isMapChanging` is false
    */
-  proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean
+  proposeMap(command: MapCommand, requests?: readonly SettingRequest[]): boolean
   /**
    * Revives the system partition on this node after the partition has permanently lost its quorum. It continues from this node's replica or, if the
    * replica has no state, from this node's copy of the cluster map.
    */
-  recoverMap (term: Term, nowMs: number): void
+  recoverMap(term: Term, nowMs: number): void
 }

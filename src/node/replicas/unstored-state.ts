@@ -23,21 +23,21 @@ export class UnstoredState {
   #largestBytes = 0
 
   /** @param delayMs how long a change may wait, in ms, so that it is stored in one batch with later ones */
-  constructor (partition: PartitionId, member: MemberId, delayMs: number) {
+  constructor(partition: PartitionId, member: MemberId, delayMs: number) {
     this.#delayMs = delayMs
-    this.#momentMs = (partition * GOLDEN_RATIO + member * MEMBER_SHARE) % 1 * delayMs
+    this.#momentMs = ((partition * GOLDEN_RATIO + member * MEMBER_SHARE) % 1) * delayMs
   }
 
   /** The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet. */
-  get dueMs (): number {
+  get dueMs(): number {
     return this.#dueMs
   }
 
-  get isEmpty (): boolean {
+  get isEmpty(): boolean {
     return this.#upTo === undefined
   }
 
-  applied ({ index, term }: AppliedPosition): void {
+  applied({ index, term }: AppliedPosition): void {
     this.#upTo = { index, term }
   }
 
@@ -45,24 +45,24 @@ export class UnstoredState {
    * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied before then join the same
    * batch.
    */
-  defer (nowMs: number): void {
+  defer(nowMs: number): void {
     if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
   }
 
   /** Called when the changes are being stored. @returns the log position of the last change, or undefined if there is none */
-  take (): AppliedPosition | undefined {
+  take(): AppliedPosition | undefined {
     const upTo = this.#upTo
     this.forget()
     return upTo
   }
 
-  forget (): void {
+  forget(): void {
     this.#upTo = undefined
     this.#dueMs = Infinity
   }
 
   /** Whether the state has shrunk by more than a quarter. If so, slaves that had no room for it may have enough room now. */
-  hasShrunk (storedBytes: number): boolean {
+  hasShrunk(storedBytes: number): boolean {
     if (storedBytes > this.#largestBytes) this.#largestBytes = storedBytes
     if (storedBytes >= SHRUNK_SHARE * this.#largestBytes) return false
     this.#largestBytes = storedBytes
@@ -73,9 +73,9 @@ export class UnstoredState {
    * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored their changes at once, the
    * node would be blocked for tens of ms. Members differ too, because nodes that were started together have the same clock, and may share cores.
    */
-  #nextMs (nowMs: number): number {
+  #nextMs(nowMs: number): number {
     const delayMs = this.#delayMs
     if (delayMs === 0) return nowMs
-    return nowMs + delayMs - (nowMs + delayMs - this.#momentMs) % delayMs
+    return nowMs + delayMs - ((nowMs + delayMs - this.#momentMs) % delayMs)
   }
 }

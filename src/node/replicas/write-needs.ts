@@ -2,17 +2,18 @@
 import type { LoggedWrite, Operation } from '../../../protocols/kv/index.js'
 
 /** Whether its operations may take more space than they free. Other writes are let through on a full disk, because they are the way to make room. */
-export function needsRoom (write: LoggedWrite): boolean {
+export function needsRoom(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'set'
   return write.transaction.operations.some(({ op }) => op !== 'get' && op !== 'delete')
 }
 
-export const hasIdempotencyKey = (write: LoggedWrite): boolean => write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
+export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
+  write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
 
 const hasTime = (operation: Operation): boolean => 'expiry' in operation && operation.expiry !== 'keep'
 
 /** Whether its entry has to carry the time, even if nothing in the partition is going to end yet. */
-export function needsTime (write: LoggedWrite): boolean {
+export function needsTime(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'time'
   return hasIdempotencyKey(write) || write.transaction.operations.some(hasTime)
 }

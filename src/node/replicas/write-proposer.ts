@@ -71,43 +71,43 @@ export class WriteProposer {
   /** The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last applied. */
   #reading = { index: 0, bytes: 0 }
 
-  constructor (queue: ProposingQueue, limits: WriteLimits) {
+  constructor(queue: ProposingQueue, limits: WriteLimits) {
     this.#queue = queue
     this.#limits = limits
   }
 
   /** The number of writes that are not in the log yet. */
-  get waitingCount (): number {
+  get waitingCount(): number {
     return this.#writes.length
   }
 
   /** The number of writes that are in the log and have no result yet. */
-  get proposedCount (): number {
+  get proposedCount(): number {
     return this.#proposed.count
   }
 
   /** Whether new writes have to wait: until slaves have caught up, or until transactions that touch many large values are applied. */
-  holdsWrites (nowMs: number): boolean {
+  holdsWrites(nowMs: number): boolean {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
 
-  get #unappliedReadBytes (): number {
+  get #unappliedReadBytes(): number {
     return this.#queue.replica.group.appliedIndex < this.#reading.index ? this.#reading.bytes : 0
   }
 
-  add (work: PendingWrite): void {
+  add(work: PendingWrite): void {
     this.#writes.push(work)
   }
 
   /** Removes and returns the writes that are not in the log yet. The caller has to answer them. */
-  takeWaiting (): readonly PendingWrite[] {
+  takeWaiting(): readonly PendingWrite[] {
     const writes = this.#writes
     this.#writes = []
     return writes
   }
 
   /** Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master (the Raft leader). */
-  submit (nowMs: number): void {
+  submit(nowMs: number): void {
     if (this.#writes.length === 0) return
     const { replica } = this.#queue
     if (!replica.isMaster) {
@@ -122,10 +122,10 @@ export class WriteProposer {
   }
 
   /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
-  #proposeSome (nowMs: number): boolean {
+  #proposeSome(nowMs: number): boolean {
     const { replica } = this.#queue
     const taken: PendingWrite[] = []
-    const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
+    const origins = new Map<PeerId, { peer: PeerId; generation: Generation; floor: number; commands: Command[] }>()
     const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
     const readBytesBefore = this.#unappliedReadBytes
@@ -133,7 +133,8 @@ export class WriteProposer {
     let used = 0
     let stamp: Stamp | undefined
     for (const work of this.#writes) {
-      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX || readBytes >= UNAPPLIED_READ_BYTES_MAX) break
+      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX || readBytes >= UNAPPLIED_READ_BYTES_MAX)
+        break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
       used++
@@ -148,31 +149,44 @@ export class WriteProposer {
       if (stored.mayHaveEnded || needsTime(write)) {
         stamp ??= this.#stamp(nowMs)
         if (stamp === undefined) {
-          work.settle(failed('misrouted', 'the master does not know the time yet: it has heard too few members\' clocks'))
+          work.settle(
+            failed('misrouted', "the master does not know the time yet: it has heard too few members' clocks")
+          )
           continue
         }
       }
       if (write.op === 'transaction' && this.#lacksReserve(work, write.transaction, stored, nowMs)) continue
-      bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + stored.keptBytes
+      bytes +=
+        write.op === 'set'
+          ? write.key.length + write.value.length
+          : write.op === 'delete'
+            ? write.key.length
+            : commandSizeGuess(command) + stored.keptBytes
       readBytes += stored.readBytes
       taken.push(work)
-      if (known === undefined) origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
+      if (known === undefined)
+        origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
       else {
         known.commands.push(command)
         if (work.floor > known.floor) known.floor = work.floor
       }
     }
     if (taken.length > 0) {
-      const proposal = replica.propose('commands', this.#encode([...origins.values()], stamp, nowMs), !this.#queue.machine.isWatched)
+      const proposal = replica.propose(
+        'commands',
+        this.#encode([...origins.values()], stamp, nowMs),
+        !this.#queue.machine.isWatched
+      )
       if (proposal.kind === 'refused') {
         if (proposal.reason === 'transferring') {
           this.#writes = [...taken, ...this.#writes.slice(used)]
           return false
         }
         this.#writes.splice(0, used)
-        const answer = proposal.reason === 'overloaded'
-          ? failed('overloaded', 'too many bytes wait for a quorum')
-          : notMaster(replica.master)
+        const answer =
+          proposal.reason === 'overloaded'
+            ? failed('overloaded', 'too many bytes wait for a quorum')
+            : notMaster(replica.master)
         for (const work of taken) work.settle(answer)
         return true
       }
@@ -187,14 +201,17 @@ export class WriteProposer {
    * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
    */
-  #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
-    const { replica: { group }, machine } = this.#queue
+  #encode(origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
+    const {
+      replica: { group },
+      machine
+    } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
-    return lastingBytes(encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins }))
+    return lastingBytes(encodeCommandEntry(isStamped ? { origins, ...(needed ?? this.#stamp(nowMs)) } : { origins }))
   }
 
-  #stamp (nowMs: number): Stamp | undefined {
+  #stamp(nowMs: number): Stamp | undefined {
     return this.#queue.clock.stamp(this.#queue.machine.counts.timeMs, nowMs)
   }
 
@@ -203,9 +220,13 @@ export class WriteProposer {
    * in the cache when the entry is applied. Values that unapplied entries write are not seen. So until a new master has applied its predecessors'
    * entries, any key may have ended. Plain writes never need the time.
    */
-  #touchedBy ({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
+  #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
     const { machine, replica } = this.#queue
-    const stored = { readBytes: 0, keptBytes: 0, mayHaveEnded: replica.group.appliedIndex < (this.#inheritedIndex ?? 0) }
+    const stored = {
+      readBytes: 0,
+      keptBytes: 0,
+      mayHaveEnded: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
+    }
     const read = (key: Uint8Array, isKept: boolean): void => {
       if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = placeOf(machine.counts, bucket, database, key)
@@ -230,7 +251,7 @@ export class WriteProposer {
    * a disk or a slave's log is full, or the key's old value cannot be read.
    * @returns false if the write needs a log entry
    */
-  #settledEarly (work: PendingWrite, hasRoom: boolean, needsFullLog: boolean): boolean {
+  #settledEarly(work: PendingWrite, hasRoom: boolean, needsFullLog: boolean): boolean {
     const result = this.#queue.machine.lookup(work.peer, work.generation, work.sequence)
     if (result !== undefined) {
       work.settle({ kind: 'result', result })
@@ -254,27 +275,48 @@ export class WriteProposer {
       return true
     }
     if (needsFullLog && !this.#shrinksState(work)) {
-      work.settle(this.#firstResult(work) ?? failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
+      work.settle(
+        this.#firstResult(work) ??
+          failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full')
+      )
       return true
     }
     return this.#queue.replica.voterCount === 1 && this.#failedUnread(work)
   }
 
   /** Refuses a write whose idempotency key would take room that is kept for other clients. */
-  #lacksReserve (work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+  #lacksReserve(work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
     const { client } = work
     if (client === undefined) return false
-    const { machine, replica: { group: { appliedIndex, lastIndex } } } = this.#queue
+    const {
+      machine,
+      replica: {
+        group: { appliedIndex, lastIndex }
+      }
+    } = this.#queue
     this.#reserve ??= new IdempotencyReserve()
-    if (this.#reserve.admits(client, transaction, keptBytes, { storedBytes: machine.counts.idempotencyBytes, appliedIndex, lastIndex }, nowMs)) return false
-    work.settle(this.#firstResult(work) ?? failed('overloaded', 'the partition keeps as many idempotency keys of this client as it can'))
+    if (
+      this.#reserve.admits(
+        client,
+        transaction,
+        keptBytes,
+        { storedBytes: machine.counts.idempotencyBytes, appliedIndex, lastIndex },
+        nowMs
+      )
+    )
+      return false
+    work.settle(
+      this.#firstResult(work) ??
+        failed('overloaded', 'the partition keeps as many idempotency keys of this client as it can')
+    )
     return true
   }
 
   /** The result that a write's idempotency key has already. A retry must get it even if the log takes no new writes. */
-  #firstResult ({ bucket, operation }: PendingWrite): RequestResult | undefined {
+  #firstResult({ bucket, operation }: PendingWrite): RequestResult | undefined {
     try {
-      const result = operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
+      const result =
+        operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
       return result === undefined ? undefined : { kind: 'result', result }
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
@@ -286,13 +328,17 @@ export class WriteProposer {
    * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
    * on that slave's disk, and there can only be as many of them as there are keys.
    */
-  #shrinksState ({ bucket, operation }: PendingWrite): boolean {
+  #shrinksState({ bucket, operation }: PendingWrite): boolean {
     try {
       const { machine } = this.#queue
       if (operation.op === 'clear') return machine.keyCount > machine.counts.clearedCount
-      if (operation.op !== 'transaction') return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
+      if (operation.op !== 'transaction')
+        return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
       const { database, operations } = operation.transaction
-      return !needsRoom(operation) && operations.some(({ op, key }) => op === 'delete' && machine.read(bucket, key, database) !== undefined)
+      return (
+        !needsRoom(operation) &&
+        operations.some(({ op, key }) => op === 'delete' && machine.read(bucket, key, database) !== undefined)
+      )
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
       return false
@@ -303,7 +349,7 @@ export class WriteProposer {
    * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
    * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
    */
-  #failedUnread (work: PendingWrite): boolean {
+  #failedUnread(work: PendingWrite): boolean {
     try {
       this.#queue.machine.prepare(work.bucket, work.operation)
       return false
@@ -314,27 +360,33 @@ export class WriteProposer {
   }
 
   /** Passes the result of an applied command to the write that waits for it, if there is one. */
-  applied (result: AppliedCommand): void {
+  applied(result: AppliedCommand): void {
     this.#proposed.applied(result, MOVED)
   }
 
   /** Fails the writes whose deadline has passed before they got into the log. */
-  expireWaiting (nowMs: number): void {
+  expireWaiting(nowMs: number): void {
     if (this.#writes.length === 0) return
     this.#writes = this.#writes.filter((work) => {
       if (work.deadlineMs > nowMs) return true
-      work.settle(failed('not_master', 'the mastership was being handed over, or writes waited for a slave that catches up or for large values', this.#queue.replica.master))
+      work.settle(
+        failed(
+          'not_master',
+          'the mastership was being handed over, or writes waited for a slave that catches up or for large values',
+          this.#queue.replica.master
+        )
+      )
       return false
     })
   }
 
   /** Fails the writes in the log whose deadline has passed. */
-  expireProposed (nowMs: number): void {
+  expireProposed(nowMs: number): void {
     this.#proposed.expire(nowMs)
   }
 
   /** Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet. */
-  settleProposed (answer: RequestResult): void {
+  settleProposed(answer: RequestResult): void {
     this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
     this.#inheritedIndex = undefined
     this.#proposed.settleAll(answer)
@@ -342,6 +394,10 @@ export class WriteProposer {
 }
 
 /** The reason is what a client reads if its deadline passes before there is a master. */
-function notMaster (master: MemberId | undefined): RequestResult {
-  return failed('not_master', master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master', master)
+function notMaster(master: MemberId | undefined): RequestResult {
+  return failed(
+    'not_master',
+    master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master',
+    master
+  )
 }

@@ -1,7 +1,15 @@
 import { assert, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
 import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
-import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, ReplicaTrace, StoreResult } from '../../../protocols/kv/index.js'
+import type {
+  CommandResult,
+  Consistency,
+  LoggedWrite,
+  Query,
+  QueryResult,
+  ReplicaTrace,
+  StoreResult
+} from '../../../protocols/kv/index.js'
 import type { Failed, KvAnswer, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import { clientNumberOf } from '../replicas/idempotency-reserve.js'
@@ -11,9 +19,9 @@ import { hasIdempotencyKey } from '../replicas/write-needs.js'
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
 const DETOUR_AFTER_MS = 1000
 
-export type CommandAnswer = { readonly kind: 'command', readonly result: StoreResult } | Failed
+export type CommandAnswer = { readonly kind: 'command'; readonly result: StoreResult } | Failed
 export type QueryAnswer<Kind extends Query['kind'] = Query['kind']> =
-  | { readonly kind: 'query', readonly result: QueryResult & { readonly kind: Kind }, readonly ageMsMax: number }
+  | { readonly kind: 'query'; readonly result: QueryResult & { readonly kind: Kind }; readonly ageMsMax: number }
   | Failed
 export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer
 
@@ -27,7 +35,7 @@ export interface RequestOwner {
   /** The lowest sequence number among the gateway's unanswered writes. */
   readonly floor: number
   /** A replica on this or another node has answered. */
-  settled (request: ClientRequest, result: RequestResult): void
+  settled(request: ClientRequest, result: RequestResult): void
 }
 
 /** Is told how a request is routed. `RequestTracer` implements this interface. */
@@ -35,9 +43,9 @@ export interface Tracer {
   /** What the replica on another node has said in its response to the present attempt. */
   remote: ReplicaTrace | undefined
   /** An attempt begins, if there is a replica to try. */
-  routing (): void
-  hopEnded (request: ClientRequest, failure: string | undefined): void
-  finished (request: ClientRequest, failure: string | undefined): void
+  routing(): void
+  hopEnded(request: ClientRequest, failure: string | undefined): void
+  finished(request: ClientRequest, failure: string | undefined): void
 }
 
 export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consistency' | 'requester'> {
@@ -80,7 +88,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving from `target`. These are the
    * byte counts (`Transport.arrivedValueBytes`) at the first and the latest check.
    */
-  arrived: { readonly firstBytes: number, readonly lastBytes: number } | undefined
+  arrived: { readonly firstBytes: number; readonly lastBytes: number } | undefined
   retryAtMs = 0
   /** Whether the request waits only because large values of other requests are still being sent to the master. See `Unrouted.isHeldBack`. */
   isHeldBack = false
@@ -106,7 +114,11 @@ export class ClientRequest implements PendingRead, PendingWrite {
   earlier: ClientRequest | undefined
   later: ClientRequest | undefined
 
-  constructor (gateway: RequestOwner, content: RequestContent, init: Pick<ClientRequest, 'partition' | 'deadlineMs' | 'timeoutMs' | 'sequence' | 'answer'>) {
+  constructor(
+    gateway: RequestOwner,
+    content: RequestContent,
+    init: Pick<ClientRequest, 'partition' | 'deadlineMs' | 'timeoutMs' | 'sequence' | 'answer'>
+  ) {
     this.#gateway = gateway
     this.key = content.key
     this.bucket = content.bucket
@@ -121,70 +133,95 @@ export class ClientRequest implements PendingRead, PendingWrite {
     this.detourAtMs = init.deadlineMs - init.timeoutMs + DETOUR_AFTER_MS
   }
 
-  get peer (): PeerId {
+  get peer(): PeerId {
     return this.#gateway.self
   }
 
-  get generation (): Generation {
+  get generation(): Generation {
     return this.#gateway.generation
   }
 
-  get floor (): number {
+  get floor(): number {
     return this.#gateway.floor
   }
 
   /** Size of the values that the request carries. */
-  get bytes (): number {
-    return this.write !== undefined ? writeValueBytes(this.write) : this.query === undefined ? 0 : querySizeGuess(this.query)
+  get bytes(): number {
+    return this.write !== undefined
+      ? writeValueBytes(this.write)
+      : this.query === undefined
+        ? 0
+        : querySizeGuess(this.query)
   }
 
-  get client (): number | undefined {
+  get client(): number | undefined {
     const { requester, write } = this
-    return requester !== undefined && write !== undefined && hasIdempotencyKey(write) ? clientNumberOf(requester.client) : undefined
+    return requester !== undefined && write !== undefined && hasIdempotencyKey(write)
+      ? clientNumberOf(requester.client)
+      : undefined
   }
 
-  get operation (): LoggedWrite {
+  get operation(): LoggedWrite {
     assert(this.write !== undefined, 'a read has no operation')
     return this.write
   }
 
-  settle (result: RequestResult): void {
+  settle(result: RequestResult): void {
     this.#gateway.settled(this, result)
   }
 }
 
 /** Converts a replica's answer into the answer for the client. */
-export function toAnswer (result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): GatewayAnswer {
+export function toAnswer(result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): GatewayAnswer {
   switch (result.kind) {
-    case 'value': return withExpiry({ kind: 'value', value: result.value, revision: result.revision, ageMsMax: result.ageMsMax }, result.expiresAtMs)
-    case 'query': return result
-    case 'missing': return { kind: 'missing', ageMsMax: result.ageMsMax }
-    case 'result': return commandAnswer(result.result, request)
+    case 'value':
+      return withExpiry(
+        { kind: 'value', value: result.value, revision: result.revision, ageMsMax: result.ageMsMax },
+        result.expiresAtMs
+      )
+    case 'query':
+      return result
+    case 'missing':
+      return { kind: 'missing', ageMsMax: result.ageMsMax }
+    case 'result':
+      return commandAnswer(result.result, request)
   }
 }
 
-function commandAnswer (result: CommandResult, request: ClientRequest): GatewayAnswer {
+function commandAnswer(result: CommandResult, request: ClientRequest): GatewayAnswer {
   switch (result.kind) {
-    case 'set': return { kind: 'set', revision: toRevision(result.revision) }
-    case 'delete': return { kind: 'delete', deleted: result.deleted, revision: result.revision }
+    case 'set':
+      return { kind: 'set', revision: toRevision(result.revision) }
+    case 'delete':
+      return { kind: 'delete', deleted: result.deleted, revision: result.revision }
     case 'expired':
       return {
         kind: 'failed',
-        detail: { code: 'write_unknown', reason: `whether write ${request.sequence} of this node was applied is no longer known` }
+        detail: {
+          code: 'write_unknown',
+          reason: `whether write ${request.sequence} of this node was applied is no longer known`
+        }
       }
-    default: return { kind: 'command', result }
+    default:
+      return { kind: 'command', result }
   }
 }
 
 /** Whether the kind of a response fits the request. A correct peer sends no other. */
-export function answers (response: RequestResult, { write, query }: ClientRequest): boolean {
+export function answers(response: RequestResult, { write, query }: ClientRequest): boolean {
   switch (response.kind) {
-    case 'failed': return true
-    case 'query': return response.result.kind === query?.kind
+    case 'failed':
+      return true
+    case 'query':
+      return response.result.kind === query?.kind
     case 'result': {
       const { kind } = response.result
-      return write !== undefined && (kind === 'expired' || (kind === 'set' || kind === 'delete') === (write.op === 'set' || write.op === 'delete'))
+      return (
+        write !== undefined &&
+        (kind === 'expired' || (kind === 'set' || kind === 'delete') === (write.op === 'set' || write.op === 'delete'))
+      )
     }
-    default: return write === undefined && query === undefined
+    default:
+      return write === undefined && query === undefined
   }
 }

@@ -13,9 +13,9 @@ export interface Timed<Item> {
  * needs no hashing and no allocation.
  */
 export class Deadlines<Item extends Timed<Item>> {
-  readonly #lists = new Map<number, { first: Item, last: Item }>()
+  readonly #lists = new Map<number, { first: Item; last: Item }>()
 
-  add (item: Item): void {
+  add(item: Item): void {
     const list = this.#lists.get(item.timeoutMs)
     if (list === undefined) {
       this.#lists.set(item.timeoutMs, { first: item, last: item })
@@ -27,7 +27,7 @@ export class Deadlines<Item extends Timed<Item>> {
   }
 
   /** Does nothing if the item was removed before. */
-  remove (item: Item): void {
+  remove(item: Item): void {
     const { earlier, later } = item
     const list = this.#lists.get(item.timeoutMs)
     if (list === undefined || (earlier === undefined && list.first !== item)) return
@@ -41,16 +41,20 @@ export class Deadlines<Item extends Timed<Item>> {
   }
 
   /** The earliest deadline, or Infinity. */
-  get nextMs (): number {
+  get nextMs(): number {
     let next = Infinity
     for (const { first } of this.#lists.values()) if (first.deadlineMs < next) next = first.deadlineMs
     return next
   }
 
   /** Removes each item whose deadline has passed, and calls `late` for it. */
-  expire (nowMs: number, late: (item: Item) => void): void {
+  expire(nowMs: number, late: (item: Item) => void): void {
     for (const timeoutMs of this.#lists.keys()) {
-      for (let item = this.#lists.get(timeoutMs)?.first; item !== undefined && item.deadlineMs <= nowMs; item = this.#lists.get(timeoutMs)?.first) {
+      for (
+        let item = this.#lists.get(timeoutMs)?.first;
+        item !== undefined && item.deadlineMs <= nowMs;
+        item = this.#lists.get(timeoutMs)?.first
+      ) {
         this.remove(item)
         late(item)
       }

@@ -8,22 +8,29 @@ export class DeferredAnswers {
   readonly #meter: RequestMeter
   #answers: Array<Answered & { readonly tell: (answer: never) => void }> = []
 
-  constructor (meter: RequestMeter) {
+  constructor(meter: RequestMeter) {
     this.#meter = meter
   }
 
   /** Returns a callback that passes the answer to `asked` to `tell` once the turn is over. */
-  deferred<Answer> (tell: (answer: Answer) => void, asked: Asked): (answer: Answer) => void {
+  deferred<Answer>(tell: (answer: Answer) => void, asked: Asked): (answer: Answer) => void {
     const { arrivedMs } = this
-    return (answer) => { this.#answers.push({ tell, answer, asked, arrivedMs }) }
+    return (answer) => {
+      this.#answers.push({ tell, answer, asked, arrivedMs })
+    }
   }
 
   /** To be called at the end of each turn. */
-  deliver ({ scheduler, stopwatch }: { readonly scheduler: Scheduler, readonly stopwatch?: () => number }, nowMs: number): void {
+  deliver(
+    { scheduler, stopwatch }: { readonly scheduler: Scheduler; readonly stopwatch?: () => number },
+    nowMs: number
+  ): void {
     if (this.#answers.length === 0) return
     const answers = this.#answers
     this.#answers = []
     this.#meter.record(answers, stopwatch?.() ?? nowMs)
-    scheduler.whenSent(() => { for (const { tell, answer } of answers) tell(answer as never) })
+    scheduler.whenSent(() => {
+      for (const { tell, answer } of answers) tell(answer as never)
+    })
   }
 }

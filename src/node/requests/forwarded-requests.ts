@@ -41,7 +41,8 @@ const BYTES_MAX = 2 * 1024 * 1024
 const COPY_AFTER_REQUESTS = 64
 
 /** A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps no large values. */
-const fetchesValues = ({ write }: ClientRequest): boolean => write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
+const fetchesValues = ({ write }: ClientRequest): boolean =>
+  write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
 
 /** The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`, "When a request is sent again"). */
 export class ForwardedRequests {
@@ -55,36 +56,37 @@ export class ForwardedRequests {
   #inquireAtMs = 0
   readonly #parts: GatewayParts
 
-  constructor (parts: GatewayParts) {
+  constructor(parts: GatewayParts) {
     this.#parts = parts
   }
 
-  get size (): number {
+  get size(): number {
     return this.#requests.size
   }
 
-  get (id: number): ClientRequest | undefined {
+  get(id: number): ClientRequest | undefined {
     return this.#requests.get(id)
   }
 
   /** A copy of the list, so that requests may be removed while the caller goes through it. */
-  all (): ClientRequest[] {
+  all(): ClientRequest[] {
     return [...this.#requests.values()]
   }
 
   /** Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered. */
-  admits ({ bytes }: ClientRequest, peer: PeerId): boolean {
+  admits({ bytes }: ClientRequest, peer: PeerId): boolean {
     return bytes <= SMALL_VALUE_BYTES_MAX || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }
 
   /** Adds a request that is sent to `peer` now, under the message id `id`. */
-  add (request: ClientRequest, id: number, peer: PeerId, nowMs: number): void {
+  add(request: ClientRequest, id: number, peer: PeerId, nowMs: number): void {
     const bytes = (this.#bytes.get(peer) ?? 0) + request.bytes
     if (request.bytes > 0) this.#bytes.set(peer, bytes)
     request.id = id
     request.target = peer
     request.sentAtMs = nowMs
-    request.resendAtMs = nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    request.resendAtMs =
+      nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
     if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
     request.arrived = undefined
     request.absentOn = undefined
@@ -95,7 +97,7 @@ export class ForwardedRequests {
   }
 
   /** Removes a request, if it is among the forwarded ones. */
-  delete ({ id, target, bytes }: ClientRequest): void {
+  delete({ id, target, bytes }: ClientRequest): void {
     if (!this.#requests.delete(id) || target === undefined || bytes === 0) return
     const leftBytes = (this.#bytes.get(target) ?? 0) - bytes
     if (leftBytes > 0) this.#bytes.set(target, leftBytes)
@@ -103,8 +105,9 @@ export class ForwardedRequests {
   }
 
   /** Asks the receivers of requests that have waited for a while whether they have them. To be called at least every `INQUIRE_EVERY_MS`. */
-  inquire (nowMs: number): void {
-    for (const [peer, repliedMs] of this.#repliedMs) if (nowMs - repliedMs >= SILENT_AFTER_MS) this.#repliedMs.delete(peer)
+  inquire(nowMs: number): void {
+    for (const [peer, repliedMs] of this.#repliedMs)
+      if (nowMs - repliedMs >= SILENT_AFTER_MS) this.#repliedMs.delete(peer)
     if (nowMs < this.#inquireAtMs) return
     const idsByPeer = new Map<PeerId, Record<RequestChannel, number[]>>()
     for (const { id, target, channel, sentAtMs } of this.#requests.values()) {
@@ -117,7 +120,8 @@ export class ForwardedRequests {
     if (idsByPeer.size > 0) this.#inquireAtMs = nowMs + INQUIRE_EVERY_MS
     for (const [peer, ids] of idsByPeer) {
       for (const channel of ['kv', 'values'] as const) {
-        while (ids[channel].length > 0) this.#parts.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
+        while (ids[channel].length > 0)
+          this.#parts.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
       }
     }
   }
@@ -127,7 +131,7 @@ export class ForwardedRequests {
    * answer could have taken.
    * @returns the lost requests, which the caller has to remove
    */
-  takeReply (from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
+  takeReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
     this.#repliedMs.set(from, nowMs)
     const lost = new Set<ClientRequest>()
     for (const id of ids) {
@@ -143,18 +147,18 @@ export class ForwardedRequests {
    * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica knows. The former master may
    * have stopped, and would then never answer.
    */
-  waitsAtFormerMaster (request: ClientRequest): boolean {
+  waitsAtFormerMaster(request: ClientRequest): boolean {
     const master = this.#masterOf(request)
     return master !== undefined && master !== request.target
   }
 
-  #masterOf ({ bucket }: ClientRequest): PeerId | undefined {
+  #masterOf({ bucket }: ClientRequest): PeerId | undefined {
     const master = this.#parts.replicas.queueAt(bucket)?.replica.master
     return master === undefined ? undefined : this.#parts.cluster.peerOf(master)
   }
 
   /** Calls `resend` for each overdue request that another attempt could help. `resend` has to remove the request, and must not add one. */
-  forEachOverdue (nowMs: number, resend: (request: ClientRequest) => void): void {
+  forEachOverdue(nowMs: number, resend: (request: ClientRequest) => void): void {
     for (const request of this.#requests.values()) {
       if (request.sentAtMs > nowMs - READ_CHECK_MS) break
       if (request.resendAtMs > nowMs) continue
@@ -165,13 +169,14 @@ export class ForwardedRequests {
   }
 
   /** Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead to the same node. */
-  #stays (request: ClientRequest): boolean {
+  #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
     const { cluster, replicas, locations } = this.#parts
     if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
     if (write !== undefined && this.#repliedMs.has(target)) return true // only a master lets a write wait
     const replica = replicas.queueAt(bucket)?.replica
-    if (replica !== undefined) return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target
+    if (replica !== undefined)
+      return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target
     return locations.peersOf(partition).every((peer) => peer === target)
   }
 
@@ -180,7 +185,7 @@ export class ForwardedRequests {
    * the next one would have to wait behind it. So a read waits as long as large values keep arriving from its receiver, and its own may be among them.
    * @returns whether the read should go on waiting
    */
-  #checkArrivals (request: ClientRequest): boolean {
+  #checkArrivals(request: ClientRequest): boolean {
     const { target, arrived } = request
     const bytes = target === undefined ? 0 : this.#parts.transport.arrivedValueBytes(target)
     request.arrived = { firstBytes: arrived?.firstBytes ?? bytes, lastBytes: bytes }

@@ -7,11 +7,11 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 /** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
 export interface ReplicaLocations {
   /** The peers that may have a replica, preferred master first, without this node. */
-  peersOf (partition: PartitionId): readonly PeerId[]
+  peersOf(partition: PartitionId): readonly PeerId[]
   /** Names of the members that have a replica of the partition, and that cannot be reached. */
-  absentNamesOf (partition: PartitionId): readonly string[]
+  absentNamesOf(partition: PartitionId): readonly string[]
   /** The number by which users know a partition. After a split or a merge, it differs from the id. */
-  positionOf (partition: PartitionId): number
+  positionOf(partition: PartitionId): number
 }
 
 /** The parts of the node that are needed to route requests. */

@@ -3,12 +3,26 @@ import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../
 import { partitionAt } from '../../cluster-map/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
-import type { Consistency, KvRequestMessage, KvResponseMessage, LoggedWrite, Query, WriteOperation } from '../../../protocols/kv/index.js'
+import type {
+  Consistency,
+  KvRequestMessage,
+  KvResponseMessage,
+  LoggedWrite,
+  Query,
+  WriteOperation
+} from '../../../protocols/kv/index.js'
 import { Budget, limitWithin, RESOURCES } from '../../ports/index.js'
 import type { AnswerCallback, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
-import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOptions, RequestOwner } from './client-request.js'
+import type {
+  CommandAnswer,
+  GatewayAnswer,
+  QueryAnswer,
+  RequestContent,
+  RequestOptions,
+  RequestOwner
+} from './client-request.js'
 import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
 import type { GatewayOptions, GatewayParts } from './gateway-parts.js'
@@ -77,7 +91,7 @@ export class Gateway implements RequestOwner {
   #closed = false
   #rerouted = false
 
-  constructor (parts: GatewayParts, options: GatewayOptions, nowMs: number) {
+  constructor(parts: GatewayParts, options: GatewayOptions, nowMs: number) {
     this.#parts = parts
     this.#options = options
     this.#forwarded = new ForwardedRequests(parts)
@@ -88,83 +102,129 @@ export class Gateway implements RequestOwner {
     this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1
   }
 
-  get self (): PeerId {
+  get self(): PeerId {
     return this.#options.self
   }
 
-  get generation (): Generation {
+  get generation(): Generation {
     return this.#options.generation
   }
 
   /** The lowest sequence number of a write that is not answered yet. */
-  get floor (): number {
+  get floor(): number {
     return this.#writes.floor
   }
 
-  get counts (): { waiting: number, answered: number, failed: number } {
+  get counts(): { waiting: number; answered: number; failed: number } {
     return { waiting: this.#waiting, answered: this.#answered, failed: this.#failed }
   }
 
-  get unroutedBytes (): number {
+  get unroutedBytes(): number {
     return this.#unrouted.bytes
   }
 
   /** How many requests are in progress, by stage. */
-  get underWay (): Readonly<Record<string, number>> {
-    return { requests: this.#waiting, requestsToRoute: this.#idle.length + this.#unrouted.count, requestsForwarded: this.#forwarded.size, writesNumbered: this.#writes.next - this.#writes.floor }
+  get underWay(): Readonly<Record<string, number>> {
+    return {
+      requests: this.#waiting,
+      requestsToRoute: this.#idle.length + this.#unrouted.count,
+      requestsForwarded: this.#forwarded.size,
+      writesNumbered: this.#writes.next - this.#writes.floor
+    }
   }
 
-  get nextDeadlineMs (): number {
-    return Math.min(this.#deadlines.nextMs, this.#unrouted.nextDeadlineMs, this.#forwarded.size > 0 ? this.#checkAtMs : Infinity)
+  get nextDeadlineMs(): number {
+    return Math.min(
+      this.#deadlines.nextMs,
+      this.#unrouted.nextDeadlineMs,
+      this.#forwarded.size > 0 ? this.#checkAtMs : Infinity
+    )
   }
 
   /** Whether a request came, or failed at one replica, after this turn's requests were routed. */
-  get wantsTurn (): boolean {
+  get wantsTurn(): boolean {
     return this.#rerouted
   }
 
   /** The peer that last answered for a partition without a replica here, or was named as its master. */
-  masterHint (partition: PartitionId): PeerId | undefined {
+  masterHint(partition: PartitionId): PeerId | undefined {
     return this.#hints.get(partition)
   }
 
   /** Returns an id for a request that this node sends to another node. */
-  nextId (): number {
+  nextId(): number {
     return this.#nextId++
   }
 
   /** Counts reads that `NearbyReads` has answered. */
-  answeredNearby (count: number): void {
+  answeredNearby(count: number): void {
     this.#answered += count
   }
 
   /** Refuses new requests from now on; those in progress continue. */
-  close (): void {
+  close(): void {
     this.#closed = true
   }
 
-  get (key: Uint8Array, options: RequestOptions & { readonly consistency: Consistency }, answer: AnswerCallback, nowMs: number): void {
-    this.#admit({ key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency }, options, answer, nowMs)
+  get(
+    key: Uint8Array,
+    options: RequestOptions & { readonly consistency: Consistency },
+    answer: AnswerCallback,
+    nowMs: number
+  ): void {
+    this.#admit(
+      { key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency },
+      options,
+      answer,
+      nowMs
+    )
   }
 
-  write (operation: WriteOperation, options: RequestOptions, answer: AnswerCallback, nowMs: number): void {
-    this.#admit({ key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' }, options, answer, nowMs)
+  write(operation: WriteOperation, options: RequestOptions, answer: AnswerCallback, nowMs: number): void {
+    this.#admit(
+      { key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' },
+      options,
+      answer,
+      nowMs
+    )
   }
 
   /** Logs a command of level 2 in the partition that has `bucket`. May be called at any point of a turn. */
-  command (bucket: Bucket, write: Exclude<LoggedWrite, WriteOperation>, options: RequestOptions, answer: (answer: CommandAnswer) => void, nowMs: number): void {
+  command(
+    bucket: Bucket,
+    write: Exclude<LoggedWrite, WriteOperation>,
+    options: RequestOptions,
+    answer: (answer: CommandAnswer) => void,
+    nowMs: number
+  ): void {
     this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options, answer, nowMs)
     this.#rerouted = true
   }
 
   /** Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn. */
-  query<Asked extends Query> (bucket: Bucket, query: Asked, options: RequestOptions, answer: (answer: QueryAnswer<Asked['kind']>) => void, nowMs: number): void {
-    this.#admit({ key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' }, options, answer, nowMs)
+  query<Asked extends Query>(
+    bucket: Bucket,
+    query: Asked,
+    options: RequestOptions,
+    answer: (answer: QueryAnswer<Asked['kind']>) => void,
+    nowMs: number
+  ): void {
+    this.#admit(
+      { key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' },
+      options,
+      answer,
+      nowMs
+    )
     this.#rerouted = true
   }
 
   /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
-  #admit (content: RequestContent, { timeoutMs, tracer, requester }: RequestOptions, tell: (answer: never) => void, nowMs: number): void {
+  #admit(
+    content: RequestContent,
+    { timeoutMs, tracer, requester }: RequestOptions,
+    tell: (answer: never) => void,
+    nowMs: number
+  ): void {
     const answer = tell as (answer: GatewayAnswer) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
@@ -192,25 +252,32 @@ export class Gateway implements RequestOwner {
   }
 
   /** The partition to which this node's map assigns a hash bucket, or undefined if this node has no cluster map yet. */
-  #partitionAt (bucket: Bucket): PartitionId | undefined {
+  #partitionAt(bucket: Bucket): PartitionId | undefined {
     const { map } = this.#parts.cluster
     return map === undefined ? undefined : partitionAt(map, bucket).id
   }
 
-  #refusal (partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
+  #refusal(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
     const { requestsMax } = this.#options
-    const isFull = this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasRoom(requester.client, 1))
+    const isFull =
+      this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasRoom(requester.client, 1))
     if (isFull) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
     if (partition === undefined || !this.#unrouted.refuses(partition, requestsMax)) return undefined
-    return { code: 'overloaded', reason: `${this.#unrouted.count} requests wait for a master already`, retryAfterSeconds: 1 }
+    return {
+      code: 'overloaded',
+      reason: `${this.#unrouted.count} requests wait for a master already`,
+      retryAfterSeconds: 1
+    }
   }
 
   /** Routes waiting requests, and fails those whose deadline has passed. Called once per turn, before waiting writes go into the logs. */
-  route (nowMs: number): void {
+  route(nowMs: number): void {
     this.#nowMs = nowMs
     this.#rerouted = false
-    this.#deadlines.expire(nowMs, (request) => { this.#expired(request) })
+    this.#deadlines.expire(nowMs, (request) => {
+      this.#expired(request)
+    })
     this.#resend(nowMs)
     const waiting = this.#unrouted.take(nowMs)
     if (this.#idle.length === 0 && waiting.length === 0) return
@@ -223,24 +290,34 @@ export class Gateway implements RequestOwner {
   }
 
   /** Judges a request's client by the present map, and ends the request if its credential no longer counts. */
-  #hasLapsed (request: ClientRequest): boolean {
+  #hasLapsed(request: ClientRequest): boolean {
     const detail = request.requester?.lapse?.()
     request.epoch = this.#parts.cluster.epoch
     if (detail === undefined) return false
     const mayHaveWritten = request.write !== undefined && request.uncertain
-    this.#finish(request, { kind: 'failed', detail: mayHaveWritten ? { code: 'write_unknown', reason: 'the client\'s rights ended while the write was under way' } : detail })
+    this.#finish(request, {
+      kind: 'failed',
+      detail: mayHaveWritten
+        ? { code: 'write_unknown', reason: "the client's rights ended while the write was under way" }
+        : detail
+    })
     return true
   }
 
   /** Passes a request to a replica on this node or to another node. @returns false if no replica can be tried now and the request has to wait */
-  #routed (request: ClientRequest, nowMs: number): boolean {
+  #routed(request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     request.tracer?.routing()
     const queue = this.#parts.replicas.queueAt(request.bucket)
     // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica is not a member of its Raft
     // group yet and so does not know the master. (2) Reads with consistency `local`, while the replica is new and cannot tell how stale its state is.
-    if (queue !== undefined && queue.replica.serves && queue.replica.group.isMember && !(request.consistency === 'local' && queue.isNew(nowMs))) {
+    if (
+      queue !== undefined &&
+      queue.replica.serves &&
+      queue.replica.group.isMember &&
+      !(request.consistency === 'local' && queue.isNew(nowMs))
+    ) {
       if (this.#detours.size > 0 && queue.replica.master !== undefined) this.#detours.delete(request.partition)
       if (request.write === undefined) {
         if (request.consistency === 'local') {
@@ -277,10 +354,12 @@ export class Gateway implements RequestOwner {
    * So a request that has waited longer than an election takes is sent through another replica. Once that has worked, later requests do not wait.
    * @returns whether the request was sent
    */
-  #detoured (request: ClientRequest, nowMs: number): boolean {
+  #detoured(request: ClientRequest, nowMs: number): boolean {
     const known = this.#detours.get(request.partition)
     if (known === undefined && nowMs < request.detourAtMs) return false
-    const peers = this.#parts.locations.peersOf(request.partition).filter((peer) => this.#parts.transport.isConnected(peer))
+    const peers = this.#parts.locations
+      .peersOf(request.partition)
+      .filter((peer) => this.#parts.transport.isConnected(peer))
     const peer = known ?? peers[request.attempts % Math.max(1, peers.length)]
     if (peer === undefined) return false
     return this.#forward(request, peer, nowMs, true)
@@ -291,11 +370,15 @@ export class Gateway implements RequestOwner {
    * master, even if the map no longer places the partition there. If that peer is unknown, disconnected or has just failed this request, the
    * connected replicas are tried in turn. If none is connected, all replicas are tried in turn.
    */
-  #pick (request: ClientRequest): PeerId | undefined {
+  #pick(request: ClientRequest): PeerId | undefined {
     const hint = this.#hints.get(request.partition)
     // If a replica has just named the master, the request is sent there even if the master is not connected yet.
     const isJustNamed = request.attempts === 0 && request.target !== undefined
-    if (hint !== undefined && (isJustNamed || ((request.attempts === 0 || hint !== request.target) && this.#parts.transport.isConnected(hint)))) return hint
+    if (
+      hint !== undefined &&
+      (isJustNamed || ((request.attempts === 0 || hint !== request.target) && this.#parts.transport.isConnected(hint)))
+    )
+      return hint
     const peers = this.#parts.locations.peersOf(request.partition)
     const connected = peers.filter((peer) => this.#parts.transport.isConnected(peer))
     const candidates = connected.length > 0 ? connected : peers
@@ -306,7 +389,7 @@ export class Gateway implements RequestOwner {
    * @param isDetour whether the peer should pass a write on to the master
    * @returns false if the request has to wait because too many bytes are in flight to the peer
    */
-  #forward (request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
+  #forward(request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
     if (!this.#forwarded.admits(request, peer)) {
       request.isHeldBack = true
       request.lastReason = 'other large values were still being sent to the master'
@@ -318,24 +401,39 @@ export class Gateway implements RequestOwner {
     request.wasSent = this.#parts.transport.isConnected(peer)
     this.#forwarded.add(request, this.nextId(), peer, nowMs)
     const message = this.#messageFor(request, nowMs)
-    request.channel = this.#parts.outbox.kv(peer, { kind: 'request', request: request.tracer === undefined ? message : { ...message, isTraced: true } })
+    request.channel = this.#parts.outbox.kv(peer, {
+      kind: 'request',
+      request: request.tracer === undefined ? message : { ...message, isTraced: true }
+    })
     return true
   }
 
   /** The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
-  #messageFor (request: ClientRequest, nowMs: number): KvRequestMessage {
+  #messageFor(request: ClientRequest, nowMs: number): KvRequestMessage {
     const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
     const { epoch } = this.#parts.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
     if (query !== undefined) return { id, partition, epoch, timeoutMs, op: 'query', bucket, query, consistency }
     if (write === undefined) return { id, partition, epoch, timeoutMs, op: 'get', key, consistency }
     const origin = isDetour ? this.self : undefined
-    const message = { id, partition, epoch, timeoutMs, op: 'write', generation: this.generation, floor: this.floor, command: { sequence, write }, origin } as const
+    const message = {
+      id,
+      partition,
+      epoch,
+      timeoutMs,
+      op: 'write',
+      generation: this.generation,
+      floor: this.floor,
+      command: { sequence, write },
+      origin
+    } as const
     return client === undefined ? message : { ...message, client }
   }
 
-  #resend (nowMs: number): void {
-    this.#forwarded.forEachOverdue(nowMs, (request) => { this.#abandon(request, 'no answer came in time') })
+  #resend(nowMs: number): void {
+    this.#forwarded.forEachOverdue(nowMs, (request) => {
+      this.#abandon(request, 'no answer came in time')
+    })
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const request of this.#forwarded.all()) {
@@ -345,12 +443,13 @@ export class Gateway implements RequestOwner {
   }
 
   /** A peer's reply to an inquiry: the requests with these ids do not wait there. */
-  inquiryReply (from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
-    for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs)) this.#abandon(request, 'the request or its answer was lost')
+  inquiryReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
+    for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs))
+      this.#abandon(request, 'the request or its answer was lost')
   }
 
   /** Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt took effect is unknown. */
-  #abandon (request: ClientRequest, reason: string): void {
+  #abandon(request: ClientRequest, reason: string): void {
     this.#forwarded.delete(request)
     if (!request.wasSent && request.target !== undefined) this.#missed(request.target)
     request.uncertain = true
@@ -358,7 +457,7 @@ export class Gateway implements RequestOwner {
     this.#again(request, reason)
   }
 
-  #again (request: ClientRequest, reason: string, retryAtMs = 0): void {
+  #again(request: ClientRequest, reason: string, retryAtMs = 0): void {
     request.tracer?.hopEnded(request, reason)
     request.stage = 'idle'
     request.lastReason = reason
@@ -371,13 +470,13 @@ export class Gateway implements RequestOwner {
     this.#idle.push(request)
   }
 
-  #missed (peer: PeerId): void {
+  #missed(peer: PeerId): void {
     if (this.#unreached.size >= UNREACHED_MAX) this.#unreached.clear()
     this.#unreached.add(peer)
   }
 
   /** A peer's answer to a forwarded request. */
-  response (from: PeerId, response: KvResponseMessage): void {
+  response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
     if (request === undefined || request.target !== from || !answers(response, request)) return // the request was answered in the meantime, or was never sent to this peer
     this.#forwarded.delete(request)
@@ -389,13 +488,13 @@ export class Gateway implements RequestOwner {
   }
 
   /** A replica on this or another node has answered. */
-  settled (request: ClientRequest, result: RequestResult): void {
+  settled(request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#refused(request, result)
     else if (request.write !== undefined || !this.#hasLapsed(request)) this.#finish(request, toAnswer(result, request))
   }
 
-  #refused (request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
+  #refused(request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
     const { code, reason, master } = result
     const isWrite = request.write !== undefined
     const mayAnswer = !request.uncertain
@@ -409,7 +508,11 @@ export class Gateway implements RequestOwner {
         } else if (peer !== undefined && peer !== request.target && peer !== this.self) {
           remember(this.#hints, request.partition, peer)
           request.attempts = 0
-          this.#again(request, reason, ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0)
+          this.#again(
+            request,
+            reason,
+            ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0
+          )
         } else {
           this.#hints.delete(request.partition)
           // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master during that wait, the request
@@ -434,7 +537,8 @@ export class Gateway implements RequestOwner {
         }
         return
       case 'overloaded':
-        if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } })
+        if (mayAnswer)
+          this.#finish(request, { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } })
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
       case 'disk_full':
@@ -447,29 +551,36 @@ export class Gateway implements RequestOwner {
   }
 
   /** This node's own replica has applied a write of one of this node's clients. The result is the same as the one that the master would send. */
-  applied (result: AppliedCommand): void {
+  applied(result: AppliedCommand): void {
     const request = this.#writes.find(result.sequence)
-    if (request === undefined || request.stage === 'done' || result.result.kind === 'misrouted' || !answers({ kind: 'result', result: result.result }, request)) return
+    if (
+      request === undefined ||
+      request.stage === 'done' ||
+      result.result.kind === 'misrouted' ||
+      !answers({ kind: 'result', result: result.result }, request)
+    )
+      return
     if (request.tracer !== undefined && request.stage === 'forwarded') return // only the master's response has its trace
     this.#finish(request, toAnswer({ kind: 'result', result: result.result }, request))
   }
 
   /** A connection was lost: requests that were sent over it are routed again. */
-  disconnected (peer: PeerId): void {
-    for (const peers of [this.#hints, this.#detours]) for (const [partition, each] of peers) if (each === peer) peers.delete(partition)
+  disconnected(peer: PeerId): void {
+    for (const peers of [this.#hints, this.#detours])
+      for (const [partition, each] of peers) if (each === peer) peers.delete(partition)
     for (const request of this.#forwarded.all()) {
       if (request.target === peer) this.#abandon(request, 'the connection to the replica was lost')
     }
   }
 
   /** A peer has connected. The requests that the transport had queued for it now count as sent. */
-  connected (peer: PeerId): void {
+  connected(peer: PeerId): void {
     this.#unreached.delete(peer)
     for (const request of this.#forwarded.all()) if (request.target === peer) request.wasSent = true
   }
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
-  unreachable (peer: PeerId): void {
+  unreachable(peer: PeerId): void {
     if (!this.#parts.transport.isConnected(peer)) this.#missed(peer)
     for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue
@@ -478,25 +589,35 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  #expired (request: ClientRequest): void {
+  #expired(request: ClientRequest): void {
     const { partition, lastReason: reason } = request
     if (request.write === undefined) {
-      const detail: KvErrorDetail = request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: 'the deadline passed' }
+      const detail: KvErrorDetail =
+        request.stage === 'idle'
+          ? this.#withoutQuorum(partition, reason)
+          : { code: 'read_timeout', reason: 'the deadline passed' }
       this.#finish(request, { kind: 'failed', detail })
     } else if (request.uncertain || request.stage !== 'idle') {
       // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may send it later.
-      this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason: 'the deadline passed while the write was being replicated' } })
+      this.#finish(request, {
+        kind: 'failed',
+        detail: { code: 'write_unknown', reason: 'the deadline passed while the write was being replicated' }
+      })
     } else {
       this.#finish(request, { kind: 'failed', detail: this.#withoutQuorum(partition, reason) })
     }
   }
 
-  #withoutQuorum (partition: PartitionId, reason: string): KvErrorDetail {
+  #withoutQuorum(partition: PartitionId, reason: string): KvErrorDetail {
     const absent = this.#parts.locations.absentNamesOf(partition)
-    return { code: 'no_quorum', partition: this.#parts.locations.positionOf(partition), reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached` }
+    return {
+      code: 'no_quorum',
+      partition: this.#parts.locations.positionOf(partition),
+      reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached`
+    }
   }
 
-  #finish (request: ClientRequest, answer: GatewayAnswer): void {
+  #finish(request: ClientRequest, answer: GatewayAnswer): void {
     if (request.stage === 'forwarded') this.#forwarded.delete(request)
     request.tracer?.finished(request, answer.kind === 'failed' ? answer.detail.code : undefined)
     request.stage = 'done'
@@ -511,7 +632,7 @@ export class Gateway implements RequestOwner {
 }
 
 /** Remembers a peer for a partition. A partition that a merge has removed is not deleted from `peers`, so `peers` is cleared when it is too large. */
-function remember (peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
+function remember(peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)
 }

@@ -18,13 +18,17 @@ export class NearbyReads {
   readonly #gateway: Pick<Gateway, 'answeredNearby'>
   #openCount = 0
 
-  constructor (request: NearbyRequest, gateway: Pick<Gateway, 'answeredNearby'>, answer: (values: readonly NearbyValue[]) => void) {
+  constructor(
+    request: NearbyRequest,
+    gateway: Pick<Gateway, 'answeredNearby'>,
+    answer: (values: readonly NearbyValue[]) => void
+  ) {
     this.request = request
     this.#gateway = gateway
     this.#answer = answer
   }
 
-  begin (replicas: Pick<ReplicaSet, 'queueAt'>, nowMs: number): void {
+  begin(replicas: Pick<ReplicaSet, 'queueAt'>, nowMs: number): void {
     const { database, keys, timeoutMs } = this.request
     const groups = new Map<RequestQueue, Group>()
     for (const key of keys) {
@@ -42,7 +46,7 @@ export class NearbyReads {
     for (const [queue, group] of groups) queue.read(group)
   }
 
-  ended (readCount: number): void {
+  ended(readCount: number): void {
     this.#gateway.answeredNearby(readCount)
     if (--this.#openCount > 0) return
     // If the client's rights have ended meanwhile, all keys are left out, and the usual way refuses them.
@@ -51,7 +55,7 @@ export class NearbyReads {
 }
 
 /** Whether `Gateway` would give a linearizable read to this replica. */
-function isReadable (queue: RequestQueue, nowMs: number): boolean {
+function isReadable(queue: RequestQueue, nowMs: number): boolean {
   const { replica } = queue
   return replica.serves && replica.group.isMember && replica.master !== undefined && !queue.sendsReadsToMaster(nowMs)
 }
@@ -64,16 +68,20 @@ class Group implements PendingRead {
   readonly places: number[]
   readonly #reads: NearbyReads
 
-  constructor (reads: NearbyReads, first: number, deadlineMs: number) {
+  constructor(reads: NearbyReads, first: number, deadlineMs: number) {
     this.#reads = reads
     this.places = [first]
     this.bucket = reads.buckets[first] as Bucket
     this.deadlineMs = deadlineMs
   }
 
-  readKeys (queue: ReadableReplica): void {
+  readKeys(queue: ReadableReplica): void {
     const reads = this.#reads
-    const { request: { database, keys, bytesMax }, buckets, values } = reads
+    const {
+      request: { database, keys, bytesMax },
+      buckets,
+      values
+    } = reads
     const { machine } = queue
     const bytesBefore = reads.readBytes
     let readCount = 0
@@ -91,7 +99,7 @@ class Group implements PendingRead {
   }
 
   /** Only called if the keys cannot be read here. */
-  settle (): void {
+  settle(): void {
     this.#reads.ended(0)
   }
 }

@@ -22,9 +22,9 @@ export interface ReceivedRequestsParts {
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   readonly gateway: Pick<Gateway, 'nextId'>
   /** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
-  readonly places: { keyOf (query: PlaceQuery): Uint8Array | undefined }
+  readonly places: { keyOf(query: PlaceQuery): Uint8Array | undefined }
   /** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */
-  readonly held: { answer (query: HeldQuery, settle: (result: RequestResult) => void): void }
+  readonly held: { answer(query: HeldQuery, settle: (result: RequestResult) => void): void }
   readonly outbox: Outbox
   readonly turn: Turn
   /**
@@ -42,14 +42,14 @@ export class ReceivedRequests {
   readonly #waiting = new WaitingIds()
 
   /** @param requestsMax how many forwarded requests may wait at once; further ones are refused */
-  constructor (parts: ReceivedRequestsParts, requestsMax: number) {
+  constructor(parts: ReceivedRequestsParts, requestsMax: number) {
     this.#parts = parts
     this.requestsMax = requestsMax
     this.#relayed = new RelayedWrites(parts.outbox, parts.gateway)
   }
 
   /** Handles the response to a write that this node relayed to a partition's master (Raft leader). @returns false for any other response */
-  answered (from: PeerId, response: KvResponseMessage): boolean {
+  answered(from: PeerId, response: KvResponseMessage): boolean {
     return this.#relayed.answered(from, response)
   }
 
@@ -57,23 +57,23 @@ export class ReceivedRequests {
    * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer be reached, and all writes
    * that were relayed to it are given up too.
    */
-  giveUp (nowMs: number, master?: PeerId): void {
+  giveUp(nowMs: number, master?: PeerId): void {
     this.#relayed.giveUp(nowMs, master)
   }
 
   /** Number of forwarded requests that have no answer yet. */
-  get waiting (): number {
+  get waiting(): number {
     return this.#waiting.count
   }
 
   /** Tells a peer which of these requests do not wait here. Their answers may be on either stream, so such a reply follows them on both. */
-  inquiry (from: PeerId, ids: readonly number[]): void {
+  inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
     this.#parts.outbox.kv(from, reply, 'kv')
     if (reply.ids.length > 0) this.#parts.outbox.kv(from, reply, 'values')
   }
 
-  request (from: PeerId, request: KvRequestMessage, nowMs: number): void {
+  request(from: PeerId, request: KvRequestMessage, nowMs: number): void {
     const { id } = request
     const slot = this.#waiting.add(from, id)
     let isSettled = false
@@ -81,7 +81,10 @@ export class ReceivedRequests {
       assert(!isSettled, 'a forwarded request is answered once')
       isSettled = true
       this.#waiting.remove(slot)
-      this.#parts.outbox.kv(from, { kind: 'response', response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result) })
+      this.#parts.outbox.kv(from, {
+        kind: 'response',
+        response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result)
+      })
     }
     if (this.waiting > this.requestsMax) {
       settle(failed('overloaded', `${this.waiting} forwarded requests are waiting`))
@@ -125,18 +128,33 @@ export class ReceivedRequests {
           return
         }
       }
-      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, epoch, client, deadlineMs, settle }
+      const work: PendingWrite = {
+        bucket,
+        peer: origin,
+        generation,
+        sequence: command.sequence,
+        floor,
+        operation: command.write,
+        epoch,
+        client,
+        deadlineMs,
+        settle
+      }
       queue.write(work)
       return
     }
-    const work: PendingRead = request.op === 'get' ? { bucket, key: request.key, query: undefined, deadlineMs, settle } : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
+    const work: PendingRead =
+      request.op === 'get'
+        ? { bucket, key: request.key, query: undefined, deadlineMs, settle }
+        : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
     if (request.consistency === 'local') queue.readLocal(work, nowMs)
-    else if (queue.sendsReadsToMaster(nowMs)) settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
+    else if (queue.sendsReadsToMaster(nowMs))
+      settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
     else queue.read(work)
   }
 
   /** The response with its trace. The result of a relayed write already has that of the master. */
-  #traced (request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
+  #traced(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
     const response = toResponse(request.id, result)
     const bucket = requestBucket(request)
     const replica = bucket === undefined ? undefined : this.#parts.replicas.queueAt(bucket)?.replica
@@ -146,7 +164,7 @@ export class ReceivedRequests {
 }
 
 /** The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys lie apart, or it is a query but writes. */
-function requestBucket (request: KvRequestMessage): Bucket | undefined {
+function requestBucket(request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'get') return bucketOf(request.key)
   if (request.op === 'write') return writeBucket(request.command.write, bucketOf)
   const { query } = request
@@ -155,6 +173,6 @@ function requestBucket (request: KvRequestMessage): Bucket | undefined {
   return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
 }
 
-function toResponse (id: number, result: RequestResult): KvResponseMessage {
+function toResponse(id: number, result: RequestResult): KvResponseMessage {
   return { id, ...result }
 }

@@ -14,8 +14,16 @@ export const WINDOW_MS = PERIOD_COUNT * PERIOD_MS
  */
 const COUNTED_KEYS_MAX = 512
 
-interface Slow { readonly ms: number, readonly atMs: number, readonly isWrite: boolean }
-interface Load { count: number, totalMs: number, maxMs: number }
+interface Slow {
+  readonly ms: number
+  readonly atMs: number
+  readonly isWrite: boolean
+}
+interface Load {
+  count: number
+  totalMs: number
+  maxMs: number
+}
 
 class Period {
   readonly number: number
@@ -25,19 +33,24 @@ class Period {
   slowFloorMs = -1
   readonly loads = new Map<Bucket, Load>()
 
-  constructor (number: number) {
+  constructor(number: number) {
     this.number = number
   }
 }
 
 /** Names a key of a database in a map. It is a copy, so it keeps no request's bytes in memory. */
-export const keyId = (database: number, key: Uint8Array): string => String.fromCharCode(database) + Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
-const keyOf = (id: string): { database: number, key: Uint8Array } => ({ database: id.charCodeAt(0), key: Buffer.from(id.slice(1), 'latin1') })
+export const keyId = (database: number, key: Uint8Array): string =>
+  String.fromCharCode(database) + Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
+const keyOf = (id: string): { database: number; key: Uint8Array } => ({
+  database: id.charCodeAt(0),
+  key: Buffer.from(id.slice(1), 'latin1')
+})
 
 /** The `count` items with the largest values, the largest first. */
-export const largest = <Item>(items: Iterable<Item>, count: number, valueOf: (item: Item) => number): Item[] => [...items].sort((a, b) => valueOf(b) - valueOf(a)).slice(0, count)
+export const largest = <Item>(items: Iterable<Item>, count: number, valueOf: (item: Item) => number): Item[] =>
+  [...items].sort((a, b) => valueOf(b) - valueOf(a)).slice(0, count)
 
-function addLoad (loads: Map<Bucket, Load>, bucket: Bucket, count: number, totalMs: number, maxMs: number): void {
+function addLoad(loads: Map<Bucket, Load>, bucket: Bucket, count: number, totalMs: number, maxMs: number): void {
   const load = loads.get(bucket) ?? { count: 0, totalMs: 0, maxMs: 0 }
   load.count += count
   load.totalMs += totalMs
@@ -52,12 +65,12 @@ export class RecentKeys {
   #periods = [this.#period]
   #nowMs: number
 
-  constructor (nowMs: number) {
+  constructor(nowMs: number) {
     this.#startedMs = this.#nowMs = nowMs
   }
 
   /** Sets the time of the calls that follow. */
-  advance (nowMs: number): void {
+  advance(nowMs: number): void {
     this.#nowMs = nowMs
     const number = Math.floor((nowMs - this.#startedMs) / PERIOD_MS)
     if (number <= this.#period.number) return
@@ -66,35 +79,36 @@ export class RecentKeys {
   }
 
   /** `slow` ignores a request that took no longer than this. */
-  get slowFloorMs (): number {
+  get slowFloorMs(): number {
     return this.#period.slowFloorMs
   }
 
   /** A request that was sampled out of `weight` requests. */
-  sampled (database: number, key: Uint8Array, ms: number, weight: number): void {
+  sampled(database: number, key: Uint8Array, ms: number, weight: number): void {
     const period = this.#period
     const id = keyId(database, key)
     const count = period.counts.get(id)
     // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been asked `weight` times.
     period.counts.set(id, count === undefined ? 1 : count + weight)
-    if (period.counts.size === COUNTED_KEYS_MAX) period.counts = new Map(largest(period.counts, COUNTED_KEYS_MAX / 2, ([, each]) => each))
+    if (period.counts.size === COUNTED_KEYS_MAX)
+      period.counts = new Map(largest(period.counts, COUNTED_KEYS_MAX / 2, ([, each]) => each))
     addLoad(period.loads, bucketOf(key, database), weight, weight * ms, ms)
   }
 
   /** A request that may be among the slowest. */
-  slow (database: number, key: Uint8Array, ms: number, isWrite: boolean): void {
+  slow(database: number, key: Uint8Array, ms: number, isWrite: boolean): void {
     const period = this.#period
     const id = keyId(database, key)
     if (ms <= (period.slow.get(id)?.ms ?? period.slowFloorMs)) return
     period.slow.set(id, { ms, atMs: this.#nowMs, isWrite })
     addLoad(period.loads, bucketOf(key, database), 0, 0, ms)
     if (period.slow.size <= ACTIVITY_KEY_COUNT_MAX) return
-    const [fastest, { ms: floorMs }] = [...period.slow].reduce((a, b) => b[1].ms < a[1].ms ? b : a)
+    const [fastest, { ms: floorMs }] = [...period.slow].reduce((a, b) => (b[1].ms < a[1].ms ? b : a))
     period.slow.delete(fastest)
     period.slowFloorMs = floorMs
   }
 
-  report (map: ClusterMap): Pick<NodeActivity, 'windowMs' | 'hotKeys' | 'slowKeys' | 'loads'> {
+  report(map: ClusterMap): Pick<NodeActivity, 'windowMs' | 'hotKeys' | 'slowKeys' | 'loads'> {
     const counts = new Map<string, number>()
     const slow = new Map<string, Slow>()
     for (const period of this.#periods) {
@@ -104,18 +118,39 @@ export class RecentKeys {
     const beganMs = this.#startedMs + Math.max(0, this.#period.number - PERIOD_COUNT + 1) * PERIOD_MS
     return {
       windowMs: Math.round(this.#nowMs - beganMs),
-      hotKeys: largest(counts, ACTIVITY_KEY_COUNT_MAX, ([, count]) => count).map(([id, count]) => ({ ...keyOf(id), count })),
-      slowKeys: largest(slow, ACTIVITY_KEY_COUNT_MAX, ([, { ms }]) => ms).map(([id, { ms, atMs, isWrite }]) => ({ ...keyOf(id), micros: Math.round(ms * 1000), agoMs: Math.round(this.#nowMs - atMs), isWrite })),
+      hotKeys: largest(counts, ACTIVITY_KEY_COUNT_MAX, ([, count]) => count).map(([id, count]) => ({
+        ...keyOf(id),
+        count
+      })),
+      slowKeys: largest(slow, ACTIVITY_KEY_COUNT_MAX, ([, { ms }]) => ms).map(([id, { ms, atMs, isWrite }]) => ({
+        ...keyOf(id),
+        micros: Math.round(ms * 1000),
+        agoMs: Math.round(this.#nowMs - atMs),
+        isWrite
+      })),
       loads: this.#loads(map)
     }
   }
 
   /** The hottest and the slowest partitions. Counts are kept by bucket, so they stay true when partitions split or merge. */
-  #loads (map: ClusterMap): BucketLoad[] {
+  #loads(map: ClusterMap): BucketLoad[] {
     const byPartition = new Map<Bucket, Load>()
-    for (const period of this.#periods) for (const [bucket, { count, totalMs, maxMs }] of period.loads) addLoad(byPartition, partitionAt(map, bucket).range.first, count, totalMs, maxMs)
-    const loads = [...byPartition].filter(([, { count }]) => count > 0)
-      .map(([bucket, { count, totalMs, maxMs }]) => ({ bucket, count, meanMicros: Math.round(1000 * totalMs / count), maxMicros: Math.round(1000 * maxMs) }))
-    return [...new Set([...largest(loads, ACTIVITY_LOAD_COUNT_MAX / 2, ({ count }) => count), ...largest(loads, ACTIVITY_LOAD_COUNT_MAX / 2, ({ meanMicros }) => meanMicros)])]
+    for (const period of this.#periods)
+      for (const [bucket, { count, totalMs, maxMs }] of period.loads)
+        addLoad(byPartition, partitionAt(map, bucket).range.first, count, totalMs, maxMs)
+    const loads = [...byPartition]
+      .filter(([, { count }]) => count > 0)
+      .map(([bucket, { count, totalMs, maxMs }]) => ({
+        bucket,
+        count,
+        meanMicros: Math.round((1000 * totalMs) / count),
+        maxMicros: Math.round(1000 * maxMs)
+      }))
+    return [
+      ...new Set([
+        ...largest(loads, ACTIVITY_LOAD_COUNT_MAX / 2, ({ count }) => count),
+        ...largest(loads, ACTIVITY_LOAD_COUNT_MAX / 2, ({ meanMicros }) => meanMicros)
+      ])
+    ]
   }
 }

@@ -10,7 +10,7 @@ type WriteRequest = KvRequestMessage & { readonly op: 'write' }
 interface WaitingWrite {
   readonly master: PeerId
   readonly deadlineMs: number
-  settle (result: RequestResult): void
+  settle(result: RequestResult): void
 }
 
 /**
@@ -22,19 +22,19 @@ export class RelayedWrites {
   readonly #gateway: Pick<Gateway, 'nextId'>
   readonly #waiting = new Map<number, WaitingWrite>()
 
-  constructor (outbox: Pick<Outbox, 'kv'>, gateway: Pick<Gateway, 'nextId'>) {
+  constructor(outbox: Pick<Outbox, 'kv'>, gateway: Pick<Gateway, 'nextId'>) {
     this.#outbox = outbox
     this.#gateway = gateway
   }
 
-  relay (request: WriteRequest, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
+  relay(request: WriteRequest, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
     const id = this.#gateway.nextId()
     this.#waiting.set(id, { master, deadlineMs, settle })
     this.#outbox.kv(master, { kind: 'request', request: { ...request, id } })
   }
 
   /** Settles the write that a response belongs to. @returns false if the response is not for a relayed write */
-  answered (from: PeerId, response: KvResponseMessage): boolean {
+  answered(from: PeerId, response: KvResponseMessage): boolean {
     const write = this.#waiting.get(response.id)
     if (write?.master !== from) return false
     const { id, ...result } = response
@@ -48,7 +48,7 @@ export class RelayedWrites {
    * writes might still be applied later.
    * @param master the peer that can no longer be reached. If it is omitted, only late writes are settled
    */
-  giveUp (nowMs: number, master?: PeerId): void {
+  giveUp(nowMs: number, master?: PeerId): void {
     for (const [id, write] of this.#waiting) {
       if (write.deadlineMs > nowMs && write.master !== master) continue
       this.#waiting.delete(id)

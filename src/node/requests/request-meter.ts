@@ -4,7 +4,15 @@ import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/index.js'
-import type { Failed, NearbyRequest, NearbyValue, NodeInput, RequestKind, RequestOutcome, StoreCall } from '../../ports/index.js'
+import type {
+  Failed,
+  NearbyRequest,
+  NearbyValue,
+  NodeInput,
+  RequestKind,
+  RequestOutcome,
+  StoreCall
+} from '../../ports/index.js'
 import { RecentKeys } from './recent-keys.js'
 
 /** Rates cover the current second and this many before it. */
@@ -13,7 +21,9 @@ const RATE_SECONDS = 3
 const SAMPLES_PER_SECOND = 250
 
 /** A client's request, as the node has received it. */
-export type Asked = Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }> | Extract<StoreCall, { readonly answer: unknown }>
+export type Asked =
+  | Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }>
+  | Extract<StoreCall, { readonly answer: unknown }>
 
 export interface Answered {
   readonly asked: Asked
@@ -29,7 +39,7 @@ class Tally {
   readonly outcomes = REQUEST_OUTCOMES.map(() => 0)
   readonly latencyMs = new Histogram(LATENCY_BOUNDS_MS)
 
-  constructor (kind: RequestKind) {
+  constructor(kind: RequestKind) {
     this.kind = kind
     this.isWrite = kind !== 'get' && kind !== 'scan' && kind !== 'count'
   }
@@ -42,33 +52,45 @@ class Second {
   failures = 0
   count = 0
 
-  constructor (number: number) {
+  constructor(number: number) {
     this.number = number
   }
 }
 
-const [OK, CONFLICT, INVALID, OVERLOADED] = (['ok', 'conflict', 'invalid', 'overloaded'] as const).map((outcome) => REQUEST_OUTCOMES.indexOf(outcome)) as [number, number, number, number]
+const [OK, CONFLICT, INVALID, OVERLOADED] = (['ok', 'conflict', 'invalid', 'overloaded'] as const).map((outcome) =>
+  REQUEST_OUTCOMES.indexOf(outcome)
+) as [number, number, number, number]
 
 /** Any other error is the request's fault. */
 const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
-  overloaded: 'overloaded', no_quorum: 'unavailable', not_ready: 'unavailable', stopping: 'unavailable', read_timeout: 'unavailable', disk_full: 'unavailable',
-  storage_failed: 'unavailable', write_unknown: 'unknown', internal: 'unknown'
+  overloaded: 'overloaded',
+  no_quorum: 'unavailable',
+  not_ready: 'unavailable',
+  stopping: 'unavailable',
+  read_timeout: 'unavailable',
+  disk_full: 'unavailable',
+  storage_failed: 'unavailable',
+  write_unknown: 'unknown',
+  internal: 'unknown'
 }
 
-function outcomeOf (answer: unknown): number {
+function outcomeOf(answer: unknown): number {
   const { kind } = answer as { readonly kind: string }
   if (kind === 'failed') return REQUEST_OUTCOMES.indexOf(FAILURES[(answer as Failed).detail.code] ?? 'invalid')
   return kind === 'conflict' ? CONFLICT : kind === 'invalid' ? INVALID : OK
 }
 
-const withoutLastZeros = ({ counts }: Histogram): number[] => counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
+const withoutLastZeros = ({ counts }: Histogram): number[] =>
+  counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
 
 /**
  * Measures the requests of this node's clients, whichever way they came (`../DESIGN.md`, "Measuring requests"). It sees the answers of a turn together.
  * A request costs a few additions, and only a sampled one or the slowest of its turn has its key looked at.
  */
 export class RequestMeter {
-  readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<Record<RequestKind, Tally>>
+  readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<
+    Record<RequestKind, Tally>
+  >
   readonly #keys: RecentKeys
   readonly #random: Prng
   readonly #startedMs: number
@@ -85,26 +107,26 @@ export class RequestMeter {
   /** The slowest request of the turn, if it is slow enough to be listed. */
   readonly #slowest = { ms: 0, database: 0, key: undefined as Uint8Array | undefined, isWrite: false }
 
-  constructor (random: Prng, nowMs: number) {
+  constructor(random: Prng, nowMs: number) {
     this.#random = random
     this.#startedMs = nowMs
     this.#keys = new RecentKeys(nowMs)
   }
 
   /** Since the start. */
-  get tallies (): ReadonlyArray<Pick<Tally, 'kind' | 'outcomes' | 'latencyMs'>> {
+  get tallies(): ReadonlyArray<Pick<Tally, 'kind' | 'outcomes' | 'latencyMs'>> {
     return Object.values(this.#tallies)
   }
 
   /** Counts the answers of one turn, which leave at `nowMs`. */
-  record (answers: readonly Answered[], nowMs: number): void {
+  record(answers: readonly Answered[], nowMs: number): void {
     this.#advance(nowMs)
     const tallies = this.#tallies
     const slowest = this.#slowest
     slowest.ms = this.#keys.slowFloorMs
     for (const { asked, arrivedMs, answer } of answers) {
       const ms = nowMs - arrivedMs
-      if (ms !== this.#ms) this.#place = this.#second.reads.placeOf(this.#ms = ms)
+      if (ms !== this.#ms) this.#place = this.#second.reads.placeOf((this.#ms = ms))
       this.#outcome = outcomeOf(answer)
       if ('call' in asked) {
         if (asked.call === 'transact') this.#transaction(asked.transaction)
@@ -118,7 +140,7 @@ export class RequestMeter {
   }
 
   /** The part of `activity` that is cheap to get. */
-  rates (nowMs: number): Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'> {
+  rates(nowMs: number): Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'> {
     this.#advance(nowMs)
     const sum = new Second(0)
     for (const { reads, writes, failures } of this.#seconds) {
@@ -130,11 +152,11 @@ export class RequestMeter {
     return { ratesMs, failures: sum.failures, reads: withoutLastZeros(sum.reads), writes: withoutLastZeros(sum.writes) }
   }
 
-  activity (map: ClusterMap, nowMs: number): NodeActivity {
+  activity(map: ClusterMap, nowMs: number): NodeActivity {
     return { ...this.rates(nowMs), ...this.#keys.report(map) }
   }
 
-  #advance (nowMs: number): void {
+  #advance(nowMs: number): void {
     this.#keys.advance(nowMs)
     const number = Math.floor((nowMs - this.#startedMs) / 1000)
     if (number <= this.#second.number) return
@@ -145,19 +167,19 @@ export class RequestMeter {
     if (this.#countBefore < SAMPLES_PER_SECOND) this.#gap = this.#untilSample = 1
   }
 
-  #tallyOf (op: Operation['op']): Tally {
+  #tallyOf(op: Operation['op']): Tally {
     const tallies = this.#tallies
     return op === 'set' ? tallies.set : op === 'get' ? tallies.get : op === 'delete' ? tallies.delete : tallies.update
   }
 
   /** The Redis front end joins pipelined commands into one transaction, so it is the operations that correspond to clients' requests. */
-  #transaction ({ database, checks, operations }: Transaction): void {
+  #transaction({ database, checks, operations }: Transaction): void {
     for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
     if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)
   }
 
   /** A key that was left out is asked again the usual way, and counted then. */
-  #nearby ({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
+  #nearby({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
     let count = 0
     for (let at = 0; at < values.length; at++) {
       if (values[at] === undefined) continue
@@ -167,12 +189,12 @@ export class RequestMeter {
     this.#count(this.#tallies.get, count)
   }
 
-  #key (tally: Tally, database: number, key: Uint8Array): void {
+  #key(tally: Tally, database: number, key: Uint8Array): void {
     this.#count(tally, 1)
     if (this.#outcome !== INVALID) this.#look(tally.isWrite, database, key)
   }
 
-  #count ({ outcomes, latencyMs, isWrite }: Tally, times: number): void {
+  #count({ outcomes, latencyMs, isWrite }: Tally, times: number): void {
     const second = this.#second
     outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + times
     latencyMs.add(this.#ms, times, this.#place)
@@ -182,7 +204,7 @@ export class RequestMeter {
     if (this.#outcome >= OVERLOADED) second.failures += times
   }
 
-  #look (isWrite: boolean, database: number, key: Uint8Array): void {
+  #look(isWrite: boolean, database: number, key: Uint8Array): void {
     if (key.length > KEY_BYTES_MAX) return // a program that embeds the node may pass any key
     const slowest = this.#slowest
     if (this.#ms > slowest.ms) {

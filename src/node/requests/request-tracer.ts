@@ -10,17 +10,25 @@ import type { ClientRequest, Tracer } from './client-request.js'
 const HOP_COUNT_MAX = 8
 
 /** What a replica knows at the moment at which it answers a request that has been at its node for `ms`. */
-export function traceOf ({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
+export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
   const { term, leader, commitIndex, durableIndex, followers, configuration } = group
   // A write that is answered is committed, so a log that reaches the commit index has it.
-  const holders = followers.filter(({ isLearner, matchIndex }) => !isLearner && matchIndex >= commitIndex).length + (group.isVoter && durableIndex >= commitIndex ? 1 : 0)
+  const holders =
+    followers.filter(({ isLearner, matchIndex }) => !isLearner && matchIndex >= commitIndex).length +
+    (group.isVoter && durableIndex >= commitIndex ? 1 : 0)
   const acknowledgements = isWrite && group.role === 'leader' ? holders : 0
-  return { micros: Math.max(0, Math.round(ms * 1000)), term, master: leader, acknowledgements, voters: configuration.voters.length }
+  return {
+    micros: Math.max(0, Math.round(ms * 1000)),
+    term,
+    master: leader,
+    acknowledgements,
+    voters: configuration.voters.length
+  }
 }
 
 export interface TracerParts {
   readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'memberOf'>
-  readonly replicas: { queueAt (bucket: Bucket): { readonly replica: Pick<Replica, 'group'> } | undefined }
+  readonly replicas: { queueAt(bucket: Bucket): { readonly replica: Pick<Replica, 'group'> } | undefined }
   readonly turn: Pick<Turn, 'nowMs'>
 }
 
@@ -32,17 +40,17 @@ export class RequestTracer implements Tracer {
   #routedAtMs = 0
   remote: ReplicaTrace | undefined
 
-  constructor (parts: TracerParts, tell: (trace: RequestTrace) => void) {
+  constructor(parts: TracerParts, tell: (trace: RequestTrace) => void) {
     this.#parts = parts
     this.#tell = tell
   }
 
-  routing (): void {
+  routing(): void {
     this.#routedAtMs = this.#parts.turn.nowMs
     this.remote = undefined
   }
 
-  hopEnded ({ stage, target }: ClientRequest, failure: string | undefined): void {
+  hopEnded({ stage, target }: ClientRequest, failure: string | undefined): void {
     if (stage === 'idle') return
     const { cluster, turn } = this.#parts
     const member = stage === 'forwarded' && target !== undefined ? cluster.memberOf(target) : cluster.selfMember
@@ -50,18 +58,24 @@ export class RequestTracer implements Tracer {
     if (this.#hops.length > HOP_COUNT_MAX) this.#hops.shift()
   }
 
-  finished (request: ClientRequest, failure: string | undefined): void {
+  finished(request: ClientRequest, failure: string | undefined): void {
     this.hopEnded(request, failure)
     const { cluster, replicas, turn } = this.#parts
-    const here = request.stage === 'local' && failure === undefined ? replicas.queueAt(request.bucket)?.replica : undefined
-    const said = here === undefined ? this.remote : traceOf(here, request.write !== undefined, turn.nowMs - this.#routedAtMs)
+    const here =
+      request.stage === 'local' && failure === undefined ? replicas.queueAt(request.bucket)?.replica : undefined
+    const said =
+      here === undefined ? this.remote : traceOf(here, request.write !== undefined, turn.nowMs - this.#routedAtMs)
     const replica = said && {
-      ms: said.micros / 1000, term: said.term, master: said.master === undefined ? undefined : this.#nameOf(said.master), acknowledgements: said.acknowledgements, voters: said.voters
+      ms: said.micros / 1000,
+      term: said.term,
+      master: said.master === undefined ? undefined : this.#nameOf(said.master),
+      acknowledgements: said.acknowledgements,
+      voters: said.voters
     }
     this.#tell({ node: this.#nameOf(cluster.selfMember), partition: request.partition, hops: this.#hops, replica })
   }
 
-  #nameOf (member: MemberId | undefined): string {
+  #nameOf(member: MemberId | undefined): string {
     const { map } = this.#parts.cluster
     return (map === undefined || member === undefined ? undefined : memberById(map, member)?.name) ?? 'unknown'
   }

@@ -16,35 +16,36 @@ export class SequenceWindow<Item extends { readonly sequence: number }> {
   #next = 1
 
   /** The number that the next item must have. */
-  get next (): number {
+  get next(): number {
     return this.#next
   }
 
   /** The lowest open number, or `next` if none is open. */
-  get floor (): number {
+  get floor(): number {
     return this.#floor
   }
 
-  open (item: Item): void {
+  open(item: Item): void {
     assert(item.sequence === this.#next, 'items are opened in the order of their numbers')
     if (this.#next - this.#floor === this.#ring.length) this.#grow()
     this.#ring[this.#next % this.#ring.length] = item
     this.#next++
   }
 
-  find (sequence: number): Item | undefined {
+  find(sequence: number): Item | undefined {
     return sequence < this.#floor || sequence >= this.#next ? undefined : this.#ring[sequence % this.#ring.length]
   }
 
-  close (sequence: number): void {
+  close(sequence: number): void {
     assert(this.find(sequence) !== undefined, 'an item that is not open cannot be closed')
     this.#ring[sequence % this.#ring.length] = undefined
     while (this.#floor < this.#next && this.#ring[this.#floor % this.#ring.length] === undefined) this.#floor++
   }
 
-  #grow (): void {
+  #grow(): void {
     const ring = new Array<Item | undefined>(this.#ring.length * 2)
-    for (let sequence = this.#floor; sequence < this.#next; sequence++) ring[sequence % ring.length] = this.#ring[sequence % this.#ring.length]
+    for (let sequence = this.#floor; sequence < this.#next; sequence++)
+      ring[sequence % ring.length] = this.#ring[sequence % this.#ring.length]
     this.#ring = ring
   }
 }

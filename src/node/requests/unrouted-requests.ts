@@ -37,19 +37,19 @@ export class UnroutedRequests<Request extends Unrouted> {
   #dueMs = Infinity
 
   /** @param bytesMax `NodeTuning.unroutedBytesMax` */
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
-  get count (): number {
+  get count(): number {
     return this.#requests.length
   }
 
-  add (request: Request, nowMs: number): void {
+  add(request: Request, nowMs: number): void {
     this.#requests.push(request)
     this.#bytes += request.bytes
     if (!request.isHeldBack) this.#partitions.add(request.partition)
@@ -59,7 +59,7 @@ export class UnroutedRequests<Request extends Unrouted> {
   }
 
   /** Removes and returns all requests if it is time to check them again. Those that still cannot be routed have to be added again. */
-  take (nowMs: number): Request[] {
+  take(nowMs: number): Request[] {
     if (this.#requests.length === 0 || nowMs < this.#checkAtMs) return []
     const requests = this.#requests
     this.#requests = []
@@ -71,13 +71,16 @@ export class UnroutedRequests<Request extends Unrouted> {
   }
 
   /** The time by which `take` has to be called. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     if (this.#requests.length === 0) return Infinity
     return this.#requests.length < CHECKS_PER_MS ? Math.max(this.#checkAtMs, this.#dueMs) : this.#checkAtMs
   }
 
   /** Whether a new request for this partition has to be refused. @param placeCount how many requests the node accepts at once */
-  refuses (partition: PartitionId, placeCount: number): boolean {
-    return (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= this.#bytesMax) && this.#partitions.has(partition)
+  refuses(partition: PartitionId, placeCount: number): boolean {
+    return (
+      (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= this.#bytesMax) &&
+      this.#partitions.has(partition)
+    )
   }
 }

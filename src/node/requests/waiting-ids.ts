@@ -10,27 +10,28 @@ export class WaitingIds {
   readonly #ids: number[] = []
   readonly #freeSlots: number[] = []
 
-  get count (): number {
+  get count(): number {
     return this.#ids.length - this.#freeSlots.length
   }
 
   /** @returns the slot, which has to be passed to `remove` once */
-  add (peer: PeerId, id: number): number {
+  add(peer: PeerId, id: number): number {
     const slot = this.#freeSlots.pop() ?? this.#ids.length
     this.#peers[slot] = peer
     this.#ids[slot] = id
     return slot
   }
 
-  remove (slot: number): void {
+  remove(slot: number): void {
     this.#peers[slot] = undefined
     this.#freeSlots.push(slot)
   }
 
   /** Those of `ids` under which no request of the peer waits. */
-  absent (peer: PeerId, ids: readonly number[]): number[] {
+  absent(peer: PeerId, ids: readonly number[]): number[] {
     const absent = new Set(ids)
-    for (let slot = 0; slot < this.#ids.length; slot++) if (this.#peers[slot] === peer) absent.delete(this.#ids[slot] as number)
+    for (let slot = 0; slot < this.#ids.length; slot++)
+      if (this.#peers[slot] === peer) absent.delete(this.#ids[slot] as number)
     return [...absent]
   }
 }

@@ -1,6 +1,12 @@
 import { assert, DecodeError, lastingBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
 import type { BucketRange, Logger, PeerId } from '../../base/index.js'
-import { encodeInstalling, installingKey, dividedValueRecord, isDataKey, LARGE_VALUE_BYTES } from '../../disk-format/index.js'
+import {
+  encodeInstalling,
+  installingKey,
+  dividedValueRecord,
+  isDataKey,
+  LARGE_VALUE_BYTES
+} from '../../disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { Effects, InstallCompletion, NodeTuning, Turn } from '../../ports/index.js'
@@ -88,21 +94,24 @@ export class SnapshotReceiver {
   /** For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot began. */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** Streams that wait until fewer snapshots are being installed. */
-  #waiting: Array<{ readonly stream: number, readonly peer: PeerId }> = []
+  #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
 
-  constructor (parts: SnapshotReceiverParts, { smallPartitionBytes, snapshotInstallsMax }: Pick<NodeTuning, 'smallPartitionBytes' | 'snapshotInstallsMax'>) {
+  constructor(
+    parts: SnapshotReceiverParts,
+    { smallPartitionBytes, snapshotInstallsMax }: Pick<NodeTuning, 'smallPartitionBytes' | 'snapshotInstallsMax'>
+  ) {
     this.#installsMax = snapshotInstallsMax
     this.#parts = parts
     this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
   }
 
   /** The number of snapshots that are being installed or waiting to be installed. */
-  get count (): number {
+  get count(): number {
     return this.#installs.size + this.#waiting.length
   }
 
   /** A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and slaves would get no snapshots. */
-  opened (stream: number, peer: PeerId): void {
+  opened(stream: number, peer: PeerId): void {
     const { cluster, effects } = this.#parts
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
       effects.ask({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
@@ -112,17 +121,33 @@ export class SnapshotReceiver {
       this.#waiting.push({ stream, peer })
       return
     }
-    this.#installs.set(stream, { stream, peer, phase: 'header', header: undefined, replica: undefined, draft: undefined, roomBytes: 0, recordCount: 0, arrivedBytes: 0, unstoredBytes: 0, gatheredBytes: 0, isPaused: false })
+    this.#installs.set(stream, {
+      stream,
+      peer,
+      phase: 'header',
+      header: undefined,
+      replica: undefined,
+      draft: undefined,
+      roomBytes: 0,
+      recordCount: 0,
+      arrivedBytes: 0,
+      unstoredBytes: 0,
+      gatheredBytes: 0,
+      isPaused: false
+    })
     effects.ask({ kind: 'snapshot-next', stream })
   }
 
-  frame (stream: number, payload: Uint8Array, nowMs: number): void {
+  frame(stream: number, payload: Uint8Array, nowMs: number): void {
     const install = this.#installs.get(stream)
-    if (install !== undefined) this.#attempt(install, () => { this.#step(install, decodeSnapshotFrame(payload), nowMs) })
+    if (install !== undefined)
+      this.#attempt(install, () => {
+        this.#step(install, decodeSnapshotFrame(payload), nowMs)
+      })
   }
 
   /** Runs `step`, and refuses the snapshot if `step` throws a `DecodeError`. */
-  #attempt (install: Install, step: () => void): void {
+  #attempt(install: Install, step: () => void): void {
     try {
       step()
     } catch (error) {
@@ -131,7 +156,7 @@ export class SnapshotReceiver {
     }
   }
 
-  closed (stream: number, error: string | undefined): void {
+  closed(stream: number, error: string | undefined): void {
     this.#waiting = this.#waiting.filter((waiting) => waiting.stream !== stream)
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
@@ -142,7 +167,7 @@ export class SnapshotReceiver {
   }
 
   /** Takes the next step of an installation. Does nothing if the installation has ended in the meantime. */
-  completed (completion: InstallCompletion, nowMs: number): void {
+  completed(completion: InstallCompletion, nowMs: number): void {
     const install = this.#installs.get(completion.stream)
     if (install === undefined) return
     const { header, replica } = install
@@ -159,61 +184,98 @@ export class SnapshotReceiver {
         this.#abort(install)
         return
       case 'records-stored':
-        this.#attempt(install, () => { this.#serve(install, header, replica, nowMs) })
+        this.#attempt(install, () => {
+          this.#serve(install, header, replica, nowMs)
+        })
     }
   }
 
-  #step (install: Install, frame: SnapshotFrame, nowMs: number): void {
-    if (install.replica?.failure !== undefined) throw new DecodeError(`partition ${install.replica.partition} has ended on this node: ${install.replica.failure}`)
+  #step(install: Install, frame: SnapshotFrame, nowMs: number): void {
+    if (install.replica?.failure !== undefined)
+      throw new DecodeError(`partition ${install.replica.partition} has ended on this node: ${install.replica.failure}`)
     if (install.phase === 'header' && frame.kind === 'header') this.#begin(install, frame.header, nowMs)
     else if (install.phase === 'records' && frame.kind === 'records') this.#records(install, frame)
     else if (install.phase === 'records' && frame.kind === 'end') this.#finish(install, frame.recordCount, nowMs)
     else throw new DecodeError(`a snapshot frame "${frame.kind}" came in phase "${install.phase}"`)
   }
 
-  #begin (install: Install, header: SnapshotHeader, nowMs: number): void {
+  #begin(install: Install, header: SnapshotHeader, nowMs: number): void {
     const { commit, log } = this.#parts
     const replica = this.#parts.replicas.get(header.partition)
     const member = this.#parts.cluster.memberOf(install.peer)
     if (replica === undefined || member === undefined || header.clusterId !== this.#parts.cluster.clusterId) {
-      throw new DecodeError(`this node holds no replica of partition ${header.partition} of cluster ${header.clusterId}`)
+      throw new DecodeError(
+        `this node holds no replica of partition ${header.partition} of cluster ${header.clusterId}`
+      )
     }
     for (const other of this.#installs.values()) {
       if (other.replica === replica) throw new DecodeError(`partition ${header.partition} is being installed already`)
     }
     const { slice } = header
-    if ((slice === undefined) !== (header.partition === SYSTEM_PARTITION) || slice?.range.first !== replica.machine.slice?.range.first) {
+    if (
+      (slice === undefined) !== (header.partition === SYSTEM_PARTITION) ||
+      slice?.range.first !== replica.machine.slice?.range.first
+    ) {
       throw new DecodeError(`a snapshot of partition ${header.partition} brings other buckets than it can hold`)
     }
-    const crowded = slice === undefined ? undefined : this.#writerOf(slice.range) ?? this.#parts.replicas.bucketConflict(replica, slice.range)
+    const crowded =
+      slice === undefined
+        ? undefined
+        : (this.#writerOf(slice.range) ?? this.#parts.replicas.bucketConflict(replica, slice.range))
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
     install.roomBytes = this.#roomBytes
-    const keepsState = hasOldState && (slice.sizeBytes <= this.#alwaysFitsBytes || install.roomBytes >= Math.max(slice.sizeBytes, MORE_ROOM * (this.#tooFewBytes.get(replica) ?? 0)))
-    if (slice !== undefined && !keepsState && this.#lacksRoom(replica, slice.sizeBytes)) throw new DecodeError(`the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`)
-    if (!replica.offerSnapshot(member, header, keepsState, nowMs)) throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
+    const keepsState =
+      hasOldState &&
+      (slice.sizeBytes <= this.#alwaysFitsBytes ||
+        install.roomBytes >= Math.max(slice.sizeBytes, MORE_ROOM * (this.#tooFewBytes.get(replica) ?? 0)))
+    if (slice !== undefined && !keepsState && this.#lacksRoom(replica, slice.sizeBytes))
+      throw new DecodeError(
+        `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
+      )
+    if (!replica.offerSnapshot(member, header, keepsState, nowMs))
+      throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
     install.header = header
     install.replica = replica
     replica.isReceiving = true
     install.phase = 'clearing'
-    log.info('installing a snapshot', { partition: header.partition, from: install.peer, lastIndex: header.lastIndex, keyCount: header.keyCount })
+    log.info('installing a snapshot', {
+      partition: header.partition,
+      from: install.peer,
+      lastIndex: header.lastIndex,
+      keyCount: header.keyCount
+    })
     if (keepsState) {
       replica.machine.beginInstall(header, true)
       this.#beginDraft(install, replica, slice.range)
       return
     }
-    if (hasOldState) log.warn('the disk has no room for the old and the new state of a partition: the old one is deleted first', { partition: header.partition, sizeBytes: slice.sizeBytes })
+    if (hasOldState)
+      log.warn('the disk has no room for the old and the new state of a partition: the old one is deleted first', {
+        partition: header.partition,
+        sizeBytes: slice.sizeBytes
+      })
     if (slice !== undefined) this.#parts.replicas.freeBuckets(replica, slice.range)
     replica.forgetState()
     replica.machine.beginInstall(header, false)
-    commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))
-    commit.afterUrgentFlush(() => { this.#clear(install, 0) })
+    commit.put(
+      installingKey(header.partition),
+      encodeInstalling(header.partition, {
+        index: header.lastIndex,
+        term: header.lastTerm,
+        range: replica.machine.slice?.range
+      })
+    )
+    commit.afterUrgentFlush(() => {
+      this.#clear(install, 0)
+    })
   }
 
   /** Free bytes on the disk, minus those that snapshots in progress still need. */
-  get #roomBytes (): number {
+  get #roomBytes(): number {
     let roomBytes = this.#parts.commit.freeBytes
-    for (const { header, arrivedBytes } of this.#installs.values()) roomBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
+    for (const { header, arrivedBytes } of this.#installs.values())
+      roomBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
     return roomBytes
   }
 
@@ -221,12 +283,15 @@ export class SnapshotReceiver {
    * Whether a snapshot does not fit on the disk even if the old state is deleted first. The old state's space counts as free, although it is only
    * freed a little later. If the replica can still serve requests from the old state, only `REPLACED_SHARE` of that space counts as free.
    */
-  #lacksRoom ({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
-    return sizeBytes > Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
+  #lacksRoom({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
+    return (
+      sizeBytes >
+      Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
+    )
   }
 
   /** Begins to write the new state beside the old one, as soon as the data of any earlier draft has been deleted. */
-  #beginDraft (install: Install, replica: Replica, range: BucketRange): void {
+  #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
     const { sides } = this.#parts
     if (install.phase === 'abandoned') {
       this.#forget(install, 'it ended while an earlier one was being deleted')
@@ -234,7 +299,9 @@ export class SnapshotReceiver {
     }
     const draft = joined(replica, range)
     if (!sides.isFree(draft)) {
-      sides.afterNextDeletion(() => { this.#inNextTurn({ kind: 'leftovers-cleared', stream: install.stream }) })
+      sides.afterNextDeletion(() => {
+        this.#inNextTurn({ kind: 'leftovers-cleared', stream: install.stream })
+      })
       return
     }
     sides.begin(replica.partition, draft)
@@ -250,42 +317,48 @@ export class SnapshotReceiver {
    *
    * The check uses `freeBytes` and not `GroupCommit.room`, which can still report `short` (nearly full) after space has been freed.
    */
-  #next (install: Install): void {
+  #next(install: Install): void {
     const { commit } = this.#parts
     const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= this.#alwaysFitsBytes
     if (isSmall || commit.freeBytes > 0) this.#parts.effects.ask({ kind: 'snapshot-next', stream: install.stream })
     else this.#inNextTurn({ kind: 'disk-filled', stream: install.stream })
   }
 
-  #abort (install: Install): void {
-    if (install.draft !== undefined && install.replica !== undefined) this.#tooFewBytes.set(install.replica, install.roomBytes)
+  #abort(install: Install): void {
+    if (install.draft !== undefined && install.replica !== undefined)
+      this.#tooFewBytes.set(install.replica, install.roomBytes)
     this.#fail(install, 'the disk of this node has no room at the moment')
   }
 
-  #inNextTurn (completion: InstallCompletion): void {
+  #inNextTurn(completion: InstallCompletion): void {
     this.#parts.turn.input({ kind: 'work-done', completion })
   }
 
   /** Returns an error message if another snapshot is being written to some of these buckets, otherwise undefined. */
-  #writerOf ({ first, last }: BucketRange): string | undefined {
+  #writerOf({ first, last }: BucketRange): string | undefined {
     for (const { replica } of this.#installs.values()) {
       const range = replica?.machine.slice?.range
-      if (range !== undefined && range.first <= last && range.last >= first) return `a snapshot of partition ${replica?.partition} is being installed in the same buckets`
+      if (range !== undefined && range.first <= last && range.last >= first)
+        return `a snapshot of partition ${replica?.partition} is being installed in the same buckets`
     }
     return undefined
   }
 
-  #clear (install: Install, at: number): void {
+  #clear(install: Install, at: number): void {
     if (install.phase === 'abandoned') {
       this.#forget(install, 'it ended while the old state was being cleared')
       return
     }
     const { replica } = install
-    if (replica?.failure !== undefined) { // its buckets may belong to another partition by now
+    if (replica?.failure !== undefined) {
+      // its buckets may belong to another partition by now
       this.#fail(install, `partition ${replica.partition} has ended on this node: ${replica.failure}`)
       return
     }
-    const range = replica === undefined ? undefined : stateRanges(replica.partition, replica.machine.slice?.range, this.#parts.sides.now)[at]
+    const range =
+      replica === undefined
+        ? undefined
+        : stateRanges(replica.partition, replica.machine.slice?.range, this.#parts.sides.now)[at]
     if (range === undefined) {
       install.phase = 'records'
       this.#next(install)
@@ -295,15 +368,21 @@ export class SnapshotReceiver {
     this.#parts.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true }) // urgent: until the new state is complete, the partition has one copy fewer
   }
 
-  #records (install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
+  #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
     const { commit, sides } = this.#parts
     let bytes = 0
     // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would keep the frame's large values too.
     const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
-    for (const { key, value } of hasLarge ? frame.records.map((record) => ({ key: lastingBytes(record.key), value: lastingBytes(record.value) })) : frame.records) {
+    for (const { key, value } of hasLarge
+      ? frame.records.map((record) => ({ key: lastingBytes(record.key), value: lastingBytes(record.value) }))
+      : frame.records) {
       install.replica?.machine.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored once the state is complete.
-      if (isDataKey(key)) commit.putParts(sides.keyOf(key, install.draft !== undefined), dividedValueRecord(key, value, LARGE_VALUE_BYTES))
+      if (isDataKey(key))
+        commit.putParts(
+          sides.keyOf(key, install.draft !== undefined),
+          dividedValueRecord(key, value, LARGE_VALUE_BYTES)
+        )
       else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }
@@ -317,7 +396,7 @@ export class SnapshotReceiver {
   }
 
   /** Requests a flush of the records that were received since the last request. If the stream is paused, it continues after the flush. */
-  #store (install: Install): void {
+  #store(install: Install): void {
     const bytes = install.gatheredBytes
     install.gatheredBytes = 0
     this.#parts.commit.afterUrgentFlush(() => {
@@ -328,25 +407,32 @@ export class SnapshotReceiver {
     })
   }
 
-  #finish (install: Install, recordCount: number, nowMs: number): void {
+  #finish(install: Install, recordCount: number, nowMs: number): void {
     const { header, replica } = install
     if (header === undefined || replica === undefined) throw new DecodeError('a snapshot ended before it began')
-    if (recordCount !== install.recordCount) throw new DecodeError(`a snapshot of ${recordCount} records carried ${install.recordCount}`)
+    if (recordCount !== install.recordCount)
+      throw new DecodeError(`a snapshot of ${recordCount} records carried ${install.recordCount}`)
     install.phase = 'finishing'
     if (install.unstoredBytes === 0) {
       this.#serve(install, header, replica, nowMs)
       return
     }
-    this.#parts.commit.afterUrgentFlush(() => { this.#inNextTurn({ kind: 'records-stored', stream: install.stream }) })
+    this.#parts.commit.afterUrgentFlush(() => {
+      this.#inNextTurn({ kind: 'records-stored', stream: install.stream })
+    })
   }
 
   /** Called when all records are on the disk: completes the new state, and removes the marker. */
-  #serve (install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
+  #serve(install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { commit, effects } = this.#parts
-    if (replica.failure !== undefined) throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
+    if (replica.failure !== undefined)
+      throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
     replica.machine.checkInstall(header)
     if (install.draft !== undefined) this.#replaceOld(install, install.draft, header, replica, nowMs)
-    else if (!replica.group.agreesWith(header)) throw new DecodeError(`a snapshot contradicts the committed entry ${header.lastIndex} of partition ${replica.partition}`)
+    else if (!replica.group.agreesWith(header))
+      throw new DecodeError(
+        `a snapshot contradicts the committed entry ${header.lastIndex} of partition ${replica.partition}`
+      )
     replica.machine.finishInstall()
     replica.snapshotInstalled(header, nowMs)
     replica.isReceiving = false
@@ -355,7 +441,11 @@ export class SnapshotReceiver {
     commit.afterUrgentFlush(() => {
       this.#end(install)
       effects.ask({ kind: 'snapshot-close', stream: install.stream, error: undefined })
-      this.#parts.log.info('installed a snapshot', { partition: header.partition, lastIndex: header.lastIndex, records: install.recordCount })
+      this.#parts.log.info('installed a snapshot', {
+        partition: header.partition,
+        lastIndex: header.lastIndex,
+        records: install.recordCount
+      })
     })
   }
 
@@ -363,31 +453,37 @@ export class SnapshotReceiver {
    * Puts the complete draft in the place of the old state. Repeats the checks from the beginning of the snapshot, because the replica and its buckets
    * may have changed since.
    */
-  #replaceOld (install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
+  #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { replicas, sides } = this.#parts
     const range = header.slice?.range ?? draft
     const both = joined(replica, range)
-    const crowded = both.last > draft.last ? `partition ${replica.partition} has got other buckets meanwhile` : replicas.bucketConflict(replica, range)
+    const crowded =
+      both.last > draft.last
+        ? `partition ${replica.partition} has got other buckets meanwhile`
+        : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
     const { isReadable } = replica
     if (isReadable) replica.store() // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk
-    if (!replica.giveUpState(header, nowMs)) throw new DecodeError(`partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`)
+    if (!replica.giveUpState(header, nowMs))
+      throw new DecodeError(
+        `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
+      )
     replicas.freeBuckets(replica, range)
     sides.replace(replica.partition, both, isReadable ? replicas.keepSplitOff(replica, range.last) : [])
     install.draft = undefined
   }
 
-  #fail (install: Install, reason: string): void {
+  #fail(install: Install, reason: string): void {
     this.#parts.effects.ask({ kind: 'snapshot-close', stream: install.stream, error: reason })
     this.#forget(install, reason)
   }
 
-  #end ({ stream }: Install): void {
+  #end({ stream }: Install): void {
     this.#installs.delete(stream)
     for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer) // streams that find no free slot wait again, in the same order
   }
 
-  #forget (install: Install, reason: string): void {
+  #forget(install: Install, reason: string): void {
     this.#end(install)
     if (install.replica === undefined) return
     install.replica.isReceiving = false
@@ -395,12 +491,16 @@ export class SnapshotReceiver {
       install.replica.machine.endInstall()
       this.#parts.sides.drop(install.replica.partition)
     }
-    this.#parts.log.warn('a snapshot was not installed', { partition: install.replica.partition, from: install.peer, reason })
+    this.#parts.log.warn('a snapshot was not installed', {
+      partition: install.replica.partition,
+      from: install.peer,
+      reason
+    })
     install.replica.snapshotFailed()
   }
 }
 
 /** The range that covers the buckets of a replica's old state and of its new one. Both states begin with the same bucket. */
-function joined ({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
+function joined({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
   return { first, last: toBucket(Math.max(last, slice?.range.last ?? last)) }
 }

@@ -1,6 +1,16 @@
 import { DecodeError } from '../../base/index.js'
 import type { ClusterId, Logger, LogIndex, MemberId, PartitionId, PeerId, Term } from '../../base/index.js'
-import { ALL_FRONT, dataKeyOn, decodeReplicaState, decodeSides, decodeValueRecord, isDataKey, replicaStateKey, sidesKey, verifiedPayload } from '../../disk-format/index.js'
+import {
+  ALL_FRONT,
+  dataKeyOn,
+  decodeReplicaState,
+  decodeSides,
+  decodeValueRecord,
+  isDataKey,
+  replicaStateKey,
+  sidesKey,
+  verifiedPayload
+} from '../../disk-format/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
@@ -36,9 +46,9 @@ const READ_BYTES_TARGET = 128 * 1024
  * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any replica
  * @throws {DiskError | DecodeError} while iterating. If `problem` returns a reason, an `Error` with that message is thrown.
  */
-export async function * snapshotFrames (
+export async function* snapshotFrames(
   open: () => DiskSnapshot,
-  from: { readonly clusterId: ClusterId, readonly partition: PartitionId, readonly term: Term },
+  from: { readonly clusterId: ClusterId; readonly partition: PartitionId; readonly term: Term },
   configurationAt: (index: LogIndex) => LoggedConfiguration,
   problem: () => string | undefined = () => undefined,
   unreadable: (reason: string) => void = () => {}
@@ -50,16 +60,33 @@ export async function * snapshotFrames (
     const state = decodeReplicaState(from.partition, record)
     const { slice } = state
     const header: SnapshotHeader = {
-      ...from, lastIndex: state.appliedIndex, lastTerm: state.appliedTerm, revision: state.revision, keyCount: state.keyCount,
+      ...from,
+      lastIndex: state.appliedIndex,
+      lastTerm: state.appliedTerm,
+      revision: state.revision,
+      keyCount: state.keyCount,
       configuration: configurationAt(state.appliedIndex),
-      slice: slice === undefined ? undefined : { range: slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed, mapEpoch: slice.mapEpoch, ...slice.catalog && { catalog: slice.catalog } }
+      slice:
+        slice === undefined
+          ? undefined
+          : {
+              range: slice.range,
+              sizeBytes: slice.sizeBytes,
+              sealed: slice.sealed,
+              mapEpoch: slice.mapEpoch,
+              ...(slice.catalog && { catalog: slice.catalog })
+            }
     }
     yield encodeSnapshotFrame({ kind: 'header', header })
     let recordCount = 0
     let records: SnapshotRecord[] = []
     let bytes = 0
     const sides = disk.get(sidesKey())
-    for (const range of stateRanges(from.partition, slice?.range, sides === undefined ? ALL_FRONT : decodeSides(sides))) {
+    for (const range of stateRanges(
+      from.partition,
+      slice?.range,
+      sides === undefined ? ALL_FRONT : decodeSides(sides)
+    )) {
       for await (const entries of disk.range(range, READ_BYTES_TARGET)) {
         const reason = problem()
         if (reason !== undefined) throw new Error(reason)
@@ -81,7 +108,8 @@ export async function * snapshotFrames (
     if (records.length > 0) yield encodeSnapshotFrame({ kind: 'records', records })
     yield encodeSnapshotFrame({ kind: 'end', recordCount })
   } catch (error) {
-    if ((error instanceof DiskError && error.code !== 'closed') || error instanceof DecodeError) unreadable(error.message)
+    if ((error instanceof DiskError && error.code !== 'closed') || error instanceof DecodeError)
+      unreadable(error.message)
     throw error
   } finally {
     disk.close()
@@ -89,7 +117,10 @@ export async function * snapshotFrames (
 }
 
 /** Passes the frames of a snapshot on, and counts their bytes in `progress`. */
-export async function * counted (frames: AsyncIterable<Uint8Array>, progress: SnapshotProgress): AsyncGenerator<Uint8Array> {
+export async function* counted(
+  frames: AsyncIterable<Uint8Array>,
+  progress: SnapshotProgress
+): AsyncGenerator<Uint8Array> {
   for await (const frame of frames) {
     progress.sentBytes += frame.length
     yield frame
@@ -131,18 +162,19 @@ export class SnapshotSender {
   readonly #transfers = new Map<number, Transfer>()
   #lastTransfer = 0
 
-  constructor (parts: SnapshotSenderParts) {
+  constructor(parts: SnapshotSenderParts) {
     this.#parts = parts
   }
 
   /** Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member. */
-  send (partition: PartitionId, to: MemberId): void {
+  send(partition: PartitionId, to: MemberId): void {
     const { cluster, replicas, commit, disk, effects, turn } = this.#parts
     const replica = replicas.get(partition)
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
     if (replica === undefined || clusterId === undefined) return
-    if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) { // `peer` is undefined if no node has joined under this member's name yet
+    if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
+      // `peer` is undefined if no node has joined under this member's name yet
       replica.snapshotSent(to, false, turn.nowMs) // report a failure, so that the Raft group soon asks for the snapshot again
       return
     }
@@ -154,22 +186,41 @@ export class SnapshotSender {
     this.#transfers.set(transfer, { replica, to, peer })
     const isDiskFilling = watchFilling(commit)
     const problem = (): string | undefined => {
-      if (replica.failure !== undefined || !isMember(replica.group.configuration, to)) return 'its receiver was removed from the group'
-      return isDiskFilling() ? 'this node\'s disk is getting full' : undefined
+      if (replica.failure !== undefined || !isMember(replica.group.configuration, to))
+        return 'its receiver was removed from the group'
+      return isDiskFilling() ? "this node's disk is getting full" : undefined
     }
-    const frames = snapshotFrames(() => disk.snapshot(), { clusterId, partition, term: replica.group.term }, (index) => replica.group.configurationAt(index), problem, (reason) => {
-      turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason } })
+    const frames = snapshotFrames(
+      () => disk.snapshot(),
+      { clusterId, partition, term: replica.group.term },
+      (index) => replica.group.configurationAt(index),
+      problem,
+      (reason) => {
+        turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason } })
+      }
+    )
+    effects.ask({
+      kind: 'send-snapshot',
+      peer,
+      transfer,
+      frames: counted(frames, progress),
+      isUrgent: () => replica.isSnapshotUrgent
     })
-    effects.ask({ kind: 'send-snapshot', peer, transfer, frames: counted(frames, progress), isUrgent: () => replica.isSnapshotUrgent })
   }
 
   /** Called when the transfer of a snapshot has ended. @param error undefined if the receiver has the whole snapshot */
-  sent (transfer: number, error: string | undefined, nowMs: number): void {
+  sent(transfer: number, error: string | undefined, nowMs: number): void {
     const ended = this.#transfers.get(transfer)
     if (ended === undefined) return
     this.#transfers.delete(transfer)
-    const { replica, replica: { partition }, to, peer } = ended
-    if (error !== undefined) this.#parts.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
+    const {
+      replica,
+      replica: { partition },
+      to,
+      peer
+    } = ended
+    if (error !== undefined)
+      this.#parts.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
     const receivers = this.#receivers.get(partition)
     receivers?.delete(to)
     if (receivers?.size === 0) this.#receivers.delete(partition)
@@ -182,7 +233,7 @@ export class SnapshotSender {
    * the states of hundreds of partitions. If they were all sent at once, the member would refuse most of them, and each refused one would be
    * retried only after a growing delay.
    */
-  #mustWait ({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
+  #mustWait({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
     const waiting = this.#waiting.get(to) ?? new Set()
     waiting.delete(partition)
     if (this.#receivers.get(partition)?.has(to) === true) return false
@@ -196,9 +247,11 @@ export class SnapshotSender {
    * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once. It uses `memberConnected` for this, although
    * there is no new connection, because that call makes a replica retry its snapshot.
    */
-  #sendNext (to: MemberId, nowMs: number): void {
-    const replicas = [...this.#waiting.get(to) ?? []].map((partition) => this.#parts.replicas.get(partition))
-    const waiting = replicas.filter((replica) => replica !== undefined).filter(({ isMaster, group }) => isMaster && isMember(group.configuration, to))
+  #sendNext(to: MemberId, nowMs: number): void {
+    const replicas = [...(this.#waiting.get(to) ?? [])].map((partition) => this.#parts.replicas.get(partition))
+    const waiting = replicas
+      .filter((replica) => replica !== undefined)
+      .filter(({ isMaster, group }) => isMaster && isMember(group.configuration, to))
     waiting.sort((a, b) => a.machine.storedBytes - b.machine.storedBytes)
     for (const replica of waiting.splice(0, snapshotLimits.perPeerMax)) replica.memberConnected(to, nowMs)
     if (waiting.length === 0) this.#waiting.delete(to)
@@ -210,9 +263,9 @@ export class SnapshotSender {
    * copy, and no other follower has caught up. The reason: a member without disk space for two copies deletes its old copy before it receives the
    * new one. If all followers deleted their copies at the same time, and this node were then lost, no copy would be left.
    */
-  #isLastOldCopy ({ partition, group: { followers } }: Replica, to: MemberId): boolean {
+  #isLastOldCopy({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)
     if (receivers === undefined || receivers.has(to)) return false
-    return followers.every(({ member, hasOldCopy, isCaughtUp }) => member === to ? hasOldCopy : !isCaughtUp)
+    return followers.every(({ member, hasOldCopy, isCaughtUp }) => (member === to ? hasOldCopy : !isCaughtUp))
   }
 }

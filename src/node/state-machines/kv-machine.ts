@@ -1,17 +1,63 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
-import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
+import type {
+  Bucket,
+  BucketRange,
+  Epoch,
+  Generation,
+  LogIndex,
+  PartitionId,
+  PeerId,
+  Revision,
+  Slice
+} from '../../base/index.js'
 import {
-  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue,
+  decodeSession,
+  encodeSession,
+  fingerprintOf,
+  hasEnded,
+  idempotencyRecordKey,
+  isValueRecord,
+  KvState,
+  placeOf,
+  RECORD_OVERHEAD_BYTES,
+  recordText,
+  repeatedResult,
+  UnloadedValue,
   valueBytesOf
 } from '../../kv/index.js'
-import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
+import type {
+  AppliedCommand,
+  Counts,
+  Evaluation,
+  ValueOverlay,
+  Session,
+  StoredValue,
+  UnflushedWrite
+} from '../../kv/index.js'
 import {
-  decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
-  verifiedPayload, withChecksum, LARGE_VALUE_BYTES
+  decodeReplicaState,
+  decodeValueRecord,
+  encodeReplicaState,
+  encodeValueRecord,
+  isDataKey,
+  parseDataKey,
+  parseMetaKey,
+  replicaStateKey,
+  sessionKey,
+  valueRecordParts,
+  verifiedPayload,
+  withChecksum,
+  LARGE_VALUE_BYTES
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { decodeCommandEntry, decodeSliceCommand, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { CommandEntry, CommandResult, LoggedWrite, SliceCommand, Transaction } from '../../../protocols/kv/index.js'
+import type {
+  CommandEntry,
+  CommandResult,
+  LoggedWrite,
+  SliceCommand,
+  Transaction
+} from '../../../protocols/kv/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
@@ -34,7 +80,7 @@ export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
 
 export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
-  applied (partition: PartitionId, result: AppliedCommand): void
+  applied(partition: PartitionId, result: AppliedCommand): void
   /** Gets the changes of keys. */
   readonly changes?: ChangeListener
 }
@@ -42,24 +88,24 @@ export interface ResultListener {
 /** The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements it. */
 export interface Neighbours {
   /** Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a merge) or unsealed. */
-  resliced (machine: KvMachine): void
+  resliced(machine: KvMachine): void
   /** The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that partition in the next disk batch. */
-  splitOff (left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
+  splitOff(left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
   /**
    * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is recorded in the next disk
    * batch.
    */
-  dropBuckets (range: BucketRange): void
+  dropBuckets(range: BucketRange): void
   /** Whether a split may create this partition here. False if it already has a replica here. A correct leader never proposes such a split. */
-  maySplitOff (right: PartitionId): boolean
+  maySplitOff(right: PartitionId): boolean
   /**
    * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state machine as it was when
    * sealed. Returns undefined if this node does not have that state, or if `command` names a partition that is not the neighbour.
    * @param last the last bucket of the absorbing partition
    */
-  takeOver (command: AbsorbCommand, last: Bucket): KvMachine | undefined
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
   /** Deletes the records of an absorbed partition in the next disk batch. */
-  forget (machine: KvMachine): void
+  forget(machine: KvMachine): void
 }
 
 /** The parts of the node that a machine works with. */
@@ -125,10 +171,10 @@ export class KvMachine implements Machine {
   #arriving: Arriving | undefined
   #sliceVersion = 0
 
-  constructor (
+  constructor(
     parts: KvMachineParts,
     partition: PartitionId,
-    boot: { readonly revision: Revision, readonly slice: Slice, readonly sessions: Iterable<Session> }
+    boot: { readonly revision: Revision; readonly slice: Slice; readonly sessions: Iterable<Session> }
   ) {
     this.#parts = parts
     this.partition = partition
@@ -136,55 +182,55 @@ export class KvMachine implements Machine {
     parts.overlay.forget() // it may still hold values that an earlier replica on this node had for the same keys
   }
 
-  get revision (): Revision {
+  get revision(): Revision {
     return this.#state.revision
   }
 
-  get keyCount (): number {
+  get keyCount(): number {
     return this.#state.keyCount
   }
 
   /** Approximate bytes of the partition's values on the disk, plus the part of a snapshot that has arrived. */
-  get storedBytes (): number {
+  get storedBytes(): number {
     const { sizeBytes, keyCount, expiryBytes, idempotencyBytes } = this.counts
     return sizeBytes + keyCount * RECORD_OVERHEAD_BYTES + expiryBytes + idempotencyBytes + (this.#arriving?.bytes ?? 0)
   }
 
   /** The logged time, and the generations and counts of databases. For reading only. */
-  get counts (): Counts {
+  get counts(): Counts {
     return this.#state.counts
   }
 
   /** The peers that have a session here. */
-  get origins (): PeerId[] {
+  get origins(): PeerId[] {
     return [...this.#state.sessions()].map(({ peer }) => peer)
   }
 
-  get slice (): Slice {
+  get slice(): Slice {
     return this.#state.slice
   }
 
   /** If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined. */
-  get sealed (): Epoch | undefined {
+  get sealed(): Epoch | undefined {
     return this.#state.sealed
   }
 
   /** Whether any node has recently had a watch on these buckets. */
-  get isWatched (): boolean {
+  get isWatched(): boolean {
     return this.#parts.results.changes?.wantsChanges(this.counts) === true
   }
 
-  get sliceVersion (): number {
+  get sliceVersion(): number {
     return this.#sliceVersion
   }
 
   /** Whether keys of this bucket are read and written here. */
-  owns (bucket: Bucket): boolean {
+  owns(bucket: Bucket): boolean {
     return this.#state.owns(bucket)
   }
 
   /** The newest applied value of a key, unless it has ended by the logged time. @throws {DiskError | DecodeError} if it cannot be read */
-  read (bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
+  read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
     const { record, text } = placeOf(this.counts, bucket, database, key)
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return this.#unlessEnded(known.value)
@@ -193,12 +239,17 @@ export class KvMachine implements Machine {
     return this.#unlessEnded(stored)
   }
 
-  #unlessEnded (stored: StoredValue | undefined): StoredValue | undefined {
+  #unlessEnded(stored: StoredValue | undefined): StoredValue | undefined {
     return stored === undefined || hasEnded(stored, this.counts.timeMs) ? undefined : stored
   }
 
   /** Reads a record, and keeps it in memory for the next reader, even if it is missing. @throws {DiskError | DecodeError} */
-  readonly #readRecord = (bucket: Bucket, record: Uint8Array, text = recordText(bucket, record), read = readStored): StoredValue | undefined => {
+  readonly #readRecord = (
+    bucket: Bucket,
+    record: Uint8Array,
+    text = recordText(bucket, record),
+    read = readStored
+  ): StoredValue | undefined => {
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return known.value
     const stored = read(this.#parts, bucket, record)
@@ -207,31 +258,45 @@ export class KvMachine implements Machine {
   }
 
   /** Reads and caches a record, but leaves the bytes of a large value on the disk (`peekStored`). @throws {DiskError | DecodeError} */
-  peekRecord (bucket: Bucket, record: Uint8Array, text?: string): StoredValue | undefined {
+  peekRecord(bucket: Bucket, record: Uint8Array, text?: string): StoredValue | undefined {
     return this.#readRecord(bucket, record, text, peekStored)
   }
 
   /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
-  evaluate (transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
+  evaluate(transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
     let readBytes = 0
     // A transaction may name 256 large values, and return 4 MiB of them. Beyond that, their sizes are enough.
-    return this.#state.evaluate(transaction, bucket, (_bucket, record, text) => {
-      const stored = this.#readRecord(bucket, record, text, readBytes < TRANSACTION_SIZE_BYTES_MAX ? readStored : peekStored)
-      readBytes += valueBytesOf(stored)
-      return stored
-    }, timeMs)
+    return this.#state.evaluate(
+      transaction,
+      bucket,
+      (_bucket, record, text) => {
+        const stored = this.#readRecord(
+          bucket,
+          record,
+          text,
+          readBytes < TRANSACTION_SIZE_BYTES_MAX ? readStored : peekStored
+        )
+        readBytes += valueBytesOf(stored)
+        return stored
+      },
+      timeMs
+    )
   }
 
   /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
-  firstResult (bucket: Bucket, transaction: Transaction): CommandResult | undefined {
+  firstResult(bucket: Bucket, transaction: Transaction): CommandResult | undefined {
     const { database, idempotencyKey } = transaction
-    const stored = idempotencyKey === undefined ? undefined : this.#unlessEnded(this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
+    const stored =
+      idempotencyKey === undefined
+        ? undefined
+        : this.#unlessEnded(this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
     return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
   }
 
   /** Reads the records into memory that a write will need when it is applied. @throws {DiskError | DecodeError} if one cannot be read */
-  prepare (bucket: Bucket, write: LoggedWrite): void {
-    if (write.op === 'set' || write.op === 'delete') this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
+  prepare(bucket: Bucket, write: LoggedWrite): void {
+    if (write.op === 'set' || write.op === 'delete')
+      this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
     if (write.op !== 'transaction') return
     const { database, checks, operations, idempotencyKey } = write.transaction
     for (const step of [...checks, ...operations]) {
@@ -243,22 +308,24 @@ export class KvMachine implements Machine {
   }
 
   /** The result of a command that was applied before, if it is still remembered. */
-  lookup (peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
+  lookup(peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
     return this.#state.lookup(peer, generation, sequence)
   }
 
-  apply (entry: LogEntry): boolean {
+  apply(entry: LogEntry): boolean {
     switch (entry.kind) {
       case 'commands':
         this.#applyCommands(decodeEntry(entry, decodeCommandEntry))
         return true
-      case 'slice': return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
-      default: return true
+      case 'slice':
+        return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
+      default:
+        return true
     }
   }
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */
-  #applyCommands (commands: CommandEntry): void {
+  #applyCommands(commands: CommandEntry): void {
     const { revision: after, counts } = this.#state
     const listener = this.#parts.results.changes
     const { overlay } = this.#parts
@@ -268,10 +335,12 @@ export class KvMachine implements Machine {
       if (unstored !== undefined) this.#unstored.push(unstored)
       this.#unstoredBytes += write.key.length + (write.value?.value.length ?? 0)
       const expiresAtMs = write.value?.expiresAtMs
-      if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity)) this.newExpiries.set(write.bucket, expiresAtMs)
+      if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity))
+        this.newExpiries.set(write.bucket, expiresAtMs)
     }
     const { changes, revision: upTo } = applied
-    if (changes !== undefined && upTo > after) listener?.changed(this.partition, { range: { first: counts.first, last: counts.last }, after, upTo, changes })
+    if (changes !== undefined && upTo > after)
+      listener?.changed(this.partition, { range: { first: counts.first, last: counts.last }, after, upTo, changes })
     for (const peer of applied.changedSessions) this.#changedSessions.add(peer)
     for (const result of applied.results) this.#parts.results.applied(this.partition, result)
   }
@@ -282,9 +351,13 @@ export class KvMachine implements Machine {
    * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split would create a partition that
    * exists already
    */
-  #reslice (command: SliceCommand, { index, term }: AppliedPosition): boolean {
+  #reslice(command: SliceCommand, { index, term }: AppliedPosition): boolean {
     const state = this.#state
-    const { range: { first, last }, sealed, mapEpoch } = state.slice
+    const {
+      range: { first, last },
+      sealed,
+      mapEpoch
+    } = state.slice
     const { neighbours } = this.#parts
     const isOpen = (mapEpoch === undefined || command.mapEpoch >= mapEpoch) && sealed === undefined
     let right: KvMachine | undefined
@@ -292,13 +365,22 @@ export class KvMachine implements Machine {
       right = neighbours.takeOver(command, last)
       if (right === undefined && !this.isLastCopy) return false
     }
-    if (isOpen && command.kind === 'split' && command.at > first && command.at <= last && !neighbours.maySplitOff(command.right)) return this.isLastCopy
+    if (
+      isOpen &&
+      command.kind === 'split' &&
+      command.at > first &&
+      command.at <= last &&
+      !neighbours.maySplitOff(command.right)
+    )
+      return this.isLastCopy
     if (!state.follow(command.mapEpoch)) return true
     switch (command.kind) {
       case 'split': {
         if (sealed !== undefined || command.at <= first || command.at > last) return true
         const splitOff = this.splitFrom(command.at)
-        this.#splitOffs.push(() => { neighbours.splitOff(this.partition, { index, term }, command, splitOff) })
+        this.#splitOffs.push(() => {
+          neighbours.splitOff(this.partition, { index, term }, command, splitOff)
+        })
         return true
       }
       case 'seal':
@@ -316,34 +398,42 @@ export class KvMachine implements Machine {
         this.#absorbed.push(right)
         break
       }
-      default: unreachable(command)
+      default:
+        unreachable(command)
     }
     this.#resliced()
     return true
   }
 
   /** A merge continues with the higher revision. The other half has no changes up to there, and watches have to know that. */
-  #skipRevisions (right: KvMachine): void {
+  #skipRevisions(right: KvMachine): void {
     const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
     const listener = this.#parts.results.changes
     if (behind.revision === ahead.revision || listener?.wantsChanges(behind.counts) !== true) return
-    listener.changed(this.partition, { range: behind.slice.range, after: behind.revision, upTo: ahead.revision, changes: [] })
+    listener.changed(this.partition, {
+      range: behind.slice.range,
+      after: behind.revision,
+      upTo: ahead.revision,
+      changes: []
+    })
   }
 
   /** The whole state, to be handed to another partition in a recovery. The replica of this partition must end afterwards. */
-  get state (): KvState {
+  get state(): KvState {
     return this.#state
   }
 
   /** Deletes the keys in all buckets after `last`, because a recovery has assigned these buckets to other partitions. */
-  endAt (last: Bucket): void {
+  endAt(last: Bucket): void {
     if (this.slice.range.last <= last) return
     const { range } = this.splitFrom(toBucket(last + 1)).slice
-    this.#splitOffs.push(() => { this.#parts.neighbours.dropBuckets(range) })
+    this.#splitOffs.push(() => {
+      this.#parts.neighbours.dropBuckets(range)
+    })
   }
 
   /** Removes the buckets from `first` on, and returns their state for another partition. */
-  splitFrom (first: Bucket): KvState {
+  splitFrom(first: Bucket): KvState {
     this.#state.seal(undefined)
     const right = new KvState({ ...this.#state.split(first), bucketOf })
     this.#resliced()
@@ -354,7 +444,7 @@ export class KvMachine implements Machine {
    * Changes the last bucket of this partition to `last`, in a recovery. `pieces` are the states of the added buckets. An added bucket that is in none
    * of the pieces is empty.
    */
-  continueWith (last: Bucket, pieces: readonly KvState[]): void {
+  continueWith(last: Bucket, pieces: readonly KvState[]): void {
     this.endAt(last)
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
@@ -362,17 +452,17 @@ export class KvMachine implements Machine {
     this.#resliced()
   }
 
-  #resliced (): void {
+  #resliced(): void {
     this.#isReslicedUnstored = true
     this.#sliceVersion++
     this.#parts.neighbours.resliced(this)
   }
 
-  isStoreUrgent (bytesMax: number): boolean {
+  isStoreUrgent(bytesMax: number): boolean {
     return this.#isReslicedUnstored || this.#unstored.length >= UNSTORED_KEYS_MAX || this.#unstoredBytes >= bytesMax
   }
 
-  store (applied: AppliedPosition): void {
+  store(applied: AppliedPosition): void {
     const { commit } = this.#parts
     this.#parts.results.changes?.storing(this.partition)
     this.#storeWrites()
@@ -387,17 +477,25 @@ export class KvMachine implements Machine {
       else commit.put(key, withChecksum(key, encodeSession(session)))
     }
     this.#changedSessions.clear()
-    commit.put(replicaStateKey(this.partition), encodeReplicaState(this.partition, {
-      appliedIndex: applied.index, appliedTerm: applied.term, revision: this.#state.revision, keyCount: this.#state.keyCount, slice: this.#state.slice
-    }))
+    commit.put(
+      replicaStateKey(this.partition),
+      encodeReplicaState(this.partition, {
+        appliedIndex: applied.index,
+        appliedTerm: applied.term,
+        revision: this.#state.revision,
+        keyCount: this.#state.keyCount,
+        slice: this.#state.slice
+      })
+    )
   }
 
-  #storeWrites (): void {
+  #storeWrites(): void {
     const { commit, overlay, sides } = this.#parts
     for (const { bucket, key, value } of this.#unstored) {
       const storageKey = sides.dataKey(bucket, key)
       if (value === undefined) commit.delete(storageKey)
-      else if (value.value.length >= LARGE_VALUE_BYTES) commit.putParts(storageKey, valueRecordParts(storageKey, value.revision, value.value, value.expiresAtMs))
+      else if (value.value.length >= LARGE_VALUE_BYTES)
+        commit.putParts(storageKey, valueRecordParts(storageKey, value.revision, value.value, value.expiresAtMs))
       else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value, value.expiresAtMs))
     }
     if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)
@@ -405,7 +503,7 @@ export class KvMachine implements Machine {
     this.#unstoredBytes = 0
   }
 
-  discard (): void {
+  discard(): void {
     this.#parts.results.changes?.storing(this.partition)
     this.#parts.overlay.drop(this.#unstored)
     this.#unstored = []
@@ -415,16 +513,20 @@ export class KvMachine implements Machine {
   }
 
   /** Deletes the records of absorbed partitions, in the same disk batch that stores the merged state. */
-  #forgetAbsorbed (): void {
+  #forgetAbsorbed(): void {
     for (const right of this.#absorbed) this.#parts.neighbours.forget(right)
     this.#absorbed = []
   }
 
-  reread (): LogIndex {
+  reread(): LogIndex {
     const { disk, overlay } = this.#parts
     const record = disk.get(replicaStateKey(this.partition))
     // A replica that never stored anything has the empty state that its group began with.
-    const { appliedIndex, revision, slice = this.slice } = record === undefined
+    const {
+      appliedIndex,
+      revision,
+      slice = this.slice
+    } = record === undefined
       ? { appliedIndex: toLogIndex(0), revision: toRevision(0), slice: emptySlice(this.slice.range) }
       : decodeReplicaState(this.partition, record)
     // No log entry removes a session. So every peer that has a session on the disk has one in memory too, even if the contents differ.
@@ -439,19 +541,27 @@ export class KvMachine implements Machine {
     return appliedIndex
   }
 
-  beginInstall ({ slice: arriving }: SnapshotHeader, keepsState: boolean): void {
-    assert(arriving !== undefined, 'the snapshot receiver has already refused any header that lacks the buckets of this partition')
+  beginInstall({ slice: arriving }: SnapshotHeader, keepsState: boolean): void {
+    assert(
+      arriving !== undefined,
+      'the snapshot receiver has already refused any header that lacks the buckets of this partition'
+    )
     this.#arriving = { keyCounts: [...emptySlice(arriving.range).keyCounts], sessions: [], bytes: 0, state: undefined }
     if (keepsState) return
     this.discard()
     this.#forgetAbsorbed() // the absorbed partitions have ended, even if the state that absorbed them is dropped here
     // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of both, as all must be cleared.
     const { first, last } = this.slice.range
-    this.#state = new KvState({ revision: toRevision(0), slice: emptySlice({ first, last: toBucket(Math.max(last, arriving.range.last)) }), sessions: [], bucketOf })
+    this.#state = new KvState({
+      revision: toRevision(0),
+      slice: emptySlice({ first, last: toBucket(Math.max(last, arriving.range.last)) }),
+      sessions: [],
+      bucketOf
+    })
     this.#resliced()
   }
 
-  installRecord (key: Uint8Array, value: Uint8Array): void {
+  installRecord(key: Uint8Array, value: Uint8Array): void {
     const arriving = this.#arriving
     assert(arriving !== undefined, 'the records of a snapshot follow its header')
     if (isDataKey(key)) {
@@ -469,23 +579,31 @@ export class KvMachine implements Machine {
     arriving.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value)))
   }
 
-  #foreign (): DecodeError {
+  #foreign(): DecodeError {
     return new DecodeError(`a snapshot of partition ${this.partition} carries a foreign record`)
   }
 
-  checkInstall ({ revision, keyCount, slice }: SnapshotHeader): void {
+  checkInstall({ revision, keyCount, slice }: SnapshotHeader): void {
     const arriving = this.#arriving
     assert(slice !== undefined && arriving !== undefined, 'the end of a snapshot follows its header')
     const { keyCounts, sessions } = arriving
     const arrivedCount = keyCounts.reduce((sum, count) => sum + count, 0)
-    if (keyCount !== arrivedCount) throw new DecodeError(`a snapshot of partition ${this.partition} announced ${keyCount} keys and carried ${arrivedCount}`)
+    if (keyCount !== arrivedCount)
+      throw new DecodeError(
+        `a snapshot of partition ${this.partition} announced ${keyCount} keys and carried ${arrivedCount}`
+      )
     arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }, sessions, bucketOf })
   }
 
-  finishInstall (): void {
+  finishInstall(): void {
     const state = this.#arriving?.state
     assert(state !== undefined, 'finishInstall was called without a checked snapshot')
-    const { origins, slice: { range: { first, last } } } = this
+    const {
+      origins,
+      slice: {
+        range: { first, last }
+      }
+    } = this
     this.discard()
     this.#arriving = undefined
     this.#state = state
@@ -494,7 +612,7 @@ export class KvMachine implements Machine {
     this.#resliced()
   }
 
-  endInstall (): void {
+  endInstall(): void {
     this.#arriving = undefined
   }
 }

@@ -32,33 +32,33 @@ export interface Machine {
    * instead
    * @throws {UndecodableEntry} before anything is changed
    */
-  apply (entry: LogEntry): boolean
+  apply(entry: LogEntry): boolean
   /**
    * Whether changes that are applied but not stored have to be stored in this turn.
    * @param bytesMax how many bytes of keys and values may remain unstored. Overwritten values count too, because the log keeps them until the changes
    * are stored.
    */
-  isStoreUrgent (bytesMax: number): boolean
+  isStoreUrgent(bytesMax: number): boolean
   /** Puts all changes since the last call into the next disk batch, with the log position that they reached. */
-  store (applied: AppliedPosition): void
+  store(applied: AppliedPosition): void
   /** Drops all changes that are not stored. To be called when the state is given up, replaced, or read again. */
-  discard (): void
+  discard(): void
   /** To be called after `discard`: returns to the state that was stored last. @returns its applied index @throws {DiskError | DecodeError} */
-  reread (): LogIndex
+  reread(): LogIndex
   /**
    * Begins to install a received snapshot.
    * @param keepsState if true, the old state stays in use until the snapshot is complete. If false, nothing may be read or applied until then.
    */
-  beginInstall (header: SnapshotHeader, keepsState: boolean): void
+  beginInstall(header: SnapshotHeader, keepsState: boolean): void
   /**
    * Checks and counts one record of a snapshot. If the record holds a client's key and value, the caller writes it to the disk.
    * @throws {DecodeError}
    */
-  installRecord (key: Uint8Array, value: Uint8Array): void
+  installRecord(key: Uint8Array, value: Uint8Array): void
   /** Prepares the new state after the last record. The old one does not change yet. @throws {DecodeError} if header and records disagree */
-  checkInstall (header: SnapshotHeader): void
+  checkInstall(header: SnapshotHeader): void
   /** Replaces the old state with the one that was checked. The caller then calls `store`. */
-  finishInstall (): void
+  finishInstall(): void
   /** The snapshot was abandoned, and the old state stays. */
-  endInstall (): void
+  endInstall(): void
 }

@@ -1,7 +1,13 @@
 import { DecodeError, SYSTEM_PARTITION, toRevision } from '../../base/index.js'
 import type { LogIndex, PartitionId, Revision } from '../../base/index.js'
 import { applyMapCommand } from '../../cluster-map/index.js'
-import { encodeReplicaState, replicaStateKey, systemMapKey, verifiedPayload, withChecksum } from '../../disk-format/index.js'
+import {
+  encodeReplicaState,
+  replicaStateKey,
+  systemMapKey,
+  verifiedPayload,
+  withChecksum
+} from '../../disk-format/index.js'
 import { decodeClusterMap, decodeMapEntry, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
@@ -15,7 +21,7 @@ export interface MapListener {
    * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. A map from a snapshot can be
    * several epochs (versions) newer than the previous one
    */
-  mapApplied (map: ClusterMap, command: MapCommand | undefined): void
+  mapApplied(map: ClusterMap, command: MapCommand | undefined): void
 }
 
 /** The state machine of the system partition, the Raft group that replicates the cluster map (the list of all members and partitions). */
@@ -33,19 +39,19 @@ export class MapMachine implements Machine {
   #installed: ClusterMap | undefined
   #isStoreDue = false
 
-  constructor (commit: GroupCommit, map: ClusterMap, appliedIndex: LogIndex, listener: MapListener) {
+  constructor(commit: GroupCommit, map: ClusterMap, appliedIndex: LogIndex, listener: MapListener) {
     this.#commit = commit
     this.#map = map
     this.#appliedIndex = appliedIndex
     this.#listener = listener
   }
 
-  get revision (): Revision {
+  get revision(): Revision {
     return toRevision(this.#map.epoch)
   }
 
   /** The map as of the applied position. */
-  get map (): ClusterMap {
+  get map(): ClusterMap {
     return this.#map
   }
 
@@ -54,16 +60,16 @@ export class MapMachine implements Machine {
    * surviving log. This is safe, because a map contains only committed changes. The adopted map is written in the same disk batch as the recovered
    * state.
    */
-  continueFrom (map: ClusterMap): void {
+  continueFrom(map: ClusterMap): void {
     if (map.epoch > this.#map.epoch) this.#map = map
   }
 
   /** The map is always stored immediately: it changes rarely, and everything depends on it. */
-  isStoreUrgent (): boolean {
+  isStoreUrgent(): boolean {
     return true
   }
 
-  apply (entry: LogEntry): boolean {
+  apply(entry: LogEntry): boolean {
     if (entry.kind !== 'map') return true
     const { command, requests } = decodeEntry(entry, decodeMapEntry)
     const { map, outcome } = applyMapCommand(this.#map, command)
@@ -72,7 +78,7 @@ export class MapMachine implements Machine {
     return true
   }
 
-  store (applied: AppliedPosition): void {
+  store(applied: AppliedPosition): void {
     this.#appliedIndex = applied.index
     if (!this.#isStoreDue) {
       this.#isStoreDue = true
@@ -82,39 +88,47 @@ export class MapMachine implements Machine {
         this.#commit.put(mapKey, withChecksum(mapKey, encodeClusterMap(this.#map)))
       })
     }
-    this.#commit.put(replicaStateKey(this.partition), encodeReplicaState(this.partition, {
-      appliedIndex: applied.index, appliedTerm: applied.term, revision: this.revision, keyCount: 0, slice: undefined
-    }))
+    this.#commit.put(
+      replicaStateKey(this.partition),
+      encodeReplicaState(this.partition, {
+        appliedIndex: applied.index,
+        appliedTerm: applied.term,
+        revision: this.revision,
+        keyCount: 0,
+        slice: undefined
+      })
+    )
   }
 
-  discard (): void {}
+  discard(): void {}
 
   /** The map is always in memory, even if its record on the disk cannot be read. */
-  reread (): LogIndex {
+  reread(): LogIndex {
     return this.#appliedIndex
   }
 
-  beginInstall (): void {
+  beginInstall(): void {
     this.#installed = undefined
   }
 
-  installRecord (key: Uint8Array, value: Uint8Array): void {
-    if (Buffer.compare(key, systemMapKey()) !== 0) throw new DecodeError('a snapshot of the system partition carries a foreign record')
+  installRecord(key: Uint8Array, value: Uint8Array): void {
+    if (Buffer.compare(key, systemMapKey()) !== 0)
+      throw new DecodeError('a snapshot of the system partition carries a foreign record')
     this.#installed = decodeClusterMap(verifiedPayload(key, value))
   }
 
-  checkInstall (): void {
+  checkInstall(): void {
     if (this.#installed === undefined) throw new DecodeError('a snapshot of the system partition carries no map')
   }
 
-  finishInstall (): void {
+  finishInstall(): void {
     if (this.#installed === undefined) throw new Error('finishInstall was called without a checked snapshot')
     this.#map = this.#installed
     this.#installed = undefined
     this.#listener.mapApplied(this.#map, undefined)
   }
 
-  endInstall (): void {
+  endInstall(): void {
     this.#installed = undefined
   }
 }

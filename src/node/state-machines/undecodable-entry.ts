@@ -8,11 +8,14 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 export class UndecodableEntry extends Error {}
 
 /** Decodes the payload of a committed entry. @throws {UndecodableEntry} with a message for the operator */
-export function decodeEntry<Decoded> ({ index, payload }: LogEntry, decode: (payload: Uint8Array) => Decoded): Decoded {
+export function decodeEntry<Decoded>({ index, payload }: LogEntry, decode: (payload: Uint8Array) => Decoded): Decoded {
   try {
     return decode(payload)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    throw new UndecodableEntry(`log entry ${index} cannot be decoded (${error.message}); if a newer version wrote it, upgrade this node`, { cause: error })
+    throw new UndecodableEntry(
+      `log entry ${index} cannot be decoded (${error.message}); if a newer version wrote it, upgrade this node`,
+      { cause: error }
+    )
   }
 }

@@ -16,8 +16,12 @@ export class ClusterStates {
   readonly #inputs: unknown[] = []
 
   /** Undefined if the node has no map. */
-  of (view: NodeView): ClusterState | undefined {
-    const { cluster: { map }, options, rebalancer } = view
+  of(view: NodeView): ClusterState | undefined {
+    const {
+      cluster: { map },
+      options,
+      rebalancer
+    } = view
     if (map === undefined) return undefined
     const members = memberStates(view, map)
     const mayLead = possibleMasters(view, map)
@@ -29,7 +33,15 @@ export class ClusterStates {
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // A plan may want a new partition elsewhere before its first report has come.
-        return { id, buckets: range, ...groupOf(id, replicas, rebalancer.reports.isListener && isSplitOff(map, partition) ? partition.initialVoters : replicas) }
+        return {
+          id,
+          buckets: range,
+          ...groupOf(
+            id,
+            replicas,
+            rebalancer.reports.isListener && isSplitOff(map, partition) ? partition.initialVoters : replicas
+          )
+        }
       }),
       system: groupOf(SYSTEM_PARTITION, map.systemVoters, map.systemVoters),
       hearsMasters: rebalancer.reports.isListener,
@@ -41,7 +53,7 @@ export class ClusterStates {
   }
 
   /** Compares all that `groupStates` reads with what it was the last time, without allocating anything for a partition. */
-  #hasChanged ({ replicas, rebalancer: { reports } }: NodeView, map: ClusterMap, members: string): boolean {
+  #hasChanged({ replicas, rebalancer: { reports } }: NodeView, map: ClusterMap, members: string): boolean {
     const inputs = this.#inputs
     let count = 0
     let hasChanged = false
@@ -67,51 +79,85 @@ export class ClusterStates {
 
 /** A suspected member that is still connected may well be a master, and large clusters have no connections to judge by. */
 const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): MemberId[] =>
-  members.map(({ id }) => id).filter((id) => peerManager.seemsRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false))
+  members
+    .map(({ id }) => id)
+    .filter(
+      (id) => peerManager.seemsRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false)
+    )
 
-function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs }: NodeView, map: ClusterMap): MemberState[] {
+function memberStates(
+  { options, cluster, peerManager, rebalancer, time, nowMs }: NodeView,
+  map: ClusterMap
+): MemberState[] {
   const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
-  return map.members.map(({ id, name, peer, leaving }): MemberState => {
-    const record = peer === undefined ? undefined : records.get(peer)
-    const revoked = peer !== undefined && cluster.entry.isRevoked(peer)
-    const goneSinceMs = peer === undefined ? undefined : peerManager.goneSinceMs(peer)
-    const aheadMs = peer === undefined ? undefined : time.clockAheadMs(peer)
-    const self = peer === options.peer
-    return {
-      name, self, leaving, revoked,
-      health: revoked ? 'dead' : record?.health ?? 'unknown',
-      http: record?.http ?? '',
-      hasJoined: peer !== undefined,
-      running: !revoked && peerManager.seemsRunning(id),
-      diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
-      goneSeconds: goneSinceMs === undefined || goneSinceMs === -Infinity ? undefined : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
-      clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // no -0
-    }
-  }).sort((a, b) => a.name < b.name ? -1 : 1)
+  return map.members
+    .map(({ id, name, peer, leaving }): MemberState => {
+      const record = peer === undefined ? undefined : records.get(peer)
+      const revoked = peer !== undefined && cluster.entry.isRevoked(peer)
+      const goneSinceMs = peer === undefined ? undefined : peerManager.goneSinceMs(peer)
+      const aheadMs = peer === undefined ? undefined : time.clockAheadMs(peer)
+      const self = peer === options.peer
+      return {
+        name,
+        self,
+        leaving,
+        revoked,
+        health: revoked ? 'dead' : (record?.health ?? 'unknown'),
+        http: record?.http ?? '',
+        hasJoined: peer !== undefined,
+        running: !revoked && peerManager.seemsRunning(id),
+        diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
+        goneSeconds:
+          goneSinceMs === undefined || goneSinceMs === -Infinity
+            ? undefined
+            : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
+        clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // no -0
+      }
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
 /** Whether the running plan has made this partition. */
-const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean => plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
+const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean =>
+  plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
 
 /**
  * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on.
  */
-export const isFilledLearner = (member: MemberId, desired: readonly MemberId[], report: GroupPlacement | undefined): boolean =>
-  report === undefined ? rolesOf(desired).learners.includes(member) : hasData(report, member) && !rolesOf(desired).voters.includes(member)
+export const isFilledLearner = (
+  member: MemberId,
+  desired: readonly MemberId[],
+  report: GroupPlacement | undefined
+): boolean =>
+  report === undefined
+    ? rolesOf(desired).learners.includes(member)
+    : hasData(report, member) && !rolesOf(desired).voters.includes(member)
 
 /** @param presumed the members that are taken to hold the replicas if neither a replica nor a report tells */
 type GroupStates = (partition: PartitionId, desired: readonly MemberId[], presumed: readonly MemberId[]) => GroupState
 
 /** Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last report of the group's master. */
-function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeView, map: ClusterMap, mayLead: ReadonlySet<MemberId>): GroupStates {
+function groupStates(
+  { cluster: { selfMember }, rebalancer, replicas }: NodeView,
+  map: ClusterMap,
+  mayLead: ReadonlySet<MemberId>
+): GroupStates {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
-  const namesOf = (members: readonly MemberId[]): readonly string[] => members.length === 0 ? NONE : members.map(nameOf)
+  const namesOf = (members: readonly MemberId[]): readonly string[] =>
+    members.length === 0 ? NONE : members.map(nameOf)
   return (partition, desired, presumed) => {
     const report = rebalancer.reports.of(partition)
     const replica = replicas.get(partition)
-    const own = replica !== undefined && replica.failure === undefined && replica.group.isMember && replica.group.term >= (report?.term ?? 0) ? replica : undefined
+    const own =
+      replica !== undefined &&
+      replica.failure === undefined &&
+      replica.group.isMember &&
+      replica.group.term >= (report?.term ?? 0)
+        ? replica
+        : undefined
     // A replica that does not hear from a master with which the others get along is the only one in trouble.
-    const isLedElsewhere = own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
+    const isLedElsewhere =
+      own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master
     const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(presumed)
     const holders = [...voters, ...learners.filter((member) => isFilledLearner(member, desired, report))]
@@ -121,7 +167,12 @@ function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeVie
       voters: namesOf(voters),
       holders: namesOf(holders),
       arriving: namesOf(desired.filter((member) => !holders.includes(member))),
-      unavailable: report === undefined ? NONE : namesOf([...new Set([...report.unavailable ?? NONE, ...report.silent ?? NONE, ...report.unusable ?? NONE])]),
+      unavailable:
+        report === undefined
+          ? NONE
+          : namesOf([
+              ...new Set([...(report.unavailable ?? NONE), ...(report.silent ?? NONE), ...(report.unusable ?? NONE)])
+            ]),
       full: namesOf(report?.full ?? NONE),
       isLocal: own !== undefined && !isLedElsewhere
     }
@@ -129,11 +180,13 @@ function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeVie
 }
 
 /** The masters that a survey has found. */
-export function masterNews ({ cluster: { map } }: NodeView, findings: Findings): MasterNews[] {
+export function masterNews({ cluster: { map } }: NodeView, findings: Findings): MasterNews[] {
   if (map === undefined) return []
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
   return map.partitions.flatMap(({ id }) => {
     const claim = findings.claimOf(id)
-    return claim === undefined ? [] : { id, master: nameOf(claim.master), term: claim.term, arriving: findings.arriving.get(id)?.map(nameOf) }
+    return claim === undefined
+      ? []
+      : { id, master: nameOf(claim.master), term: claim.term, arriving: findings.arriving.get(id)?.map(nameOf) }
   })
 }

@@ -6,12 +6,24 @@ import type { NodeView } from './reports.js'
  * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it in here. Keep the count itself
  * in the component where the event happens, as `Gateway.counts` does.
  */
-export function countersOf (view: NodeView): Counters {
+export function countersOf(view: NodeView): Counters {
   const { cluster, commit, replicas } = view
   return {
     requests: view.gateway.counts,
     remembered: view.counts(),
-    storage: { healthy: commit.failure === undefined, durableBatch: commit.durable, freeBytes: commit.freeBytes, room: commit.room, unstoredBytes: view.unstoredBytes, logBytes: view.logBytes },
-    partitions: { count: cluster.map?.partitions.length ?? 0, replicas: replicas.queues.size, masters: replicas.masteredCount, masterless: masterless(view) }
+    storage: {
+      healthy: commit.failure === undefined,
+      durableBatch: commit.durable,
+      freeBytes: commit.freeBytes,
+      room: commit.room,
+      unstoredBytes: view.unstoredBytes,
+      logBytes: view.logBytes
+    },
+    partitions: {
+      count: cluster.map?.partitions.length ?? 0,
+      replicas: replicas.queues.size,
+      masters: replicas.masteredCount,
+      masterless: masterless(view)
+    }
   }
 }

@@ -19,18 +19,27 @@ export class MasterlessTime {
    * @param view supplies the state for the full check, which visits all partitions. It is only called if no local replica of a data partition knows a
    * master
    */
-  tick (replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
+  tick(replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    if (replicas.some(({ partition, master, failure }) => master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION)) this.#sinceMs = undefined
+    if (
+      replicas.some(
+        ({ partition, master, failure }) =>
+          master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION
+      )
+    )
+      this.#sinceMs = undefined
     else this.measure(view())
   }
 
   /** @returns how long all partitions have been without a master, in ms: Infinity if that has been so since the start, 0 if any has a master now */
-  measure (view: NodeView): number {
-    const { cluster: { map }, nowMs } = view
+  measure(view: NodeView): number {
+    const {
+      cluster: { map },
+      nowMs
+    } = view
     if (map === undefined) return 0
-    this.#sinceMs = masterless(view) === map.partitions.length ? this.#sinceMs ?? nowMs : undefined
+    this.#sinceMs = masterless(view) === map.partitions.length ? (this.#sinceMs ?? nowMs) : undefined
     return nowMs - (this.#sinceMs ?? nowMs)
   }
 }

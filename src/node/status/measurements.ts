@@ -13,8 +13,16 @@ interface MeasuredParts {
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
-export function measurementsOf (view: NodeView, { meter, receivedRequests, fitnessMonitor }: MeasuredParts): Measurements {
-  const { cluster: { map }, commit, replicas, nowMs } = view
+export function measurementsOf(
+  view: NodeView,
+  { meter, receivedRequests, fitnessMonitor }: MeasuredParts
+): Measurements {
+  const {
+    cluster: { map },
+    commit,
+    replicas,
+    nowMs
+  } = view
   return {
     requests: meter.tallies,
     queues: queuesOf(view, receivedRequests),
@@ -28,7 +36,7 @@ export function measurementsOf (view: NodeView, { meter, receivedRequests, fitne
   }
 }
 
-function queuesOf ({ options: { tuning }, gateway, logBytes }: NodeView, received: ReceivedRequests): QueueUse[] {
+function queuesOf({ options: { tuning }, gateway, logBytes }: NodeView, received: ReceivedRequests): QueueUse[] {
   return [
     { name: 'requests', unit: 'items', used: gateway.counts.waiting, limit: tuning.requestsMax },
     { name: 'requests_of_other_nodes', unit: 'items', used: received.waiting, limit: received.requestsMax },
@@ -37,19 +45,26 @@ function queuesOf ({ options: { tuning }, gateway, logBytes }: NodeView, receive
   ]
 }
 
-function replicasOf ({ cluster: { map }, replicas }: NodeView): ReplicaMeasurement[] {
+function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasurement[] {
   const found: ReplicaMeasurement[] = []
   for (const [partition, { id }] of map?.partitions.entries() ?? []) {
     const queue = replicas.queue(id)
     if (queue === undefined) continue
-    const { replica, machine: { keyCount, storedBytes } } = queue
+    const {
+      replica,
+      machine: { keyCount, storedBytes }
+    } = queue
     const { term, commitIndex, appliedIndex, followers } = replica.group
     const voters = followers.filter(({ isLearner }) => !isLearner)
     found.push({
-      partition, role: roleOf(replica), term, keyCount, storedBytes,
+      partition,
+      role: roleOf(replica),
+      term,
+      keyCount,
+      storedBytes,
       unappliedEntries: Math.max(0, commitIndex - appliedIndex),
       // A new master knows nothing of a slave that has not answered yet, and would report the whole log as its lag.
-      lagEntries: Math.max(0, ...voters.map(({ matchIndex }) => matchIndex === 0 ? 0 : commitIndex - matchIndex)),
+      lagEntries: Math.max(0, ...voters.map(({ matchIndex }) => (matchIndex === 0 ? 0 : commitIndex - matchIndex))),
       slavesBehind: voters.filter(({ isCaughtUp }) => !isCaughtUp).length,
       slavesFilling: followers.filter(({ isBeingFilled }) => isBeingFilled).length
     })
@@ -57,17 +72,24 @@ function replicasOf ({ cluster: { map }, replicas }: NodeView): ReplicaMeasureme
   return found
 }
 
-function gossipOf ({ cluster, peerManager, nowMs }: NodeView): GossipMeasurement {
+function gossipOf({ cluster, peerManager, nowMs }: NodeView): GossipMeasurement {
   const known = new Map(peerManager.members().map((member) => [member.record.peer, member]))
   const members = { alive: 0, suspect: 0, dead: 0, left: 0, unknown: 0 }
   let separated = 0
   let rttMsMax = 0
   for (const { peer } of cluster.map?.members ?? []) {
     const member = peer === undefined ? undefined : known.get(peer)
-    const health = peer !== undefined && cluster.entry.isRevoked(peer) ? 'dead' : member?.record.health ?? 'unknown'
+    const health = peer !== undefined && cluster.entry.isRevoked(peer) ? 'dead' : (member?.record.health ?? 'unknown')
     members[health]++
     if (health === 'alive') rttMsMax = Math.max(rttMsMax, member?.rttMs ?? 0)
     if (peer !== undefined && peerManager.isSeparated(peer, nowMs)) separated++
   }
-  return { members, separated, connectedPeers: [...cluster.connectedPeers].length, localHealth: peerManager.localHealth, rttMsMax, events: { ...peerManager.eventCounts } }
+  return {
+    members,
+    separated,
+    connectedPeers: [...cluster.connectedPeers].length,
+    localHealth: peerManager.localHealth,
+    rttMsMax,
+    events: { ...peerManager.eventCounts }
+  }
 }

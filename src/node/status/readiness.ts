@@ -20,50 +20,113 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * - At least one partition has a master (Raft leader). If others have none, the report says so, but the node is ready.
  * - If the node is new: no partition lacks copies.
  */
-export function readinessReport (view: NodeView): ReadinessReport {
+export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
   const map = cluster.map
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
   const decisive = [
-    { name: 'cluster', ok: map !== undefined, detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}` },
+    {
+      name: 'cluster',
+      ok: map !== undefined,
+      detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
+    },
     // Without a map, this check would only repeat the first one.
-    ...map === undefined ? [] : [{ name: 'admitted', ok: cluster.selfMember !== undefined, detail: cluster.selfMember === undefined ? lostVoterText(view) ?? cluster.situation : `member ${cluster.selfMember}` }],
+    ...(map === undefined
+      ? []
+      : [
+          {
+            name: 'admitted',
+            ok: cluster.selfMember !== undefined,
+            detail:
+              cluster.selfMember === undefined
+                ? (lostVoterText(view) ?? cluster.situation)
+                : `member ${cluster.selfMember}`
+          }
+        ]),
     {
       name: 'identity',
       ok: cluster.isRecognised,
-      detail: cluster.isRecognised ? 'no other process has it' : 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
+      detail: cluster.isRecognised
+        ? 'no other process has it'
+        : 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
     },
     {
       name: 'storage',
       ok: commit.failure === undefined && broken.length === 0,
-      detail: commit.failure?.message ?? (broken.length === 0 ? `batch ${commit.durable} is durable` : `${broken.length} replicas stopped: ${broken[0]?.failure}`)
+      detail:
+        commit.failure?.message ??
+        (broken.length === 0
+          ? `batch ${commit.durable} is durable`
+          : `${broken.length} replicas stopped: ${broken[0]?.failure}`)
     },
-    { name: 'running', ok: !view.stopping && view.failed === undefined, detail: view.failed ?? (view.stopping ? 'stopping' : 'running') }
+    {
+      name: 'running',
+      ok: !view.stopping && view.failed === undefined,
+      detail: view.failed ?? (view.stopping ? 'stopping' : 'running')
+    }
   ]
   const reports = partitionReports(view)
-  const withoutMaster = reports.filter((report) => report.role !== 'none' && report.master === undefined).map((report) => report.partition)
-  const missed = map === undefined ? [] : absentNames(map, [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))], (member) => view.peerManager.isPresent(member))
+  const withoutMaster = reports
+    .filter((report) => report.role !== 'none' && report.master === undefined)
+    .map((report) => report.partition)
+  const missed =
+    map === undefined
+      ? []
+      : absentNames(
+          map,
+          [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))],
+          (member) => view.peerManager.isPresent(member)
+        )
   const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
   // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its partition is merged into
   // another one, so it is reported under the partition that now owns the replica's first bucket (part of the key space).
-  const contradicted = map === undefined ? [] : [...new Set(replicas.all.flatMap(({ group, machine: { slice } }) => group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []))]
+  const contradicted =
+    map === undefined
+      ? []
+      : [
+          ...new Set(
+            replicas.all.flatMap(({ group, machine: { slice } }) =>
+              group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []
+            )
+          )
+        ]
   const informative = [
-    ...cluster.isNewcomer && cluster.selfMember !== undefined ? [{ name: 'copies', ok: false, detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies) }] : [],
-    ...contradicted.length === 0 ? [] : [{ name: 'history', ok: true, detail: `this node has acknowledged writes that the masters of these partitions lack: ${contradicted.join(', ')}. ${ROLLED_BACK}` }],
+    ...(cluster.isNewcomer && cluster.selfMember !== undefined
+      ? [
+          {
+            name: 'copies',
+            ok: false,
+            detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies)
+          }
+        ]
+      : []),
+    ...(contradicted.length === 0
+      ? []
+      : [
+          {
+            name: 'history',
+            ok: true,
+            detail: `this node has acknowledged writes that the masters of these partitions lack: ${contradicted.join(', ')}. ${ROLLED_BACK}`
+          }
+        ]),
     ...fileNotes(view).map((detail) => ({ name: 'configuration', ok: true, detail })),
     {
       name: 'masters',
       ok: !isMasterless,
-      detail: withoutMaster.length === 0
-        ? isMasterless ? 'no partition has a master that this node can reach' : 'every partition held here has a master'
-        : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
+      detail:
+        withoutMaster.length === 0
+          ? isMasterless
+            ? 'no partition has a master that this node can reach'
+            : 'every partition held here has a master'
+          : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
     },
     {
       name: 'replicas',
       ok: true,
-      detail: map !== undefined && map.partitions.every((partition) => partition.replicas.length === 1)
-        ? 'every partition has only one copy'
-        : `${replicas.queues.size} of ${reports.length} partitions have a replica here`
+      detail:
+        map !== undefined && map.partitions.every((partition) => partition.replicas.length === 1)
+          ? 'every partition has only one copy'
+          : `${replicas.queues.size} of ${reports.length} partitions have a replica here`
     }
   ]
   const checks = [...decisive, ...informative]
@@ -71,14 +134,16 @@ export function readinessReport (view: NodeView): ReadinessReport {
 }
 
 /** A replica has caught up once it has applied all that was committed at some time in the life of this process, and votes if it is meant to. */
-function behindCount ({ cluster: { map, selfMember }, replicas }: NodeView): number {
+function behindCount({ cluster: { map, selfMember }, replicas }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0
-  return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(({ id, replicas: desired }) => {
-    if (!desired.includes(selfMember)) return false
-    const replica = replicas.get(id)
-    if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
-    return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)
-  }).length
+  return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(
+    ({ id, replicas: desired }) => {
+      if (!desired.includes(selfMember)) return false
+      const replica = replicas.get(id)
+      if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
+      return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)
+    }
+  ).length
 }
 
 /**
@@ -86,41 +151,62 @@ function behindCount ({ cluster: { map, selfMember }, replicas }: NodeView): num
  * this node then. Undefined in all other cases, and while no member is present. A node with the wrong secret reaches none, and must not recover.
  * Nor must one without an invite, which may have its map from a revoked node.
  */
-function lostVoterText ({ cluster: { map, notices }, options: { name }, rebalancer: { health } }: NodeView): string | undefined {
+function lostVoterText({
+  cluster: { map, notices },
+  options: { name },
+  rebalancer: { health }
+}: NodeView): string | undefined {
   const absent = health.absentMapVoters
-  if (notices.lacksInvite || !absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true) return undefined
+  if (notices.lacksInvite || !absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true)
+    return undefined
   const others = absent.filter((each) => each !== name)
   const isOne = others.length === 0
-  return `no coordinator can admit this node: the cluster map has no quorum, since ${[`the old ${name}`, ...others].join(', ')} cannot be reached; ` +
+  return (
+    `no coordinator can admit this node: the cluster map has no quorum, since ${[`the old ${name}`, ...others].join(', ')} cannot be reached; ` +
     `start ${isOne ? 'it' : 'one of them'} again, with the disk it had, or only if ${isOne ? 'that disk cannot' : 'none of their disks can'} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
+  )
 }
 
-export const newcomerText = (missing: number | undefined): string => missing === undefined || missing === 0
-  ? 'this node is new, and waits until the coordinator reports that no copies are missing'
-  : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
+export const newcomerText = (missing: number | undefined): string =>
+  missing === undefined || missing === 0
+    ? 'this node is new, and waits until the coordinator reports that no copies are missing'
+    : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /**
  * The text for when this node's configuration file places copies here, but the cluster still follows an older file. A node that starts for the first
  * time does not ask the cluster to adopt the node's file, which may be out of date. So the operator must restart an existing member with that file.
  */
-function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
-  const name = map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
+function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView): string {
+  const name =
+    map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
   return `this node's configuration file places copies here, but the cluster follows an older file; to move the copies here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
 }
 
 /** The differences between the cluster and the configuration file that this node was started with. */
-function fileNotes (view: NodeView): readonly string[] {
-  const { rebalancer: { fileRefusal }, options: { origin }, cluster: { map } } = view
+function fileNotes(view: NodeView): readonly string[] {
+  const {
+    rebalancer: { fileRefusal },
+    options: { origin },
+    cluster: { map }
+  } = view
   if (fileRefusal !== undefined) return [`the cluster does not follow the changed file: ${fileRefusal}`]
   if (origin.kind !== 'named' || map === undefined || runningPlan(map) !== undefined) return []
   if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
   if (map.partitions.length === origin.partitions) return []
-  return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node asks the cluster for the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
+  return [
+    `the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node asks the cluster for the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`
+  ]
 }
 
 /** Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no change is running. */
-function isPlacedOnlyByOwnFile ({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
-  if (origin.kind !== 'named' || map?.replicaCount !== PLACED_BY_FILE || selfMember === undefined || runningPlan(map) !== undefined) return false
+function isPlacedOnlyByOwnFile({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
+  if (
+    origin.kind !== 'named' ||
+    map?.replicaCount !== PLACED_BY_FILE ||
+    selfMember === undefined ||
+    runningPlan(map) !== undefined
+  )
+    return false
   const isPlacedHere = origin.groups?.some(({ master, slaves }) => master === name || slaves.includes(name)) === true
   return isPlacedHere && !map.partitions.some(({ replicas }) => replicas.includes(selfMember))
 }

@@ -28,14 +28,14 @@ export interface NodeView {
   readonly unstoredBytes: number
   readonly logBytes: number
   /** libp2p takes longer for this than most reports take altogether. */
-  multiaddrs (): readonly Multiaddr[]
+  multiaddrs(): readonly Multiaddr[]
   readonly stopping: boolean
   readonly failed: string | undefined
   readonly startedMs: number
   readonly nowMs: number
   /** Measures how long this node has known of no master (Raft leader) for any partition, in ms. Implemented by `MasterlessTime`. */
-  readonly masterlessTime: { measure (view: NodeView): number }
-  counts (): NodeCounts
+  readonly masterlessTime: { measure(view: NodeView): number }
+  counts(): NodeCounts
 }
 
 /** The facts from which two numbers are computed: how many node failures the cluster can tolerate, and how many partitions have no master. */
@@ -54,12 +54,13 @@ export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
 export const masterless = (view: NodeView): number => masterlessCount(toleranceView(view))
 
 /** Reports about all members in the cluster map and all other peers known to the membership protocol: this node first, then the rest by name. */
-export function memberReports ({ options, cluster, peerManager, nowMs }: NodeView): MemberReport[] {
+export function memberReports({ options, cluster, peerManager, nowMs }: NodeView): MemberReport[] {
   const reports = new Map<string, MemberReport>()
   const { map } = cluster
   const replicasOf = (id: MemberId | undefined): number | undefined =>
     map && map.partitions.reduce((count, { replicas }) => count + Number(id !== undefined && replicas.includes(id)), 0)
-  const isLeaving = (id: MemberId | undefined): boolean => map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
+  const isLeaving = (id: MemberId | undefined): boolean =>
+    map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
   for (const { record, sinceMs, rttMs, localHealth } of peerManager.members()) {
     const memberId = map && memberByPeer(map, record.peer)?.id // also of a revoked node
     reports.set(record.peer, {
@@ -106,10 +107,11 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
 }
 
 /** One report for each partition in the cluster map, based on what this node knows about the partition's replicas. */
-export function partitionReports ({ cluster, peerManager, replicas, gateway, rebalancer }: NodeView): PartitionReport[] {
+export function partitionReports({ cluster, peerManager, replicas, gateway, rebalancer }: NodeView): PartitionReport[] {
   const { map } = cluster
   if (map === undefined) return []
-  const nameOf = (id: MemberId | undefined): string | undefined => id === undefined ? undefined : memberById(map, id)?.name
+  const nameOf = (id: MemberId | undefined): string | undefined =>
+    id === undefined ? undefined : memberById(map, id)?.name
   return map.partitions.map(({ id, replicas: members }, partition) => {
     const queue = replicas.queue(id)
     const preferred = nameOf(members[0])
@@ -120,8 +122,17 @@ export function partitionReports ({ cluster, peerManager, replicas, gateway, reb
       const known = rebalancer.reports.of(id)?.master ?? (hint === undefined ? undefined : cluster.memberOf(hint))
       const master = known !== undefined && peerManager.isPresent(known) ? nameOf(known) : undefined
       return {
-        partition, id, master, preferred, role: 'none', slaves: members.map(nameOf).filter((name) => name !== undefined && name !== master) as string[],
-        term: undefined, commitIndex: undefined, appliedIndex: undefined, revision: undefined, keyCount: undefined
+        partition,
+        id,
+        master,
+        preferred,
+        role: 'none',
+        slaves: members.map(nameOf).filter((name) => name !== undefined && name !== master) as string[],
+        term: undefined,
+        commitIndex: undefined,
+        appliedIndex: undefined,
+        revision: undefined,
+        keyCount: undefined
       }
     }
     const { replica, machine } = queue
@@ -142,14 +153,18 @@ export function partitionReports ({ cluster, peerManager, replicas, gateway, reb
   })
 }
 
-export function roleOf (replica: Replica): ReplicaRole {
+export function roleOf(replica: Replica): ReplicaRole {
   if (replica.failure !== undefined || replica.group.isContradicted) return 'failed'
   if (!replica.serves) return 'installing'
   switch (replica.group.role) {
-    case 'leader': return 'master'
-    case 'follower': return replica.isReceiving ? 'installing' : 'slave'
+    case 'leader':
+      return 'master'
+    case 'follower':
+      return replica.isReceiving ? 'installing' : 'slave'
     case 'candidate':
-    case 'pre-candidate': return 'candidate'
-    default: return unreachable(replica.group.role)
+    case 'pre-candidate':
+      return 'candidate'
+    default:
+      return unreachable(replica.group.role)
   }
 }

@@ -1,4 +1,14 @@
-import { describeSource, fileShapeOf, followedRequest, fullValuesOf, namedShapeOf, newestRequest, runningPlan, SETTING_NAMES, valuesOf } from '../../cluster-map/index.js'
+import {
+  describeSource,
+  fileShapeOf,
+  followedRequest,
+  fullValuesOf,
+  namedShapeOf,
+  newestRequest,
+  runningPlan,
+  SETTING_NAMES,
+  valuesOf
+} from '../../cluster-map/index.js'
 import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
@@ -9,7 +19,11 @@ import type { SettingsAnswer } from '../coordination/settings-questions.js'
  * @param answer a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists who asked for which value.
  * If undefined, the values come from this node's copy of the map, and their origins are unknown
  */
-export function settingsReport (map: ClusterMap, { name, origin }: Pick<NodeOptions, 'name' | 'origin'>, answer: SettingsAnswer | undefined): SettingsReport {
+export function settingsReport(
+  map: ClusterMap,
+  { name, origin }: Pick<NodeOptions, 'name' | 'origin'>,
+  answer: SettingsAnswer | undefined
+): SettingsReport {
   const requests = answer?.requests ?? []
   const shape = namedShapeOf(map)
   const configured = configuredSettings(origin)
@@ -22,23 +36,30 @@ export function settingsReport (map: ClusterMap, { name, origin }: Pick<NodeOpti
     settings: SETTING_NAMES.map((setting) => {
       const followed = followedRequest(requests, setting)
       // The coordinator shortens long values, so take the full text from this node's map, unless that map disagrees (it may be outdated).
-      const value = followed === undefined || followed.value === valuesOf(shape)[setting] ? fullValuesOf(shape)[setting] : followed.value
+      const value =
+        followed === undefined || followed.value === valuesOf(shape)[setting]
+          ? fullValuesOf(shape)[setting]
+          : followed.value
       return { setting, value, origin: followed && requestReport(requests, followed), file: file?.[setting] }
     }),
     requests: requests.map((request) => requestReport(requests, request))
   }
 }
 
-function requestReport (requests: readonly SettingRequest[], request: SettingRequest): RequestReport {
+function requestReport(requests: readonly SettingRequest[], request: SettingRequest): RequestReport {
   const { setting, value, source, node, epoch } = request
   return { setting, value, source, node, from: describeSource(request), epoch, state: stateOf(requests, request) }
 }
 
-function stateOf (requests: readonly SettingRequest[], request: SettingRequest): RequestReport['state'] {
+function stateOf(requests: readonly SettingRequest[], request: SettingRequest): RequestReport['state'] {
   switch (request.state) {
-    case 'accepted': return request === followedRequest(requests, request.setting) ? 'followed' : 'replaced'
-    case 'waiting': return request === newestRequest(requests, request.setting) ? 'waiting' : 'dropped'
-    case 'overruled': return 'dropped'
-    case 'cancelled': return 'cancelled'
+    case 'accepted':
+      return request === followedRequest(requests, request.setting) ? 'followed' : 'replaced'
+    case 'waiting':
+      return request === newestRequest(requests, request.setting) ? 'waiting' : 'dropped'
+    case 'overruled':
+      return 'dropped'
+    case 'cancelled':
+      return 'cancelled'
   }
 }

@@ -9,7 +9,7 @@ import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /** The state of this node, as `GET /status` returns it. */
-export function statusReport (view: NodeView): StatusReport {
+export function statusReport(view: NodeView): StatusReport {
   const { options, cluster } = view
   const readiness = readinessReport(view)
   return {
@@ -31,13 +31,19 @@ export function statusReport (view: NodeView): StatusReport {
     needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
-    limits: { keyBytesMax: KEY_BYTES_MAX, valueBytesMax: VALUE_BYTES_MAX, timeoutMsMax: TIMEOUT_MS_MAX, requestsMax: options.tuning.requestsMax, memoryBytes: options.memoryBytes },
+    limits: {
+      keyBytesMax: KEY_BYTES_MAX,
+      valueBytesMax: VALUE_BYTES_MAX,
+      timeoutMsMax: TIMEOUT_MS_MAX,
+      requestsMax: options.tuning.requestsMax,
+      memoryBytes: options.memoryBytes
+    },
     ...countersOf(view),
     failureTolerance: failureTolerance(toleranceView(view))
   }
 }
 
-function coordinatorOf ({ cluster, replicas }: NodeView): string | undefined {
+function coordinatorOf({ cluster, replicas }: NodeView): string | undefined {
   const master = replicas.get(SYSTEM_PARTITION)?.master
   return cluster.map === undefined || master === undefined ? undefined : memberById(cluster.map, master)?.name
 }

@@ -1,7 +1,12 @@
 import { toMemberId, toTerm } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
-import type { MapPartition, MasteredPartition, NodeCondition, ReportedMaster } from '../../../protocols/cluster/index.js'
+import type {
+  MapPartition,
+  MasteredPartition,
+  NodeCondition,
+  ReportedMaster
+} from '../../../protocols/cluster/index.js'
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
 import { betterClaim } from '../coordination/survey.js'
 import type { Findings, MasterClaim, SurveyAnswer } from '../coordination/survey.js'
@@ -11,24 +16,38 @@ import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /** This node's answer to a survey, in which a node asks the other members about their condition and the partitions that they are master of. */
-export function surveyAnswer (view: NodeView, wantsReported: boolean): SurveyAnswer {
+export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnswer {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []
   for (const { id: partition, replicas: desired } of view.cluster.map?.partitions ?? []) {
     const queue = view.replicas.queue(partition)
     if (queue?.replica.isMaster === true) {
       const { term, commitIndex, appliedIndex } = queue.replica.group
-      mastered.push({ partition, term, commitIndex, appliedIndex, revision: queue.machine.revision, keyCount: queue.machine.keyCount })
+      mastered.push({
+        partition,
+        term,
+        commitIndex,
+        appliedIndex,
+        revision: queue.machine.revision,
+        keyCount: queue.machine.keyCount
+      })
     }
     const report = wantsReported ? view.rebalancer.reports.of(partition) : undefined
     if (report === undefined) continue
-    const arriving = desired.filter((member) => !report.voters.includes(member) && !isFilledLearner(member, desired, report))
-    reported.push({ partition, term: report.term, master: report.master, ...arriving.length === 0 ? {} : { arriving } })
+    const arriving = desired.filter(
+      (member) => !report.voters.includes(member) && !isFilledLearner(member, desired, report)
+    )
+    reported.push({
+      partition,
+      term: report.term,
+      master: report.master,
+      ...(arriving.length === 0 ? {} : { arriving })
+    })
   }
   return { condition: ownCondition(view), mastered, reported }
 }
 
-function ownCondition (view: NodeView): NodeCondition {
+function ownCondition(view: NodeView): NodeCondition {
   const { options, cluster, commit, peerManager, nowMs } = view
   return {
     version: options.version,
@@ -37,16 +56,21 @@ function ownCondition (view: NodeView): NodeCondition {
     room: commit.room,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
     freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER),
-    unreached: (cluster.map?.members ?? []).flatMap(({ id, peer }) => peer !== undefined && peerManager.isUnreached(peer, nowMs) ? [id] : [])
+    unreached: (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
+      peer !== undefined && peerManager.isUnreached(peer, nowMs) ? [id] : []
+    )
   }
 }
 
 /** The reports of `memberReports`, with what each member has said about itself. */
-export function surveyedMembers (view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
+export function surveyedMembers(view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
   // `cannotReach` lists only running members. A member counts as running if it answered this survey, or answers indirect probes.
-  const running = new Map((cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
-    conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []))
+  const running = new Map(
+    (cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
+      conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []
+    )
+  )
   return memberReports(view).map((report) => {
     const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
     const told = member === undefined ? undefined : conditions.get(member)
@@ -66,7 +90,7 @@ export function surveyedMembers (view: NodeView, { conditions, silent }: Finding
 }
 
 /** The reports of `partitionReports`, with the masters that the survey has found. */
-export function surveyedPartitions (view: NodeView, findings: Findings): SurveyedPartition[] {
+export function surveyedPartitions(view: NodeView, findings: Findings): SurveyedPartition[] {
   const { map } = view.cluster
   if (map === undefined) return []
   const nameOf = (member: MemberId): string | undefined => memberById(map, member)?.name
@@ -74,27 +98,35 @@ export function surveyedPartitions (view: NodeView, findings: Findings): Surveye
     const partition = map.partitions[report.partition] as MapPartition
     const claim = standingClaim(view, findings, partition.id)
     const master = claim === undefined ? undefined : nameOf(claim.master)
-    const { term, commitIndex, appliedIndex, revision, keyCount } = report.role === 'none' ? claim?.confirmed ?? report : report
+    const { term, commitIndex, appliedIndex, revision, keyCount } =
+      report.role === 'none' ? (claim?.confirmed ?? report) : report
     return {
-      ...report, master, term, commitIndex, appliedIndex, revision, keyCount,
-      slaves: partition.replicas.flatMap((member) => member === claim?.master ? [] : nameOf(member) ?? []),
+      ...report,
+      master,
+      term,
+      commitIndex,
+      appliedIndex,
+      revision,
+      keyCount,
+      slaves: partition.replicas.flatMap((member) => (member === claim?.master ? [] : (nameOf(member) ?? []))),
       masterState: masterStateOf(master === undefined ? undefined : claim, partition, findings)
     }
   })
 }
 
 /** The newest claim about who is a partition's master. Undefined if there is none, or if the supposed master is gone or denies being master. */
-function standingClaim (view: NodeView, findings: Findings, partition: PartitionId): MasterClaim | undefined {
+function standingClaim(view: NodeView, findings: Findings, partition: PartitionId): MasterClaim | undefined {
   const claim = ownClaims(view, partition).reduce(betterClaim, findings.claimOf(partition))
   if (claim === undefined || claim.confirmed !== undefined) return claim
   return findings.conditions.has(claim.master) || !view.peerManager.isPresent(claim.master) ? undefined : claim
 }
 
 /** The claims that this node has without a survey: from its own replica, the master's last report, and the last answer to a client's request. */
-function ownClaims ({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
+function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
   const claims: MasterClaim[] = []
   const replica = replicas.get(partition)
-  if (replica !== undefined && replica.master !== undefined) claims.push({ master: replica.master, term: replica.group.term })
+  if (replica !== undefined && replica.master !== undefined)
+    claims.push({ master: replica.master, term: replica.group.term })
   const report = rebalancer.reports.of(partition)
   if (report !== undefined) claims.push({ master: report.master, term: report.term })
   const hint = gateway.masterHint(partition)
@@ -104,7 +136,11 @@ function ownClaims ({ cluster, replicas, rebalancer, gateway }: NodeView, partit
   return claims
 }
 
-function masterStateOf (claim: MasterClaim | undefined, { replicas }: MapPartition, { conditions }: Findings): MasterState {
+function masterStateOf(
+  claim: MasterClaim | undefined,
+  { replicas }: MapPartition,
+  { conditions }: Findings
+): MasterState {
   if (claim !== undefined) return claim.confirmed === undefined ? 'unconfirmed' : 'confirmed'
   return replicas.every((member) => conditions.has(member)) ? 'none' : 'unknown'
 }

@@ -20,24 +20,29 @@ export class BucketWalk {
   #roundBucket: Bucket | undefined
 
   /** @param keyCountOf at most how many keys a bucket has. It decides how many buckets are read together */
-  constructor (limits: PageLimits, buckets: readonly Bucket[], keyCountOf: (bucket: Bucket) => number) {
+  constructor(limits: PageLimits, buckets: readonly Bucket[], keyCountOf: (bucket: Bucket) => number) {
     this.#limits = limits
     this.#keyCountOf = keyCountOf
-    this.#runs = buckets.map((source, at) => ({ source, after: at === 0 ? limits.after : undefined, isDone: false })).filter(({ source }) => keyCountOf(source) > 0)
+    this.#runs = buckets
+      .map((source, at) => ({ source, after: at === 0 ? limits.after : undefined, isDone: false }))
+      .filter(({ source }) => keyCountOf(source) > 0)
     this.#roundBucket = this.bucket
   }
 
   /** The bucket to which the `after` of `page` belongs. Undefined if all buckets are finished. */
-  get bucket (): Bucket | undefined {
+  get bucket(): Bucket | undefined {
     return this.#runs[0]?.source
   }
 
-  get #room (): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
-    const room = { countMax: this.#limits.countMax - this.#keys.length, bytesMax: this.#limits.bytesMax - this.#sizeBytes }
+  get #room(): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
+    const room = {
+      countMax: this.#limits.countMax - this.#keys.length,
+      bytesMax: this.#limits.bytesMax - this.#sizeBytes
+    }
     return room.countMax > 0 && room.bytesMax >= 0 ? room : undefined
   }
 
-  nextReads (): Array<RunRead<Bucket>> {
+  nextReads(): Array<RunRead<Bucket>> {
     const room = this.#room
     if (room === undefined) return []
     const { span, reverse } = this.#limits
@@ -55,7 +60,7 @@ export class BucketWalk {
   }
 
   /** Takes the results of a round in order. Those behind a bucket that is not finished are dropped. */
-  add (run: Run<Bucket>, { keys, after }: PagePart): void {
+  add(run: Run<Bucket>, { keys, after }: PagePart): void {
     const room = this.#room
     if (room === undefined || run !== this.#runs[0]) return
     const taken = keys.slice(0, countOfFullPage(keys, room))
@@ -68,7 +73,7 @@ export class BucketWalk {
   }
 
   /** The keys so far. `after` is undefined if nothing of `bucket` has been read. */
-  page (): PagePart {
+  page(): PagePart {
     return { keys: this.#keys, after: this.#runs[0]?.after }
   }
 }

@@ -8,28 +8,42 @@ import type { StoreParts } from './store-parts.js'
 const QUERY_COUNT_MAX = 64
 
 /** Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its own. */
-export function count (parts: StoreParts, database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void {
+export function count(
+  parts: StoreParts,
+  database: number,
+  options: StoreOptions,
+  answer: (answer: CountAnswer) => void
+): void {
   const problem = databaseProblem(database) ?? mapProblem(parts.cluster)
   if (problem !== undefined) {
     answer(failure(problem))
     return
   }
   const deadline = new Deadline(parts, options)
-  parts.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => { addUp(parts, database, deadline, done) })
+  parts.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => {
+    addUp(parts, database, deadline, done)
+  })
 }
 
-function addUp (parts: StoreParts, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
+function addUp(parts: StoreParts, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
   const pieces = piecesOf(parts, bucketsOf(database))
   const sum = { kind: 'count' as const, keyCount: 0, sizeBytes: 0 }
-  inParallel(pieces, QUERY_COUNT_MAX, (buckets, done) => {
-    deadline.query({ kind: 'count', database, buckets }, (result) => {
-      if (result.kind === 'count') {
-        sum.keyCount += result.keyCount
-        sum.sizeBytes += result.sizeBytes
-        const rest = restOf(buckets, result.last)
-        if (rest !== undefined) pieces.push(rest)
-      }
-      done(result.kind === 'failed' ? result.detail : undefined)
-    })
-  }, ([first]) => { answer(first === undefined ? sum : failure(first)) })
+  inParallel(
+    pieces,
+    QUERY_COUNT_MAX,
+    (buckets, done) => {
+      deadline.query({ kind: 'count', database, buckets }, (result) => {
+        if (result.kind === 'count') {
+          sum.keyCount += result.keyCount
+          sum.sizeBytes += result.sizeBytes
+          const rest = restOf(buckets, result.last)
+          if (rest !== undefined) pieces.push(rest)
+        }
+        done(result.kind === 'failed' ? result.detail : undefined)
+      })
+    },
+    ([first]) => {
+      answer(first === undefined ? sum : failure(first))
+    }
+  )
 }

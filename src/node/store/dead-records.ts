@@ -23,7 +23,7 @@ interface ExpiryCursor {
 export interface Round {
   readonly reads: readonly BucketRead[]
   /** @throws {DecodeError} */
-  removals (results: readonly BucketResult[]): Removal[]
+  removals(results: readonly BucketResult[]): Removal[]
 }
 
 /**
@@ -37,12 +37,12 @@ export class DeadRecords {
   readonly #cleared = new Map<string, Uint8Array>()
   #roundCount = 0
 
-  constructor (machine: KvMachine) {
+  constructor(machine: KvMachine) {
     this.#machine = machine
   }
 
   /** The buckets in which something may have ended by this time, the longest overdue first. Not to be called while a round is being read. */
-  dueBuckets (timeMs: number): Bucket[] {
+  dueBuckets(timeMs: number): Bucket[] {
     const { counts, newExpiries } = this.#machine
     for (const [bucket, expiresAtMs] of newExpiries) {
       const cursor = this.#cursor(bucket)
@@ -51,11 +51,13 @@ export class DeadRecords {
       cursor.dueMs = Math.min(cursor.dueMs, expiresAtMs)
     }
     newExpiries.clear()
-    const due = counts.entries.buckets.map(({ bucket }) => bucket).filter((bucket) => this.#cursor(bucket).dueMs <= timeMs)
+    const due = counts.entries.buckets
+      .map(({ bucket }) => bucket)
+      .filter((bucket) => this.#cursor(bucket).dueMs <= timeMs)
     return due.sort((left, right) => this.#cursor(left).dueMs - this.#cursor(right).dueMs)
   }
 
-  #cursor (bucket: Bucket): ExpiryCursor {
+  #cursor(bucket: Bucket): ExpiryCursor {
     let cursor = this.#expiries.get(bucket)
     if (cursor === undefined) {
       cursor = { from: expiryRecordKey(0), dueMs: 0, hasBacklog: false }
@@ -65,12 +67,12 @@ export class DeadRecords {
   }
 
   /** The next round of at most `countMax` removals, or undefined if nothing is dead. Ended and cleared keys take turns, so that neither starves. */
-  round (countMax: number): Round | undefined {
+  round(countMax: number): Round | undefined {
     if (this.#roundCount++ % 2 === 0) return this.#endedRound(countMax) ?? this.#clearedRound(countMax)
     return this.#clearedRound(countMax) ?? this.#endedRound(countMax)
   }
 
-  #endedRound (countMax: number): Round | undefined {
+  #endedRound(countMax: number): Round | undefined {
     const { timeMs } = this.#machine.counts
     const due = this.dueBuckets(timeMs)
     if (due[0] === undefined) return undefined
@@ -78,7 +80,14 @@ export class DeadRecords {
     const buckets = due.slice(0, this.#cursor(due[0]).hasBacklog ? 1 : Math.min(ROUND_BUCKETS_MAX, countMax))
     // One record more than the bucket's share tells when the bucket is due again.
     const share = Math.floor(countMax / buckets.length) + 1
-    const reads = buckets.map((bucket) => ({ bucket, from: this.#cursor(bucket).from, to: EXPIRY_ORDER_END, reverse: false, countMax: share, bytesMax: ROUND_BYTES_MAX / buckets.length }))
+    const reads = buckets.map((bucket) => ({
+      bucket,
+      from: this.#cursor(bucket).from,
+      to: EXPIRY_ORDER_END,
+      reverse: false,
+      countMax: share,
+      bytesMax: ROUND_BYTES_MAX / buckets.length
+    }))
     return {
       reads,
       removals: (results) => {
@@ -107,7 +116,7 @@ export class DeadRecords {
     }
   }
 
-  #clearedRound (countMax: number): Round | undefined {
+  #clearedRound(countMax: number): Round | undefined {
     const { counts } = this.#machine
     if (counts.clearedCount === 0) return undefined
     const chosen: Array<BucketRead & { readonly id: string }> = []
@@ -119,16 +128,25 @@ export class DeadRecords {
       const { from, to } = generationRange(database, 0, generation - 1)
       const count = Math.min(left, clearedCount)
       left -= count
-      chosen.push({ id, bucket, from: this.#cleared.get(id) ?? from, to, reverse: false, countMax: count, bytesMax: ROUND_BYTES_MAX * count / countMax })
+      chosen.push({
+        id,
+        bucket,
+        from: this.#cleared.get(id) ?? from,
+        to,
+        reverse: false,
+        countMax: count,
+        bytesMax: (ROUND_BYTES_MAX * count) / countMax
+      })
     }
     return {
       reads: chosen,
-      removals: (results) => chosen.flatMap(({ id, bucket }, at) => {
-        const { records, rest } = results[at] as BucketResult
-        if (rest === undefined) this.#cleared.delete(id)
-        else this.#cleared.set(id, rest.from)
-        return records.map(({ key }) => ({ bucket, record: key }))
-      })
+      removals: (results) =>
+        chosen.flatMap(({ id, bucket }, at) => {
+          const { records, rest } = results[at] as BucketResult
+          if (rest === undefined) this.#cleared.delete(id)
+          else this.#cleared.set(id, rest.from)
+          return records.map(({ key }) => ({ bucket, record: key }))
+        })
     }
   }
 }

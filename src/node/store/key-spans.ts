@@ -5,7 +5,7 @@ import type { ScanRequest } from '../../ports/index.js'
 const NO_BYTES = new Uint8Array(0)
 
 /** Byte order. For short keys this loop is faster than `Buffer.compare`, which calls into C++. */
-export function compareKeys (one: Uint8Array, other: Uint8Array): number {
+export function compareKeys(one: Uint8Array, other: Uint8Array): number {
   const length = Math.min(one.length, other.length)
   for (let at = 0; at < length; at++) {
     const difference = (one[at] as number) - (other[at] as number)
@@ -15,7 +15,7 @@ export function compareKeys (one: Uint8Array, other: Uint8Array): number {
 }
 
 /** The least key that is greater than `key`. */
-function successorOf (key: Uint8Array): Uint8Array {
+function successorOf(key: Uint8Array): Uint8Array {
   const next = Buffer.allocUnsafe(key.length + 1)
   next.set(key)
   next[key.length] = 0
@@ -23,7 +23,7 @@ function successorOf (key: Uint8Array): Uint8Array {
 }
 
 /** The least key that is greater than all keys with this prefix. Undefined if there is none, because the prefix has no byte below 0xFF. */
-function endOfPrefix (prefix: Uint8Array): Uint8Array | undefined {
+function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const at = prefix.findLastIndex((byte) => byte !== 0xff)
   if (at === -1) return undefined
   const end = Buffer.from(prefix.subarray(0, at + 1))
@@ -31,11 +31,13 @@ function endOfPrefix (prefix: Uint8Array): Uint8Array | undefined {
   return end
 }
 
-const above = (span: KeySpan, from: Uint8Array): KeySpan => compareKeys(from, span.from) > 0 ? { from, to: span.to } : span
-const below = (span: KeySpan, to: Uint8Array): KeySpan => span.to === undefined || compareKeys(to, span.to) < 0 ? { from: span.from, to } : span
+const above = (span: KeySpan, from: Uint8Array): KeySpan =>
+  compareKeys(from, span.from) > 0 ? { from, to: span.to } : span
+const below = (span: KeySpan, to: Uint8Array): KeySpan =>
+  span.to === undefined || compareKeys(to, span.to) < 0 ? { from: span.from, to } : span
 
 /** The keys that have a request's prefix and lie between its bounds. */
-export function spanOf ({ prefix = NO_BYTES, lower, upper }: Pick<ScanRequest, 'prefix' | 'lower' | 'upper'>): KeySpan {
+export function spanOf({ prefix = NO_BYTES, lower, upper }: Pick<ScanRequest, 'prefix' | 'lower' | 'upper'>): KeySpan {
   let span: KeySpan = { from: prefix, to: endOfPrefix(prefix) }
   if (lower !== undefined) span = above(span, lower.isIncluded ? lower.key : successorOf(lower.key))
   if (upper !== undefined) span = below(span, upper.isIncluded ? successorOf(upper.key) : upper.key)
@@ -45,16 +47,17 @@ export function spanOf ({ prefix = NO_BYTES, lower, upper }: Pick<ScanRequest, '
 export const isEmptySpan = ({ from, to }: KeySpan): boolean => to !== undefined && compareKeys(from, to) >= 0
 
 /** The keys of a span that a scan meets after `key`, or all of them if there is no such key. */
-export function spanAfter (span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan {
+export function spanAfter(span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan {
   if (key === undefined) return span
   return reverse ? below(span, key) : above(span, successorOf(key))
 }
 
 /** The keys of a span that a scan meets before `key`, or all of them if there is no such key. */
-export const spanBefore = (span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan => spanAfter(span, key, !reverse)
+export const spanBefore = (span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan =>
+  spanAfter(span, key, !reverse)
 
 /** The bytes with which all keys of a span begin. They are not always the longest such bytes, but they include the prefix that the span was made of. */
-export function sharedPrefixOf ({ from, to }: KeySpan): Uint8Array {
+export function sharedPrefixOf({ from, to }: KeySpan): Uint8Array {
   if (to === undefined) return from.subarray(0, skipHighest(from, 0))
   let length = 0
   while (length < from.length && from[length] === to[length]) length++
@@ -63,7 +66,7 @@ export function sharedPrefixOf ({ from, to }: KeySpan): Uint8Array {
 }
 
 /** The position of the first byte from `at` on that is not 0xFF. */
-function skipHighest (key: Uint8Array, at: number): number {
+function skipHighest(key: Uint8Array, at: number): number {
   let end = at
   while (key[end] === 0xff) end++
   return end

@@ -23,21 +23,21 @@ export class Listing {
   #keys: FoundKey[] = []
   #after: Uint8Array | undefined
   /** The writes that were applied while the disk was being read. Undefined once the listing is filled. */
-  #early: Array<{ readonly key: Uint8Array, readonly found: FoundKey | undefined }> | undefined = []
+  #early: Array<{ readonly key: Uint8Array; readonly found: FoundKey | undefined }> | undefined = []
   filledBytes = 0
   changedBytes = 0
 
-  constructor (read: BucketRead, withValues: boolean) {
+  constructor(read: BucketRead, withValues: boolean) {
     this.read = { ...read, from: Uint8Array.from(read.from), to: Uint8Array.from(read.to) }
     this.#withValues = withValues
   }
 
   /** Undefined until the listing is filled. The next write changes the array of keys. */
-  get part (): PagePart | undefined {
+  get part(): PagePart | undefined {
     return this.#early === undefined ? { keys: this.#keys, after: this.#after } : undefined
   }
 
-  fill ({ keys, after }: PagePart): void {
+  fill({ keys, after }: PagePart): void {
     const early = this.#early ?? []
     this.#keys = copyOf(keys)
     this.#after = after === undefined ? undefined : Buffer.from(after)
@@ -47,9 +47,14 @@ export class Listing {
   }
 
   /** Takes a write to the listing's bucket. */
-  write ({ key: record, value: stored }: KvWrite): void {
+  write({ key: record, value: stored }: KvWrite): void {
     if (compareKeys(record, this.read.from) < 0 || compareKeys(record, this.read.to) >= 0) return
-    const given = foundKey(clientKeyOf(record), stored?.revision ?? toRevision(0), this.#withValues ? stored?.value : undefined, stored?.expiresAtMs)
+    const given = foundKey(
+      clientKeyOf(record),
+      stored?.revision ?? toRevision(0),
+      this.#withValues ? stored?.value : undefined,
+      stored?.expiresAtMs
+    )
     if (this.#after !== undefined && this.#compare(given.key, this.#after) > 0) return
     const [copy] = copyOf([given]) as [FoundKey]
     this.changedBytes += 2 * SCANNED_KEY_OVERHEAD_BYTES + foundBytes(copy) // it has a buffer of its own
@@ -58,7 +63,7 @@ export class Listing {
     else this.#early.push({ key: copy.key, found })
   }
 
-  #change (key: Uint8Array, found: FoundKey | undefined): void {
+  #change(key: Uint8Array, found: FoundKey | undefined): void {
     if (this.#after !== undefined && this.#compare(key, this.#after) > 0) return
     const keys = this.#keys
     let [low, high] = [0, keys.length]
@@ -68,10 +73,14 @@ export class Listing {
       else high = middle
     }
     const before = keys[low]
-    keys.splice(low, before !== undefined && compareKeys(before.key, key) === 0 ? 1 : 0, ...found === undefined ? [] : [found])
+    keys.splice(
+      low,
+      before !== undefined && compareKeys(before.key, key) === 0 ? 1 : 0,
+      ...(found === undefined ? [] : [found])
+    )
   }
 
-  #compare (one: Uint8Array, other: Uint8Array): number {
+  #compare(one: Uint8Array, other: Uint8Array): number {
     return this.read.reverse ? compareKeys(other, one) : compareKeys(one, other)
   }
 }
@@ -88,12 +97,12 @@ export class ListingCache implements OverlayObserver {
   readonly #seen = new Set<string>()
 
   /** @param bytesMax 0 disables the cache */
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
   /** The applied state of a read's range, from its beginning on, if it is here. Writes may have made it longer or shorter than the read's limits. */
-  get (read: BucketRead, withValues: boolean): PagePart | undefined {
+  get(read: BucketRead, withValues: boolean): PagePart | undefined {
     if (!this.#byBucket.has(read.bucket)) return undefined
     const id = idOf(read, withValues)
     const listing = this.#listings.get(id)
@@ -104,7 +113,7 @@ export class ListingCache implements OverlayObserver {
   }
 
   /** To be called at the moment that a read of the disk sees. If it returns a listing, the caller has to pass that to `end`. */
-  begin (read: BucketRead, withValues: boolean): Listing | undefined {
+  begin(read: BucketRead, withValues: boolean): Listing | undefined {
     if (this.#bytesMax === 0) return undefined
     const id = idOf(read, withValues)
     if (this.#listings.has(id)) return undefined
@@ -120,13 +129,13 @@ export class ListingCache implements OverlayObserver {
   }
 
   /** @param part undefined if the read has failed */
-  end (listing: Listing, part: PagePart | undefined): void {
+  end(listing: Listing, part: PagePart | undefined): void {
     const fits = part !== undefined && memoryOf(part.keys) <= this.#bytesMax
     if (fits) listing.fill(part)
     this.#trim(fits ? undefined : listing)
   }
 
-  written (write: KvWrite): void {
+  written(write: KvWrite): void {
     if (this.#byBucket.size === 0) return
     for (const listing of this.#byBucket.get(write.bucket) ?? []) {
       const before = listing.changedBytes
@@ -136,40 +145,44 @@ export class ListingCache implements OverlayObserver {
     }
   }
 
-  forget (): void {
+  forget(): void {
     this.#listings.clear()
     this.#byBucket.clear()
   }
 
   /** Drops one listing, and then the oldest until the limits are kept. */
-  #trim (dropped: Listing | undefined): void {
+  #trim(dropped: Listing | undefined): void {
     let [count, sizeBytes] = [0, 0]
     this.#byBucket = new Map()
     for (const [id, listing] of [...this.#listings].reverse()) {
       if (listing !== dropped) sizeBytes += listing.filledBytes + listing.changedBytes
       if (listing === dropped || ++count > LISTING_COUNT_MAX || sizeBytes > this.#bytesMax) this.#listings.delete(id)
-      else this.#byBucket.set(listing.read.bucket, [...this.#byBucket.get(listing.read.bucket) ?? [], listing])
+      else this.#byBucket.set(listing.read.bucket, [...(this.#byBucket.get(listing.read.bucket) ?? []), listing])
     }
   }
 }
 
-const idOf = ({ bucket, from, to, reverse, countMax }: BucketRead, withValues: boolean): string => [bucket, reverse, countMax, withValues, from.length, keyText(from), keyText(to)].join()
+const idOf = ({ bucket, from, to, reverse, countMax }: BucketRead, withValues: boolean): string =>
+  [bucket, reverse, countMax, withValues, from.length, keyText(from), keyText(to)].join()
 
-const memoryOf = (keys: readonly FoundKey[]): number => keys.reduce((sum, found) => sum + SCANNED_KEY_OVERHEAD_BYTES + foundBytes(found), 0)
+const memoryOf = (keys: readonly FoundKey[]): number =>
+  keys.reduce((sum, found) => sum + SCANNED_KEY_OVERHEAD_BYTES + foundBytes(found), 0)
 
 /** Copies keys and values into one buffer, so that they keep no other buffer alive. */
-function copyOf (keys: readonly FoundKey[]): FoundKey[] {
+function copyOf(keys: readonly FoundKey[]): FoundKey[] {
   const buffer = Buffer.allocUnsafeSlow(keys.reduce((sum, found) => sum + foundBytes(found), 0))
   let used = 0
   const copy = (bytes: Uint8Array): Buffer => {
     buffer.set(bytes, used)
-    return buffer.subarray(used, used += bytes.length)
+    return buffer.subarray(used, (used += bytes.length))
   }
-  return keys.map(({ key, revision, value, expiresAtMs }) => foundKey(copy(key), revision, value && copy(value), expiresAtMs))
+  return keys.map(({ key, revision, value, expiresAtMs }) =>
+    foundKey(copy(key), revision, value && copy(value), expiresAtMs)
+  )
 }
 
 /** The client's key in the key of a value's record. */
-export function clientKeyOf (record: Uint8Array): Uint8Array {
+export function clientKeyOf(record: Uint8Array): Uint8Array {
   const parsed = parseRecordKey(record)
   return parsed.kind === 'value' ? parsed.key : record
 }

@@ -39,40 +39,56 @@ export class Listings {
   readonly #own = ownHolder()
   #expireAtMs = 0
 
-  constructor (cluster: Pick<Cluster, 'map'>) {
+  constructor(cluster: Pick<Cluster, 'map'>) {
     this.#cluster = cluster
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#slots.waitingCount > 0 ? this.#expireAtMs : Infinity
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
     this.#slots.expire(nowMs)
   }
 
   /** Calls `work` in the client's turn, and passes on its answer. The answer is a failure if too many listings wait, or the turn comes too late. */
-  run<Answer> ({ requester, atMs }: Due, { buckets, keyCount }: Extent, answer: (answer: Answer | Failed) => void, work: (done: (answer: Answer) => void) => void): void {
+  run<Answer>(
+    { requester, atMs }: Due,
+    { buckets, keyCount }: Extent,
+    answer: (answer: Answer | Failed) => void,
+    work: (done: (answer: Answer) => void) => void
+  ): void {
     const client = requester?.client ?? this.#own
-    const overloaded = (): Failed => ({ kind: 'failed', detail: { code: 'overloaded', reason: `${this.#budget.held} scans are waiting`, retryAfterSeconds: 1 } })
+    const overloaded = (): Failed => ({
+      kind: 'failed',
+      detail: { code: 'overloaded', reason: `${this.#budget.held} scans are waiting`, retryAfterSeconds: 1 }
+    })
     if (!this.#budget.take(client, 1)) return answer(overloaded())
     const end = (given: Answer | Failed): void => {
       this.#budget.release(client, 1)
       answer(given)
     }
-    const partitionCount = buckets.first === buckets.last ? 1 : this.#cluster.map?.partitions.length ?? 1
+    const partitionCount = buckets.first === buckets.last ? 1 : (this.#cluster.map?.partitions.length ?? 1)
     const weight = Math.max(WEIGHT_MIN.small, (keyCount + KEYS_PER_PARTITION * partitionCount) / KEYS_PER_CLIENT_MAX)
-    this.#slots.enter({
-      work: (leave) => {
-        work((given) => {
-          end(given)
-          leave()
-        })
+    this.#slots.enter(
+      {
+        work: (leave) => {
+          work((given) => {
+            end(given)
+            leave()
+          })
+        },
+        weight: requester === undefined ? 0 : weight,
+        deadline: {
+          atMs,
+          giveUp: () => {
+            end(overloaded())
+          }
+        }
       },
-      weight: requester === undefined ? 0 : weight,
-      deadline: { atMs, giveUp: () => { end(overloaded()) } }
-    }, `${weight < WEIGHT_MIN.large ? 'small' : 'large'} ${client.name}`)
+      `${weight < WEIGHT_MIN.large ? 'small' : 'large'} ${client.name}`
+    )
   }
 }

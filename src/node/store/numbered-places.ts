@@ -58,21 +58,21 @@ class KeptPlaces {
   readonly #byClient = new FairQueue<Holder | undefined, number>()
   readonly #countMax: number
 
-  constructor (countMax: number) {
+  constructor(countMax: number) {
     this.#countMax = countMax
   }
 
-  get (place: number): Kept | undefined {
+  get(place: number): Kept | undefined {
     return this.#byPlace.get(place)
   }
 
-  add (place: number, kept: Kept): void {
+  add(place: number, kept: Kept): void {
     this.#byPlace.set(place, kept)
     this.#byClient.add(kept.client, place)
     if (this.#byPlace.size > this.#countMax) this.delete(this.#byClient.oldestOfLongest() as number)
   }
 
-  delete (place: number): boolean {
+  delete(place: number): boolean {
     this.#byClient.delete(this.#byPlace.get(place)?.client, place)
     return this.#byPlace.delete(place)
   }
@@ -86,10 +86,14 @@ export interface NumberedPlace {
 }
 
 /** Undefined unless the text is a whole number below 2^53, in decimal. */
-export function parseNumberedPlace (text: string): NumberedPlace | undefined {
+export function parseNumberedPlace(text: string): NumberedPlace | undefined {
   const number = Number(text)
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(number)) return undefined
-  return { bucket: toBucket(Math.floor(number / PLACES / MEMBERS)), member: Math.floor(number / PLACES) % MEMBERS, place: number % PLACES }
+  return {
+    bucket: toBucket(Math.floor(number / PLACES / MEMBERS)),
+    member: Math.floor(number / PLACES) % MEMBERS,
+    place: number % PLACES
+  }
 }
 
 /** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
@@ -101,20 +105,20 @@ export class NumberedPlaces {
   readonly #asked = new Map<number, Asked>()
   #lastPlace: number
 
-  constructor (parts: NumberedPlacesParts, generation: Generation) {
+  constructor(parts: NumberedPlacesParts, generation: Generation) {
     this.#parts = parts
-    this.#lastPlace = generation % (PLACES / PLACES_PER_GENERATION) * PLACES_PER_GENERATION
+    this.#lastPlace = (generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
   }
 
-  cursorOf (subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
+  cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
-    const place = this.#lastPlace = this.#lastPlace % (PLACES - 1) + 1
+    const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
     this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }) // a copy, which keeps no page alive
-    return String((bucket * MEMBERS + (this.#parts.cluster.selfMember ?? 0) % MEMBERS) * PLACES + place)
+    return String((bucket * MEMBERS + ((this.#parts.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
   /** The key of a cursor that this node has made, if it still has it. */
-  keyOf ({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
+  keyOf({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
     const kept = this.#kept.get(place) ?? this.#used.get(place)
     if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
     if (this.#kept.delete(place)) this.#used.add(place, kept)
@@ -122,8 +126,12 @@ export class NumberedPlaces {
   }
 
   /** Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the bucket has to begin again. */
-  find (subject: ScanSubject, { bucket, member, place }: NumberedPlace, timeoutMs: number, done: Asked['done']): void {
-    const { cluster: { map, selfMember }, gateway, turn: { nowMs } } = this.#parts
+  find(subject: ScanSubject, { bucket, member, place }: NumberedPlace, timeoutMs: number, done: Asked['done']): void {
+    const {
+      cluster: { map, selfMember },
+      gateway,
+      turn: { nowMs }
+    } = this.#parts
     const query: PlaceQuery = { kind: 'place', bucket, subject: checksumOfSubject(subject), place }
     const peer = map?.members.find(({ id }) => id % MEMBERS === member)?.peer
     if (member === (selfMember ?? 0) % MEMBERS) done(this.keyOf(query))
@@ -136,16 +144,35 @@ export class NumberedPlaces {
     }
   }
 
-  #ask (id: number, asked: Asked, nowMs: number): void {
-    const { cluster: { map, epoch }, outbox } = this.#parts
-    const { peer, query, query: { bucket } } = asked
+  #ask(id: number, asked: Asked, nowMs: number): void {
+    const {
+      cluster: { map, epoch },
+      outbox
+    } = this.#parts
+    const {
+      peer,
+      query,
+      query: { bucket }
+    } = asked
     asked.askAtMs = Math.min(asked.deadlineMs, nowMs + ASK_EVERY_MS)
     if (map === undefined) return
-    outbox.kv(peer, { kind: 'request', request: { id, partition: partitionAt(map, bucket).id, epoch, timeoutMs: ASK_EVERY_MS, op: 'query', bucket, query, consistency: 'local' } })
+    outbox.kv(peer, {
+      kind: 'request',
+      request: {
+        id,
+        partition: partitionAt(map, bucket).id,
+        epoch,
+        timeoutMs: ASK_EVERY_MS,
+        op: 'query',
+        bucket,
+        query,
+        consistency: 'local'
+      }
+    })
   }
 
   /** @returns false if the response is not about a place that this node has asked for */
-  answered (from: PeerId, response: KvResponseMessage): boolean {
+  answered(from: PeerId, response: KvResponseMessage): boolean {
     if (response.kind !== 'query' || response.result.kind !== 'place') return false
     const asked = this.#asked.get(response.id)
     if (asked?.peer !== from) return false
@@ -154,12 +181,12 @@ export class NumberedPlaces {
     return true
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     if (this.#asked.size === 0) return Infinity
     return Math.min(...[...this.#asked.values()].map(({ askAtMs }) => askAtMs))
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (this.#asked.size === 0) return
     for (const [id, asked] of this.#asked) {
       if (nowMs >= asked.deadlineMs) {

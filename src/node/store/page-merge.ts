@@ -47,19 +47,19 @@ export class PageMerge<Source> {
   /** The page's last key, if the page is full. */
   #horizon: Uint8Array | undefined
 
-  constructor (limits: PageLimits, sources: readonly Source[]) {
+  constructor(limits: PageLimits, sources: readonly Source[]) {
     this.#limits = limits
     this.#compare = limits.reverse ? (one, other) => compareKeys(other, one) : compareKeys
     for (const source of sources) this.addRun(source, limits.after)
   }
 
   /** Adds a run that has been read up to `after`, because a source has turned out to be two. */
-  addRun (source: Source, after: Uint8Array | undefined): void {
+  addRun(source: Source, after: Uint8Array | undefined): void {
     this.#open.push({ source, after, isDone: false })
   }
 
   /** The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but the first. */
-  nextReads (): Array<RunRead<Source>> {
+  nextReads(): Array<RunRead<Source>> {
     this.#settle()
     const { reverse, countMax, bytesMax } = this.#limits
     const open = this.#open
@@ -67,24 +67,31 @@ export class PageMerge<Source> {
     const mean = countMax / open.length
     // Hashing spreads keys by Poisson's law, so two standard deviations more than the mean are enough for some 98 % of the runs.
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
-    const bytesShare = Math.min(bytesMax, Math.ceil(2 * bytesMax / open.length))
+    const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
       const room = Math.max(1, countMax - this.#countUpTo(run.after)) // it is only less if a peer has sent keys out of order
       // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
       const isLagging = at === 0 && run.after !== this.#limits.after
-      return { run, span, after: run.after, reverse, countMax: isLagging ? room : Math.min(room, share), bytesMax: isLagging ? bytesMax : bytesShare }
+      return {
+        run,
+        span,
+        after: run.after,
+        reverse,
+        countMax: isLagging ? room : Math.min(room, share),
+        bytesMax: isLagging ? bytesMax : bytesShare
+      }
     })
   }
 
   /** Takes the result of a read. */
-  add (run: Run<Source>, { keys, after }: PagePart): void {
+  add(run: Run<Source>, { keys, after }: PagePart): void {
     run.after = after ?? run.after
     run.isDone = after === undefined
     if (keys.length > 0) this.#added.push(keys)
   }
 
   /** The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read at all. */
-  page (): PagePart | undefined {
+  page(): PagePart | undefined {
     this.#settle()
     const [slowest] = this.#open
     if (slowest === undefined) return { keys: this.#keys, after: this.#horizon }
@@ -93,7 +100,7 @@ export class PageMerge<Source> {
   }
 
   /** Cuts the keys down to one page, and closes the runs that can add nothing to it. */
-  #settle (): void {
+  #settle(): void {
     const compare = this.#compare
     if (this.#added.length > 0) {
       const keys = this.#keys.concat(...this.#added)
@@ -107,12 +114,18 @@ export class PageMerge<Source> {
     }
     const horizon = this.#horizon
     this.#open = this.#open
-      .filter(({ after, isDone }) => !isDone && (horizon === undefined || after === undefined || compare(after, horizon) < 0))
-      .sort(({ after: one }, { after: other }) => one === undefined || other === undefined ? Number(other === undefined) - Number(one === undefined) : compare(one, other))
+      .filter(
+        ({ after, isDone }) => !isDone && (horizon === undefined || after === undefined || compare(after, horizon) < 0)
+      )
+      .sort(({ after: one }, { after: other }) =>
+        one === undefined || other === undefined
+          ? Number(other === undefined) - Number(one === undefined)
+          : compare(one, other)
+      )
   }
 
   /** How many of the page's keys are not behind `key`. */
-  #countUpTo (key: Uint8Array | undefined): number {
+  #countUpTo(key: Uint8Array | undefined): number {
     if (key === undefined) return 0
     let [low, high] = [0, this.#keys.length]
     while (low < high) {
@@ -125,7 +138,10 @@ export class PageMerge<Source> {
 }
 
 /** How many of these keys fill a page, or undefined if all of them do not. */
-export function countOfFullPage (keys: readonly FoundKey[], { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>): number | undefined {
+export function countOfFullPage(
+  keys: readonly FoundKey[],
+  { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>
+): number | undefined {
   let count = 0
   let sizeBytes = 0
   while (count < keys.length) {

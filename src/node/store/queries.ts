@@ -14,29 +14,57 @@ export class Queries {
   readonly scans: ReplicaScans
   readonly #held: HeldSnapshots
 
-  constructor (parts: ReplicaScansParts, held: HeldSnapshots) {
+  constructor(parts: ReplicaScansParts, held: HeldSnapshots) {
     this.#held = held
     this.scans = new ReplicaScans(parts)
   }
 
   /** Has to settle `work`, now or later. @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work` */
-  answer (queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
+  answer(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
     switch (query.kind) {
-      case 'head': work.settle({ kind: 'query', result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision }, ageMsMax: moment.ageMsMax }); return
-      case 'transaction': this.#read(queue, work, query.transaction, moment); return
-      case 'scan': this.scans.answer({ queue, work, query, moment }); return
-      case 'count': this.#count(queue, work, query, moment); return
-      case 'hold': this.#held.hold(queue, work); return
+      case 'head':
+        work.settle({
+          kind: 'query',
+          result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision },
+          ageMsMax: moment.ageMsMax
+        })
+        return
+      case 'transaction':
+        this.#read(queue, work, query.transaction, moment)
+        return
+      case 'scan':
+        this.scans.answer({ queue, work, query, moment })
+        return
+      case 'count':
+        this.#count(queue, work, query, moment)
+        return
+      case 'hold':
+        this.#held.hold(queue, work)
+        return
       case 'held':
-      case 'place': work.settle(failed('misrouted', 'a replica keeps no cursors'))
+      case 'place':
+        work.settle(failed('misrouted', 'a replica keeps no cursors'))
     }
   }
 
-  #count ({ machine: { counts } }: RequestQueue, work: PendingRead, { database, buckets }: CountQuery, { ageMsMax }: ReadMoment): void {
-    work.settle({ kind: 'query', result: { kind: 'count', last: toBucket(Math.min(buckets.last, counts.last)), ...counts.amountOf(database, buckets) }, ageMsMax })
+  #count(
+    { machine: { counts } }: RequestQueue,
+    work: PendingRead,
+    { database, buckets }: CountQuery,
+    { ageMsMax }: ReadMoment
+  ): void {
+    work.settle({
+      kind: 'query',
+      result: {
+        kind: 'count',
+        last: toBucket(Math.min(buckets.last, counts.last)),
+        ...counts.amountOf(database, buckets)
+      },
+      ageMsMax
+    })
   }
 
-  #read (queue: RequestQueue, work: PendingRead, transaction: Transaction, { isLocal, ageMsMax }: ReadMoment): void {
+  #read(queue: RequestQueue, work: PendingRead, transaction: Transaction, { isLocal, ageMsMax }: ReadMoment): void {
     const { result, keys } = queue.machine.evaluate(transaction, work.bucket, isLocal ? queue.timeMs : undefined)
     let readBytes = 0
     for (const { stored } of keys) {

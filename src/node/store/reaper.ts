@@ -52,7 +52,14 @@ interface Progress {
   readonly clearedCount: number
 }
 
-const progressOf = ({ machine: { counts: { expiryBytes, clearedCount } } }: RequestQueue, atMs: number): Progress => ({ atMs, expiryBytes, clearedCount })
+const progressOf = (
+  {
+    machine: {
+      counts: { expiryBytes, clearedCount }
+    }
+  }: RequestQueue,
+  atMs: number
+): Progress => ({ atMs, expiryBytes, clearedCount })
 
 export interface ReaperParts {
   readonly queues: Pick<RequestQueues, 'all' | 'lastWriteMs'>
@@ -72,22 +79,22 @@ export class Reaper {
   #lookAtMs = 0
   #stepAtMs = 0
 
-  constructor (parts: ReaperParts) {
+  constructor(parts: ReaperParts) {
     this.#parts = parts
   }
 
   /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     if (this.#jobs.size === 0) return Infinity
     return this.#active.size === 0 ? this.#lookAtMs : Math.min(this.#lookAtMs, this.#stepAtMs)
   }
 
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     if (nowMs >= this.#lookAtMs) this.#look(nowMs)
     if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
   }
 
-  #look (nowMs: number): void {
+  #look(nowMs: number): void {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS
     const before = this.#jobs
     this.#jobs = new Map()
@@ -98,7 +105,10 @@ export class Reaper {
       const job = known !== undefined && isCurrent(known) ? known : newJob(queue, nowMs)
       this.#jobs.set(queue, job)
       const { timeMs, clock } = queue
-      const isDue = job.isReading || job.dead.dueBuckets(timeMs).length > 0 || (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
+      const isDue =
+        job.isReading ||
+        job.dead.dueBuckets(timeMs).length > 0 ||
+        (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
       if (!isDue && machine.counts.clearedCount === 0) continue
       if (!this.#active.has(job) || !hasGrown(job)) job.progress = progressOf(queue, nowMs)
       this.#active.add(job)
@@ -107,7 +117,7 @@ export class Reaper {
     }
   }
 
-  #step (nowMs: number): void {
+  #step(nowMs: number): void {
     this.#stepAtMs = nowMs + STEP_EVERY_MS
     for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
     const ready = [...this.#active].filter((job) => !isUnderWay(job) && !job.queue.replica.holdsWrites(nowMs))
@@ -115,7 +125,8 @@ export class Reaper {
     const isQuiet = nowMs >= this.#parts.queues.lastWriteMs + QUIET_AFTER_MS
     let reading = [...this.#active].filter(({ isReading }) => isReading).length
     for (const job of ready) {
-      if (job.beganMs !== undefined) job.restsUntilMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - job.beganMs))
+      if (job.beganMs !== undefined)
+        job.restsUntilMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - job.beganMs))
       job.beganMs = undefined
       const givesWay = !isQuiet && nowMs < job.progress.atMs + PATIENCE_MS
       if ((givesWay && nowMs < job.restsUntilMs && !hasGrown(job)) || reading++ >= ROUNDS_MAX) continue
@@ -123,21 +134,24 @@ export class Reaper {
     }
   }
 
-  #begin (job: Job, countMax: number): void {
+  #begin(job: Job, countMax: number): void {
     const round = job.dead.round(countMax)
     this.#active.delete(job)
     if (round === undefined) return
     this.#active.add(job) // behind the others
     job.isReading = true
     job.beganMs = this.#parts.turn.nowMs
-    this.#parts.ranges.read(() => isCurrent(job) ? round.reads : [], (outcome) => {
-      job.isReading = false
-      if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
-      else this.#end(job)
-    })
+    this.#parts.ranges.read(
+      () => (isCurrent(job) ? round.reads : []),
+      (outcome) => {
+        job.isReading = false
+        if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
+        else this.#end(job)
+      }
+    )
   }
 
-  #found (job: Job, round: Round, outcome: RangeOutcome<BucketResult>): void {
+  #found(job: Job, round: Round, outcome: RangeOutcome<BucketResult>): void {
     const { replica, machine } = job.queue
     if (outcome.kind === 'failed') {
       this.#end(job)
@@ -156,34 +170,57 @@ export class Reaper {
     }
   }
 
-  #propose (job: Job, removals: readonly Removal[], nowMs: number): void {
+  #propose(job: Job, removals: readonly Removal[], nowMs: number): void {
     const { replica, machine, clock } = job.queue
     const stamp = machine.counts.expiryBytes > 0 ? clock.stamp(machine.counts.timeMs, nowMs) : undefined
     if (stamp === undefined && removals.length === 0) return
     replica.tick(nowMs) // an idle replica's clock is out of date
-    if (isCurrent(job) && replica.propose('commands', encodeCommandEntry({ origins: [], removals, ...stamp })).kind === 'accepted') job.lastIndex = replica.group.lastIndex
+    if (
+      isCurrent(job) &&
+      replica.propose('commands', encodeCommandEntry({ origins: [], removals, ...stamp })).kind === 'accepted'
+    )
+      job.lastIndex = replica.group.lastIndex
     else this.#end(job)
   }
 
   /** The next look begins again, with new cursors. */
-  #end (job: Job): void {
+  #end(job: Job): void {
     this.#active.delete(job)
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
   }
 }
 
-function newJob (queue: RequestQueue, nowMs: number): Job {
-  const { replica: { group: { term } }, machine } = queue
+function newJob(queue: RequestQueue, nowMs: number): Job {
+  const {
+    replica: {
+      group: { term }
+    },
+    machine
+  } = queue
   const idle = { isReading: false, lastIndex: 0, beganMs: undefined, restsUntilMs: 0 }
-  return { queue, term, sliceVersion: machine.sliceVersion, dead: new DeadRecords(machine), progress: progressOf(queue, nowMs), ...idle }
+  return {
+    queue,
+    term,
+    sliceVersion: machine.sliceVersion,
+    dead: new DeadRecords(machine),
+    progress: progressOf(queue, nowMs),
+    ...idle
+  }
 }
 
 /** Whether a partition has more records that are going to end, or that were cleared, than when it last made progress. */
-const hasGrown = ({ queue: { machine: { counts } }, progress }: Job): boolean => counts.expiryBytes > progress.expiryBytes || counts.clearedCount > progress.clearedCount
+const hasGrown = ({
+  queue: {
+    machine: { counts }
+  },
+  progress
+}: Job): boolean => counts.expiryBytes > progress.expiryBytes || counts.clearedCount > progress.clearedCount
 
-const mayRemove = ({ replica, machine }: RequestQueue): boolean => replica.isMaster && replica.serves && machine.sealed === undefined
+const mayRemove = ({ replica, machine }: RequestQueue): boolean =>
+  replica.isMaster && replica.serves && machine.sealed === undefined
 
 const isCurrent = ({ queue, term, sliceVersion }: Job): boolean =>
   mayRemove(queue) && queue.replica.group.term === term && queue.machine.sliceVersion === sliceVersion
 
-const isUnderWay = ({ isReading, lastIndex, queue }: Job): boolean => isReading || queue.replica.group.appliedIndex < lastIndex
+const isUnderWay = ({ isReading, lastIndex, queue }: Job): boolean =>
+  isReading || queue.replica.group.appliedIndex < lastIndex

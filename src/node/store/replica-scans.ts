@@ -57,18 +57,20 @@ export class ReplicaScans {
   /** Each answers a large page. They keep their slots until then. */
   readonly #largePages: Array<() => void> = []
 
-  constructor (parts: ReplicaScansParts) {
+  constructor(parts: ReplicaScansParts) {
     this.#parts = parts
   }
 
   /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
-  answer (asked: Asked): void {
+  answer(asked: Asked): void {
     const { sliceVersion } = asked.queue.machine
-    if (this.#slots.waitingCount >= SLOTS.waitingMax) return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
+    if (this.#slots.waitingCount >= SLOTS.waitingMax)
+      return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
     const work = (leave: () => void): void => {
       new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
         const answer = (): void => {
-          if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
+          if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result)))
+            asked.work.settle(result)
           leave()
         }
         if (pageBytes(result) < LARGE_PAGE_BYTES) answer()
@@ -78,22 +80,24 @@ export class ReplicaScans {
     this.#slots.enter({ work, weight: 0 })
   }
 
-  answerLargePage (): void {
+  answerLargePage(): void {
     const answer = this.#largePages.shift()
     if (this.#largePages.length > 0) this.#inNextTurn()
     answer?.()
   }
 
-  #inNextTurn (): void {
+  #inNextTurn(): void {
     this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
   }
 }
 
 const pageBytes = (answer: RequestResult): number =>
-  answer.kind === 'query' && answer.result.kind === 'scan' ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0) : 0
+  answer.kind === 'query' && answer.result.kind === 'scan'
+    ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
+    : 0
 
 /** The earliest expiry among the keys of an answer, or Infinity. */
-function firstEndMs (answer: RequestResult): number {
+function firstEndMs(answer: RequestResult): number {
   if (answer.kind !== 'query' || answer.result.kind !== 'scan') return Infinity
   return answer.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
@@ -111,30 +115,54 @@ class ReplicaScan {
   readonly #endedCounts = new Map<Bucket, number>()
   #roundCount = 0
 
-  constructor (parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
+  constructor(parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
     this.#parts = parts
     this.#asked = asked
     this.#sliceVersion = sliceVersion
     this.#done = done
-    const { query, queue: { machine: { counts } }, work } = asked
+    const {
+      query,
+      queue: {
+        machine: { counts }
+      },
+      work
+    } = asked
     const { first } = query.buckets
     this.#last = toBucket(Math.min(query.buckets.last, counts.last))
     const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
-    this.#page = query.order === 'any'
-      ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
-      : new PageMerge(query, buckets.filter((bucket) => counts.keyCountIn(bucket) > 0))
+    this.#page =
+      query.order === 'any'
+        ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
+        : new PageMerge(
+            query,
+            buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
+          )
     this.#pauseAtMs = parts.turn.nowMs + (work.deadlineMs - parts.turn.nowMs) / 4
   }
 
   /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
-  get #isValid (): boolean {
-    const { queue, queue: { replica, machine }, query: { buckets: { first } } } = this.#asked
-    return this.#parts.replicas.queueAt(first) === queue && replica.serves && machine.sliceVersion === this.#sliceVersion && machine.owns(first)
+  get #isValid(): boolean {
+    const {
+      queue,
+      queue: { replica, machine },
+      query: {
+        buckets: { first }
+      }
+    } = this.#asked
+    return (
+      this.#parts.replicas.queueAt(first) === queue &&
+      replica.serves &&
+      machine.sliceVersion === this.#sliceVersion &&
+      machine.owns(first)
+    )
   }
 
   /** Begins the next round, or answers. */
-  next (): void {
-    const { work, moment: { ageMsMax } } = this.#asked
+  next(): void {
+    const {
+      work,
+      moment: { ageMsMax }
+    } = this.#asked
     const { nowMs } = this.#parts.turn
     if (!this.#isValid) {
       this.#done(failed('misrouted', MOVED))
@@ -149,19 +177,19 @@ class ReplicaScan {
   }
 
   /** Called once in each round. */
-  #shouldPause (nowMs: number): boolean {
+  #shouldPause(nowMs: number): boolean {
     this.#hasResult ||= this.#result() !== undefined
     if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
     return nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)
   }
 
   /** Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not fit in. */
-  get #mayCache (): boolean {
+  get #mayCache(): boolean {
     return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
   }
 
   /** A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up, waiting scans read the disk. */
-  #tookCached ([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
+  #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
     const { queue, query } = this.#asked
     if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
     const part = this.#parts.listings.get(this.#bucketRead(read, 0), query.withValues)
@@ -173,50 +201,75 @@ class ReplicaScan {
   }
 
   /** Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because they may be renewed later. */
-  get #timeMs (): number {
+  get #timeMs(): number {
     const { queue, moment } = this.#asked
     return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
   }
 
-  #bucketRead ({ run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>, aheadCountMax: number): BucketRead {
-    const { queue: { machine: { counts } }, query: { database, withValues } } = this.#asked
-    const { from, to } = valueRecordRange(database, counts.generation(bucket, database), spanAfter(span, after, reverse))
-    return { bucket, from, to, reverse, countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)), bytesMax, headsSuffice: !withValues }
+  #bucketRead(
+    { run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>,
+    aheadCountMax: number
+  ): BucketRead {
+    const {
+      queue: {
+        machine: { counts }
+      },
+      query: { database, withValues }
+    } = this.#asked
+    const { from, to } = valueRecordRange(
+      database,
+      counts.generation(bucket, database),
+      spanAfter(span, after, reverse)
+    )
+    return {
+      bucket,
+      from,
+      to,
+      reverse,
+      countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)),
+      bytesMax,
+      headsSuffice: !withValues
+    }
   }
 
-  #read (reads: ReadonlyArray<RunRead<Bucket>>): void {
+  #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
     const { ranges, listings } = this.#parts
     const { withValues } = this.#asked.query
     let timeMs = 0
     let listing: Listing | undefined
-    ranges.read(() => {
-      if (!this.#isValid) return []
-      timeMs = this.#timeMs
-      const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
-      if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
-      this.#roundCount++
-      return planned
-    }, (outcome) => {
-      const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
-      if (listing !== undefined) listings.end(listing, parts[0])
-      for (const [at, part] of parts.entries()) if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
-      if (outcome.kind === 'read' || !this.#isValid) {
-        this.next()
-        return
+    ranges.read(
+      () => {
+        if (!this.#isValid) return []
+        timeMs = this.#timeMs
+        const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
+        if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
+        this.#roundCount++
+        return planned
+      },
+      (outcome) => {
+        const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
+        if (listing !== undefined) listings.end(listing, parts[0])
+        for (const [at, part] of parts.entries())
+          if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
+        if (outcome.kind === 'read' || !this.#isValid) {
+          this.next()
+          return
+        }
+        if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
+        this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
       }
-      if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
-      this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
-    })
+    )
   }
 
-  #add (run: Run<Bucket>, part: PagePart, timeMs: number): void {
+  #add(run: Run<Bucket>, part: PagePart, timeMs: number): void {
     const keys = withoutEnded(part.keys, timeMs)
-    if (keys.length < part.keys.length) this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
+    if (keys.length < part.keys.length)
+      this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
     this.#page.add(run, { keys, after: part.after })
   }
 
   /** What is certain so far. Undefined if that would not get the scan any further. */
-  #result (): ScanResult | undefined {
+  #result(): ScanResult | undefined {
     const part = this.#page.page()
     if (part === undefined) return undefined
     const { keys, after } = part
@@ -229,14 +282,16 @@ class ReplicaScan {
 }
 
 /** The same array if no key has ended, which is usual. */
-function withoutEnded (keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
+function withoutEnded(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
   for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
   return keys
 }
 
 /** Undefined if the disk has left the read out, to limit its memory. */
-function partOf ({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
+function partOf({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
   if (rest !== undefined && last === undefined) return undefined
-  const keys = records.map(({ key, stored }) => foundKey(clientKeyOf(key), stored.revision, withValues ? stored.value : undefined, stored.expiresAtMs))
+  const keys = records.map(({ key, stored }) =>
+    foundKey(clientKeyOf(key), stored.revision, withValues ? stored.value : undefined, stored.expiresAtMs)
+  )
   return { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) }
 }

@@ -20,14 +20,14 @@ export type ScanSubject = Pick<ScanQuery, 'database' | 'span' | 'reverse' | 'ord
 const FORMAT = 1
 const HEAD_BYTES = 11
 const CHECKSUM_BYTES = 4
-const TEXT_LENGTH_MAX = Math.ceil((HEAD_BYTES + KEY_SIZE_BYTES_MAX + CHECKSUM_BYTES) * 4 / 3)
+const TEXT_LENGTH_MAX = Math.ceil(((HEAD_BYTES + KEY_SIZE_BYTES_MAX + CHECKSUM_BYTES) * 4) / 3)
 
-export function checksumOfSubject ({ database, span: { from, to }, reverse, order }: ScanSubject): number {
+export function checksumOfSubject({ database, span: { from, to }, reverse, order }: ScanSubject): number {
   const head = Buffer.from([database, reverse, order, from.length, to?.length ?? 'open'].join())
   return crc32(to ?? head, crc32(from, crc32(head)))
 }
 
-export function encodeCursor (cluster: ClusterId, subject: ScanSubject, { bucket, after }: ScanPlace): string {
+export function encodeCursor(cluster: ClusterId, subject: ScanSubject, { bucket, after }: ScanPlace): string {
   const end = HEAD_BYTES + (after?.length ?? 0)
   const bytes = Buffer.alloc(end + CHECKSUM_BYTES)
   bytes[0] = FORMAT
@@ -43,11 +43,17 @@ export const NO_CURSOR = 'is not a cursor; pass on the cursor of the page before
 export const OTHER_SCAN = 'belongs to a scan with another database, prefix, range, direction or order'
 
 /** @returns the place, or the end of a sentence that says what is wrong with the cursor */
-export function decodeCursor (cluster: ClusterId, subject: ScanSubject, text: string): ScanPlace | string {
+export function decodeCursor(cluster: ClusterId, subject: ScanSubject, text: string): ScanPlace | string {
   if (text.length > TEXT_LENGTH_MAX) return NO_CURSOR
   const bytes = Buffer.from(text, 'base64url')
   const end = bytes.length - CHECKSUM_BYTES
-  if (end < HEAD_BYTES || bytes.toString('base64url') !== text || bytes[0] !== FORMAT || bytes.readUInt32BE(end) !== crc32(bytes, 0, 0, end)) return NO_CURSOR
+  if (
+    end < HEAD_BYTES ||
+    bytes.toString('base64url') !== text ||
+    bytes[0] !== FORMAT ||
+    bytes.readUInt32BE(end) !== crc32(bytes, 0, 0, end)
+  )
+    return NO_CURSOR
   const bucket = bytes.readUInt16BE(9)
   if (bucket >= BUCKET_COUNT) return NO_CURSOR
   if (bytes.readUInt32BE(1) !== crc32(Buffer.from(cluster))) return 'belongs to another cluster'

@@ -26,7 +26,9 @@ export interface PageRequest {
 }
 
 /** `next` is undefined if this is the last page. */
-export type Page = { readonly kind: 'page', readonly keys: readonly FoundKey[], readonly next: ScanPlace | undefined } | Failed
+export type Page =
+  | { readonly kind: 'page'; readonly keys: readonly FoundKey[]; readonly next: ScanPlace | undefined }
+  | Failed
 
 /**
  * One key more than the limit is gathered, so that a scan does not end with an empty page. A page that is slow by itself ends when half of its time is
@@ -40,80 +42,118 @@ export class PageGathering {
   #roundCount = 0
   #isSlow = false
 
-  constructor (parts: StoreParts, request: PageRequest, deadline: Deadline, done: (page: Page) => void) {
+  constructor(parts: StoreParts, request: PageRequest, deadline: Deadline, done: (page: Page) => void) {
     this.#parts = parts
     this.#request = request
     this.#deadline = deadline
     this.#done = done
   }
 
-  begin (): void {
-    const { subject: { span, reverse, order }, buckets, place, limit } = this.#request
+  begin(): void {
+    const {
+      subject: { span, reverse, order },
+      buckets,
+      place,
+      limit
+    } = this.#request
     if (order === 'any') this.#walk([], place, SCAN_BYTES_MAX)
-    else this.#merge(new PageMerge({ span, reverse, after: place.after, countMax: limit + 1, bytesMax: SCAN_BYTES_MAX }, piecesOf(this.#parts, buckets)))
+    else
+      this.#merge(
+        new PageMerge(
+          { span, reverse, after: place.after, countMax: limit + 1, bytesMax: SCAN_BYTES_MAX },
+          piecesOf(this.#parts, buckets)
+        )
+      )
   }
 
   /** The order `bytes`: one round of the merge. */
-  #merge (merge: PageMerge<BucketRange>): void {
+  #merge(merge: PageMerge<BucketRange>): void {
     const reads = merge.nextReads().slice(0, QUERY_COUNT_MAX)
     const part = reads.length === 0 || this.#shouldEnd() ? merge.page() : undefined
     if (part !== undefined) {
-      this.#finish(part.keys, part.after === undefined ? undefined : { bucket: this.#request.buckets.first, after: part.after })
+      this.#finish(
+        part.keys,
+        part.after === undefined ? undefined : { bucket: this.#request.buckets.first, after: part.after }
+      )
       return
     }
-    inParallel(reads, QUERY_COUNT_MAX, ({ run, span, after, countMax, bytesMax }, done) => {
-      this.#ask({ buckets: run.source, span, after, countMax, bytesMax }, (result) => {
-        if (result.kind === 'scan') {
-          const rest = restOf(run.source, result.last)
-          if (rest !== undefined) merge.addRun(rest, after)
-          run.source = { first: run.source.first, last: result.last }
-          merge.add(run, result)
-        }
-        done(result.kind === 'failed' ? result.detail : undefined)
-      })
-    }, ([problem]) => {
-      if (problem === undefined) this.#merge(merge)
-      else this.#done(failure(problem))
-    })
+    inParallel(
+      reads,
+      QUERY_COUNT_MAX,
+      ({ run, span, after, countMax, bytesMax }, done) => {
+        this.#ask({ buckets: run.source, span, after, countMax, bytesMax }, (result) => {
+          if (result.kind === 'scan') {
+            const rest = restOf(run.source, result.last)
+            if (rest !== undefined) merge.addRun(rest, after)
+            run.source = { first: run.source.first, last: result.last }
+            merge.add(run, result)
+          }
+          done(result.kind === 'failed' ? result.detail : undefined)
+        })
+      },
+      ([problem]) => {
+        if (problem === undefined) this.#merge(merge)
+        else this.#done(failure(problem))
+      }
+    )
   }
 
   /** The order `any`: asks the partition that has the place. */
-  #walk (keys: FoundKey[], { bucket, after }: ScanPlace, bytesMax: number): void {
-    const { subject: { span }, buckets: { last }, limit } = this.#request
-    this.#ask({ buckets: { first: bucket, last }, span, after, countMax: limit + 1 - keys.length, bytesMax }, (result) => {
-      if (result.kind === 'failed') {
-        this.#done(result)
-        return
+  #walk(keys: FoundKey[], { bucket, after }: ScanPlace, bytesMax: number): void {
+    const {
+      subject: { span },
+      buckets: { last },
+      limit
+    } = this.#request
+    this.#ask(
+      { buckets: { first: bucket, last }, span, after, countMax: limit + 1 - keys.length, bytesMax },
+      (result) => {
+        if (result.kind === 'failed') {
+          this.#done(result)
+          return
+        }
+        let leftBytes = bytesMax
+        for (const found of result.keys) {
+          keys.push(found)
+          leftBytes -= foundBytes(found)
+        }
+        const nextBucket = result.after === undefined ? result.last + 1 : result.last
+        const next = nextBucket > last ? undefined : { bucket: toBucket(nextBucket), after: result.after }
+        if (next === undefined || keys.length > limit || leftBytes < 0 || this.#shouldEnd()) this.#finish(keys, next)
+        else this.#walk(keys, next, leftBytes)
       }
-      let leftBytes = bytesMax
-      for (const found of result.keys) {
-        keys.push(found)
-        leftBytes -= foundBytes(found)
-      }
-      const nextBucket = result.after === undefined ? result.last + 1 : result.last
-      const next = nextBucket > last ? undefined : { bucket: toBucket(nextBucket), after: result.after }
-      if (next === undefined || keys.length > limit || leftBytes < 0 || this.#shouldEnd()) this.#finish(keys, next)
-      else this.#walk(keys, next, leftBytes)
-    })
+    )
   }
 
-  #ask (read: Pick<ScanQuery, 'buckets' | 'span' | 'after' | 'countMax' | 'bytesMax'>, done: (result: ScanResult | Failed) => void): void {
-    const { subject: { database, reverse, order }, withValues } = this.#request
+  #ask(
+    read: Pick<ScanQuery, 'buckets' | 'span' | 'after' | 'countMax' | 'bytesMax'>,
+    done: (result: ScanResult | Failed) => void
+  ): void {
+    const {
+      subject: { database, reverse, order },
+      withValues
+    } = this.#request
     this.#deadline.query({ kind: 'scan', database, reverse, order, withValues, ...read }, (result) => {
-      if (result.kind === 'scan' && result.after !== undefined && countOfFullPage(result.keys, read) === undefined) this.#isSlow = true
+      if (result.kind === 'scan' && result.after !== undefined && countOfFullPage(result.keys, read) === undefined)
+        this.#isSlow = true
       done(result)
     })
   }
 
   /** Called once in each round. */
-  #shouldEnd (): boolean {
+  #shouldEnd(): boolean {
     return (++this.#roundCount > QUICK_ROUNDS_MAX || this.#isSlow) && this.#deadline.isHalfOver
   }
 
-  #finish (keys: readonly FoundKey[], next: ScanPlace | undefined): void {
+  #finish(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
     const { subject, limit } = this.#request
     const after = keys.length > limit ? keys[limit - 1]?.key : undefined
     if (after === undefined) this.#done({ kind: 'page', keys, next })
-    else this.#done({ kind: 'page', keys: keys.slice(0, limit), next: { bucket: bucketOf(after, subject.database), after } })
+    else
+      this.#done({
+        kind: 'page',
+        keys: keys.slice(0, limit),
+        next: { bucket: bucketOf(after, subject.database), after }
+      })
   }
 }

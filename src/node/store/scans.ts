@@ -18,11 +18,11 @@ const SHOWN_LENGTH_MAX = 80
 export class Scans {
   readonly #parts: StoreParts
 
-  constructor (parts: StoreParts) {
+  constructor(parts: StoreParts) {
     this.#parts = parts
   }
 
-  scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
+  scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
     const { cluster, places } = this.#parts
     const { clusterId } = cluster
     const problem = requestProblem(request) ?? mapProblem(cluster)
@@ -34,48 +34,87 @@ export class Scans {
     const { subject, buckets } = first
     const { cursor, hasNumericCursor = false } = request
     const deadline = new Deadline(this.#parts, options)
-    const cursorOf = (next: ScanPlace): string => hasNumericCursor ? places.cursorOf(subject, next, options.requester?.client) : encodeCursor(clusterId, subject, next)
+    const cursorOf = (next: ScanPlace): string =>
+      hasNumericCursor
+        ? places.cursorOf(subject, next, options.requester?.client)
+        : encodeCursor(clusterId, subject, next)
     const continueAt = (place: ScanPlace): void => {
-      this.page({ ...first, place }, deadline, (page) => { answer(page.kind === 'failed' ? page : { kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) }) })
+      this.page({ ...first, place }, deadline, (page) => {
+        answer(
+          page.kind === 'failed' ? page : { kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) }
+        )
+      })
     }
     if (cursor === undefined || (hasNumericCursor && cursor === '0')) {
       continueAt(first.place)
       return
     }
-    const named = hasNumericCursor ? parseNumberedPlace(cursor) ?? NO_CURSOR : decodeCursor(clusterId, subject, cursor)
+    const named = hasNumericCursor
+      ? (parseNumberedPlace(cursor) ?? NO_CURSOR)
+      : decodeCursor(clusterId, subject, cursor)
     if (typeof named === 'string') answer(failure(cursorProblem(cursor, named)))
-    else if (named.bucket < buckets.first || named.bucket > buckets.last) answer(failure(cursorProblem(cursor, OTHER_SCAN)))
+    else if (named.bucket < buckets.first || named.bucket > buckets.last)
+      answer(failure(cursorProblem(cursor, OTHER_SCAN)))
     else if ('after' in named) continueAt(named)
-    else places.find(subject, named, options.timeoutMs, (after) => { continueAt({ bucket: named.bucket, after }) })
+    else
+      places.find(subject, named, options.timeoutMs, (after) => {
+        continueAt({ bucket: named.bucket, after })
+      })
   }
 
   /** Gathers a page for a request that has been checked. `done` may be called before this returns. */
-  page (request: PageRequest, deadline: Deadline, done: (page: Page) => void): void {
+  page(request: PageRequest, deadline: Deadline, done: (page: Page) => void): void {
     if (isEmptySpan(request.subject.span)) {
       done({ kind: 'page', keys: [], next: undefined })
       return
     }
-    this.#parts.listings.run<Page>(deadline, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
-      new PageGathering(this.#parts, request, deadline, gathered).begin()
-    })
+    this.#parts.listings.run<Page>(
+      deadline,
+      { buckets: request.buckets, keyCount: request.limit },
+      done,
+      (gathered) => {
+        new PageGathering(this.#parts, request, deadline, gathered).begin()
+      }
+    )
   }
 }
 
 /** The first page of a scan. The request's cursor is not looked at. */
-export function firstPageOf (request: ScanRequest): PageRequest {
+export function firstPageOf(request: ScanRequest): PageRequest {
   const { database, reverse, order, withValues, limit } = request
   const span = spanOf(request)
   const buckets = bucketsOf(database, sharedPrefixOf(span))
-  return { subject: { database, span, reverse, order }, buckets, place: { bucket: buckets.first, after: undefined }, withValues, limit }
+  return {
+    subject: { database, span, reverse, order },
+    buckets,
+    place: { bucket: buckets.first, after: undefined },
+    withValues,
+    limit
+  }
 }
 
-function requestProblem ({ database, prefix, lower, upper, limit, order, hasNumericCursor }: ScanRequest): KvErrorDetail | undefined {
-  if (hasNumericCursor === true && order !== 'any') return { code: 'bad_request', field: 'order', reason: `a numeric cursor needs the order "any", not "${order}"` }
-  if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX) return { code: 'bad_request', field: 'limit', reason: `${limit} is not a whole number from 1 to ${SCAN_LIMIT_MAX}` }
-  return databaseProblem(database) ?? boundProblem('prefix', prefix) ?? boundProblem('from', lower?.key) ?? boundProblem('to', upper?.key)
+function requestProblem({
+  database,
+  prefix,
+  lower,
+  upper,
+  limit,
+  order,
+  hasNumericCursor
+}: ScanRequest): KvErrorDetail | undefined {
+  if (hasNumericCursor === true && order !== 'any')
+    return { code: 'bad_request', field: 'order', reason: `a numeric cursor needs the order "any", not "${order}"` }
+  if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX)
+    return { code: 'bad_request', field: 'limit', reason: `${limit} is not a whole number from 1 to ${SCAN_LIMIT_MAX}` }
+  return (
+    databaseProblem(database) ??
+    boundProblem('prefix', prefix) ??
+    boundProblem('from', lower?.key) ??
+    boundProblem('to', upper?.key)
+  )
 }
 
-function cursorProblem (cursor: string, reason: string): KvErrorDetail {
+function cursorProblem(cursor: string, reason: string): KvErrorDetail {
   const shown = cursor.length > SHOWN_LENGTH_MAX ? `${cursor.slice(0, SHOWN_LENGTH_MAX)}…` : cursor
   return { code: 'bad_request', field: 'cursor', reason: `${JSON.stringify(shown)} ${reason}` }
 }

@@ -4,7 +4,7 @@ export interface Waiting {
   /** The pieces of one line that are in progress weigh at most 1 together, unless there is only one. */
   readonly weight: number
   /** If it has not begun by `atMs`, `expire` calls `giveUp` instead. */
-  readonly deadline?: { readonly atMs: number, giveUp (): void }
+  readonly deadline?: { readonly atMs: number; giveUp(): void }
 }
 
 /** The pieces of one client. */
@@ -25,16 +25,16 @@ export class Slots {
   #waitingCount = 0
   #isStarting = false
 
-  constructor (runningMax: number) {
+  constructor(runningMax: number) {
     this.#freeCount = runningMax
   }
 
-  get waitingCount (): number {
+  get waitingCount(): number {
     return this.#waitingCount
   }
 
   /** Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended. @param client names the line in which it waits */
-  enter (waiting: Waiting, client = ''): void {
+  enter(waiting: Waiting, client = ''): void {
     const line = this.#lines.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
     this.#lines.set(client, line)
     line.waiting.push(waiting)
@@ -43,7 +43,7 @@ export class Slots {
   }
 
   /** Gives up the pieces whose deadlines have passed. */
-  expire (nowMs: number): void {
+  expire(nowMs: number): void {
     const isLate = ({ deadline }: Waiting): boolean => deadline !== undefined && deadline.atMs <= nowMs
     const late = [...this.#lines].flatMap(([client, line]) => {
       const found = line.waiting.filter(isLate)
@@ -57,14 +57,14 @@ export class Slots {
   }
 
   /** A loop and not a recursion, because thousands of pieces may end at once, as when their deadlines have passed. */
-  #start (): void {
+  #start(): void {
     if (this.#isStarting) return
     this.#isStarting = true
     while (this.#freeCount > 0 && this.#waitingCount > 0 && this.#startNext());
     this.#isStarting = false
   }
 
-  #startNext (): boolean {
+  #startNext(): boolean {
     for (const [client, line] of this.#lines) {
       const [next] = line.waiting
       if (next === undefined || (line.runningCount > 0 && line.runningWeight + next.weight > 1)) continue
@@ -83,7 +83,7 @@ export class Slots {
     return false
   }
 
-  #count (line: Line, count: 1 | -1, weight: number): void {
+  #count(line: Line, count: 1 | -1, weight: number): void {
     this.#freeCount -= count
     line.runningCount += count
     line.runningWeight += count * weight

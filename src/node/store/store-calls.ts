@@ -11,19 +11,28 @@ export class StoreCalls {
   readonly #parts: StoreParts
   readonly #scans: Scans
 
-  constructor (parts: StoreParts) {
+  constructor(parts: StoreParts) {
     this.#parts = parts
     this.#scans = new Scans(parts)
   }
 
-  take (call: StoreCall): void {
+  take(call: StoreCall): void {
     const parts = this.#parts
     switch (call.call) {
-      case 'transact': transact(parts, call.transaction, call.options, parts.answers.deferred(call.answer, call)); return
-      case 'scan': this.#scans.scan(call.request, call.options, parts.answers.deferred(call.answer, call)); return
-      case 'clear': new Clearing(parts, this.#scans, call.options, parts.answers.deferred(call.answer, call)).begin(call.request); return
-      case 'count': count(parts, call.database, call.options, parts.answers.deferred(call.answer, call)); return
-      default: refuseCall(call, { code: 'not_implemented', feature: call.call })
+      case 'transact':
+        transact(parts, call.transaction, call.options, parts.answers.deferred(call.answer, call))
+        return
+      case 'scan':
+        this.#scans.scan(call.request, call.options, parts.answers.deferred(call.answer, call))
+        return
+      case 'clear':
+        new Clearing(parts, this.#scans, call.options, parts.answers.deferred(call.answer, call)).begin(call.request)
+        return
+      case 'count':
+        count(parts, call.database, call.options, parts.answers.deferred(call.answer, call))
+        return
+      default:
+        refuseCall(call, { code: 'not_implemented', feature: call.call })
     }
   }
 }

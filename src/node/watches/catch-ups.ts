@@ -39,7 +39,7 @@ export interface CatchUpsParts {
   readonly heads: Heads
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Calls back within a turn. */
-  soon (work: () => void): void
+  soon(work: () => void): void
 }
 
 /**
@@ -59,24 +59,32 @@ export class CatchUps {
   readonly #reading = new Set<CatchUp>()
 
   /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
-  constructor (parts: CatchUpsParts, queuesBytesMax: number) {
+  constructor(parts: CatchUpsParts, queuesBytesMax: number) {
     this.#parts = parts
     this.#readsMax = Math.max(1, Math.floor(queuesBytesMax / READ_BYTES))
     this.#crowdedBytes = queuesBytesMax / 2
   }
 
   /** The watch continues from `position`, of which it makes a copy. @param state what it has to get first, after a reset */
-  add (watch: Watch, position: Position, state?: PresentState): void {
+  add(watch: Watch, position: Position, state?: PresentState): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
     if (this.#joins(watch, position)) return
     const own = new Position(watch.scope, (bucket) => position.at(bucket))
-    const catchUp: CatchUp = { watch, position: own, index: new TargetIndex(), state, currentAt: undefined, pull: undefined, laggard: undefined }
+    const catchUp: CatchUp = {
+      watch,
+      position: own,
+      index: new TargetIndex(),
+      state,
+      currentAt: undefined,
+      pull: undefined,
+      laggard: undefined
+    }
     catchUp.index.add(watch)
     this.#all.set(watch, catchUp)
     this.#due.add(catchUp)
   }
 
-  delete (watch: Watch): void {
+  delete(watch: Watch): void {
     const catchUp = this.#all.get(watch)
     if (catchUp === undefined) return
     this.#all.delete(watch)
@@ -87,18 +95,18 @@ export class CatchUps {
     this.#reading.delete(catchUp)
   }
 
-  positionOf (watch: Watch): Position | undefined {
+  positionOf(watch: Watch): Position | undefined {
     return this.#all.get(watch)?.position
   }
 
   /** The watch's reader has taken events. */
-  resumed (watch: Watch): void {
+  resumed(watch: Watch): void {
     const catchUp = this.#all.get(watch)
     if (catchUp !== undefined) this.#due.add(catchUp)
   }
 
   /** The live feed has advanced by this span. */
-  overhear (span: ChangeSpan): void {
+  overhear(span: ChangeSpan): void {
     for (const catchUp of this.#all.values()) {
       if (catchUp.state !== undefined || !hasRoom(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range)) continue
       this.#take(catchUp, span)
@@ -107,7 +115,7 @@ export class CatchUps {
   }
 
   /** Delivers a span, unless one of its buckets is not there yet. @returns that bucket */
-  #take (catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
+  #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)
     if (lowest !== undefined && position.at(lowest) < span.after) return lowest
@@ -117,13 +125,15 @@ export class CatchUps {
   }
 
   /** To be called in every turn. */
-  step (): void {
+  step(): void {
     for (const catchUp of this.#due) {
       this.#due.delete(catchUp)
       if (!this.#settles(catchUp) && !this.#reading.has(catchUp)) this.#queued.add(catchUp)
     }
     if (this.#queued.size === 0) return
-    const readsMax = this.#readsMax + Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
+    const readsMax =
+      this.#readsMax +
+      Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
     for (const catchUp of this.#queued) {
       if (this.#reading.size >= readsMax) return
       this.#queued.delete(catchUp)
@@ -134,16 +144,18 @@ export class CatchUps {
   }
 
   /** What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes may then be left out. */
-  #wantsMore ({ watch, state }: CatchUp): boolean {
-    return watch.latestOnly && state === undefined ? hasRoom(watch) && !this.#isCrowdedOut(watch) : !watch.queue.isBlocked
+  #wantsMore({ watch, state }: CatchUp): boolean {
+    return watch.latestOnly && state === undefined
+      ? hasRoom(watch) && !this.#isCrowdedOut(watch)
+      : !watch.queue.isBlocked
   }
 
-  #isCrowdedOut ({ queue }: Watch): boolean {
+  #isCrowdedOut({ queue }: Watch): boolean {
     return queue.isBlocked && queue.totalBytes > this.#crowdedBytes
   }
 
   /** Sends `current` if that is due. @returns whether the watch has joined the live feed */
-  #settles (catchUp: CatchUp): boolean {
+  #settles(catchUp: CatchUp): boolean {
     const { watch, position, currentAt } = catchUp
     if (currentAt !== undefined && !position.isBehind(currentAt)) {
       catchUp.currentAt = undefined
@@ -153,9 +165,14 @@ export class CatchUps {
     return this.#joins(watch, position)
   }
 
-  #joins (watch: Watch, position: Position): boolean {
+  #joins(watch: Watch, position: Position): boolean {
     const { feed } = this.#parts
-    if (watch.stage !== 'catching-up' || !hasRoom(watch) || watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))) return false
+    if (
+      watch.stage !== 'catching-up' ||
+      !hasRoom(watch) ||
+      watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))
+    )
+      return false
     this.delete(watch)
     watch.stage = 'live'
     feed.index.add(watch)
@@ -163,25 +180,33 @@ export class CatchUps {
   }
 
   /** Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will bring what is missing. */
-  #pull (catchUp: CatchUp): void {
+  #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts
     const { watch, position } = catchUp
     let bucket = catchUp.laggard
     for (const each of bucket === undefined ? watch.scope.buckets : []) {
-      if (position.at(each) < feed.position.at(each) && (bucket === undefined || position.at(each) < position.at(bucket))) bucket = each
+      if (
+        position.at(each) < feed.position.at(each) &&
+        (bucket === undefined || position.at(each) < position.at(bucket))
+      )
+        bucket = each
     }
     if (bucket === undefined) return
     this.#reading.add(catchUp)
-    catchUp.pull = pulls.start({ bucket, after: toRevision(position.at(bucket)), range: rangeOf(bucket, bucket) }, (result) => {
-      catchUp.pull = undefined
-      this.#endRead(catchUp)
-      if (result.kind === 'span') catchUp.laggard = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
-      else if (result.kind === 'gone') owner.reset(watch)
-      else owner.end(watch, result.detail)
-    })
+    catchUp.pull = pulls.start(
+      { bucket, after: toRevision(position.at(bucket)), range: rangeOf(bucket, bucket) },
+      (result) => {
+        catchUp.pull = undefined
+        this.#endRead(catchUp)
+        if (result.kind === 'span')
+          catchUp.laggard = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
+        else if (result.kind === 'gone') owner.reset(watch)
+        else owner.end(watch, result.detail)
+      }
+    )
   }
 
-  #readPage (catchUp: CatchUp, state: PresentState): void {
+  #readPage(catchUp: CatchUp, state: PresentState): void {
     const { watch } = catchUp
     this.#reading.add(catchUp)
     state.next((page) => {
@@ -194,7 +219,7 @@ export class CatchUps {
     })
   }
 
-  #stateRead (catchUp: CatchUp): void {
+  #stateRead(catchUp: CatchUp): void {
     const { watch } = catchUp
     catchUp.state = undefined
     this.#parts.heads.ask(watch.scope, (head) => {
@@ -209,7 +234,7 @@ export class CatchUps {
   }
 
   /** @returns whether the watch still wants what was read */
-  #endRead (catchUp: CatchUp): boolean {
+  #endRead(catchUp: CatchUp): boolean {
     this.#reading.delete(catchUp)
     if (this.#all.get(catchUp.watch) !== catchUp) return false
     this.#due.add(catchUp)

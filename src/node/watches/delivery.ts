@@ -20,7 +20,12 @@ export interface Audience {
  * in all buckets of the span.
  * @param shouldStop is asked before each event. The position then stays before that event
  */
-export function deliver ({ range, upTo, changes }: ChangeSpan, audience: Audience, timeline: Timeline, shouldStop?: () => boolean): void {
+export function deliver(
+  { range, upTo, changes }: ChangeSpan,
+  audience: Audience,
+  timeline: Timeline,
+  shouldStop?: () => boolean
+): void {
   for (let from = 0, to = 0; from < changes.length; from = to) {
     const { revision } = changes[from] as Change
     while (changes[to]?.revision === revision) to++
@@ -33,27 +38,35 @@ export function deliver ({ range, upTo, changes }: ChangeSpan, audience: Audienc
     if (event.length === 1) {
       for (const watches of found[0] ?? []) for (const watch of watches) watch.queue.push(parcels.whole(watch))
     } else {
-      for (const [watch, own] of changesByWatch(event, found)) watch.queue.push(own.length === event.length ? parcels.whole(watch) : parcels.part(watch, own))
+      for (const [watch, own] of changesByWatch(event, found))
+        watch.queue.push(own.length === event.length ? parcels.whole(watch) : parcels.part(watch, own))
     }
   }
   audience.position.raise(range, upTo)
 }
 
 /** The watches that have yet to get a change. */
-function watchesOf (change: Change, { position, index }: Audience): Array<Iterable<Watch>> {
+function watchesOf(change: Change, { position, index }: Audience): Array<Iterable<Watch>> {
   const buckets = bucketsOf(change)
   const lowest = change.kind === 'cleared' ? position.lowest(buckets) : change.bucket
   const reached = lowest === undefined ? UNKNOWN : position.at(lowest)
   if (reached === UNKNOWN || reached >= change.revision) return []
   if (change.kind !== 'cleared') return index.matching(change.database, change.key)
-  const isConcerned = ({ targets }: Watch): boolean => targets.some(({ database, bucket }) =>
-    database === change.database && (bucket === undefined || (hasBucket(buckets, bucket) && position.at(bucket) < change.revision)))
+  const isConcerned = ({ targets }: Watch): boolean =>
+    targets.some(
+      ({ database, bucket }) =>
+        database === change.database &&
+        (bucket === undefined || (hasBucket(buckets, bucket) && position.at(bucket) < change.revision))
+    )
   return [[...index.inDatabase(change.database)].filter(isConcerned)]
 }
 
 const bucketsOf = ({ bucket, lastBucket }: Change): BucketRange => ({ first: bucket, last: lastBucket })
 
-function changesByWatch (event: readonly Change[], found: ReadonlyArray<ReadonlyArray<Iterable<Watch>>>): Map<Watch, Change[]> {
+function changesByWatch(
+  event: readonly Change[],
+  found: ReadonlyArray<ReadonlyArray<Iterable<Watch>>>
+): Map<Watch, Change[]> {
   const byWatch = new Map<Watch, Change[]>()
   for (const [at, change] of event.entries()) {
     for (const watches of found[at] ?? []) {
@@ -83,23 +96,27 @@ class Parcels {
   readonly #plain = new Map<Change, KeyChange>()
   readonly #withPrevious = new Map<Change, KeyChange>()
 
-  constructor (event: readonly Change[], position: Position, timeline: Timeline) {
+  constructor(event: readonly Change[], position: Position, timeline: Timeline) {
     this.#event = event
     this.#position = position
     this.#timeline = timeline
   }
 
-  whole (watch: Watch): Parcel {
+  whole(watch: Watch): Parcel {
     const shared = this.#shared(watch)
-    if (watch.withPrevious) return shared.withPrevious ??= this.part(watch, this.#event)
-    return shared.plain ??= this.part(watch, this.#event)
+    if (watch.withPrevious) return (shared.withPrevious ??= this.part(watch, this.#event))
+    return (shared.plain ??= this.part(watch, this.#event))
   }
 
-  part (watch: Watch, changes: readonly Change[]): Parcel {
-    return new Parcel({ kind: 'changes', changes: changes.map((change) => this.#keyChange(change, watch)), position: this.#shared(watch).position })
+  part(watch: Watch, changes: readonly Change[]): Parcel {
+    return new Parcel({
+      kind: 'changes',
+      changes: changes.map((change) => this.#keyChange(change, watch)),
+      position: this.#shared(watch).position
+    })
   }
 
-  #keyChange (change: Change, { withPrevious }: Watch): KeyChange {
+  #keyChange(change: Change, { withPrevious }: Watch): KeyChange {
     const known = withPrevious ? this.#withPrevious : this.#plain
     const keyChange = known.get(change) ?? toKeyChange(change, withPrevious)
     known.set(change, keyChange)
@@ -107,17 +124,19 @@ class Parcels {
   }
 
   /** A watch that is resetting is alone in its audience. */
-  #shared ({ scope, stage }: Watch): Shared {
+  #shared({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)
     if (shared === undefined) {
-      shared = { position: stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline) }
+      shared = {
+        position: stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline)
+      }
       this.#byScope.set(scope, shared)
     }
     return shared
   }
 }
 
-function toKeyChange (change: Change, withPrevious: boolean): KeyChange {
+function toKeyChange(change: Change, withPrevious: boolean): KeyChange {
   const { database, key, kind, revision, value, expiresAtMs, previous } = change
   const result: { -readonly [Field in keyof KeyChange]: KeyChange[Field] } = { database, key, kind, revision }
   if (value !== undefined) result.value = value

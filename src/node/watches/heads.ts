@@ -32,11 +32,11 @@ export class Heads {
   #isDue = false
 
   /** @param read reads the head of a bucket's partition, and calls back in a later turn */
-  constructor (read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void) {
+  constructor(read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void) {
     this.#read = read
   }
 
-  ask (scope: Scope, done: HeadCallback): void {
+  ask(scope: Scope, done: HeadCallback): void {
     const waiting = this.#waiting.get(scope)
     if (waiting === undefined) this.#waiting.set(scope, [done])
     else waiting.push(done)
@@ -44,15 +44,21 @@ export class Heads {
   }
 
   /** Begins the reads that are needed. To be called in every turn. */
-  send (map: ClusterMap): void {
+  send(map: ClusterMap): void {
     if (!this.#isDue) return
     this.#isDue = false
     for (const [scope, callbacks] of this.#waiting) {
       if (this.#rounds.has(scope)) continue
       this.#waiting.delete(scope)
-      this.#rounds.set(scope, { position: new Position(scope), callbacks, widths: new Map(), openCount: 0, failure: undefined })
+      this.#rounds.set(scope, {
+        position: new Position(scope),
+        callbacks,
+        widths: new Map(),
+        openCount: 0,
+        failure: undefined
+      })
     }
-    const reads = new Map<PartitionId, { readonly bucket: Bucket, readonly rounds: Round[] }>()
+    const reads = new Map<PartitionId, { readonly bucket: Bucket; readonly rounds: Round[] }>()
     for (const round of this.#rounds.values()) {
       if (round.openCount > 0) continue
       for (const bucket of round.position.scope.buckets) {
@@ -65,20 +71,26 @@ export class Heads {
         round.openCount++
       }
     }
-    for (const { bucket, rounds } of reads.values()) this.#read(bucket, (answer) => { for (const round of rounds) this.#answered(round, answer) })
+    for (const { bucket, rounds } of reads.values())
+      this.#read(bucket, (answer) => {
+        for (const round of rounds) this.#answered(round, answer)
+      })
   }
 
   /**
    * During a split or merge, two answers may cover a bucket. Both are recent enough. The wider one counts, so that a position never lies before a
    * clear in some of the clear's buckets and after it in others: the reader would lose the keys that it has got for the latter.
    */
-  #answered (round: Round, answer: HeadAnswer): void {
+  #answered(round: Round, answer: HeadAnswer): void {
     const { position, widths } = round
     const { scope } = position
     if (answer.kind === 'failed') round.failure ??= answer.detail
     else {
       const width = answer.range.last - answer.range.first + 1
-      for (const bucket of scope.buckets.slice(scope.indexFrom(answer.range.first), scope.indexFrom(answer.range.last + 1))) {
+      for (const bucket of scope.buckets.slice(
+        scope.indexFrom(answer.range.first),
+        scope.indexFrom(answer.range.last + 1)
+      )) {
         if (width < (widths.get(bucket) ?? 0)) continue
         widths.set(bucket, width)
         position.set(bucket, answer.revision)

@@ -29,7 +29,7 @@ export interface HistoryServerParts {
   readonly history: History
   readonly watched: WatchedBuckets
   /** Sends an answer to a node, which may be this one. */
-  send (to: PeerId, answer: PullAnswer): void
+  send(to: PeerId, answer: PullAnswer): void
 }
 
 interface WaitingPull {
@@ -48,38 +48,38 @@ export class HistoryServer {
   readonly #countByPeer = new Map<PeerId, number>()
   #checkAtMs = Infinity
 
-  constructor (parts: HistoryServerParts, electionTimeoutMs: number) {
+  constructor(parts: HistoryServerParts, electionTimeoutMs: number) {
     this.#masterlessMs = Math.max(MASTERLESS_MS, 3 * electionTimeoutMs)
     this.#parts = parts
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#ready.length > 0 ? 0 : this.#checkAtMs
   }
 
-  get pullCount (): number {
+  get pullCount(): number {
     return this.#ready.length + this.#waiting.length
   }
 
   /** A replica has applied these changes. */
-  applied (partition: PartitionId, span: ChangeSpan): void {
+  applied(partition: PartitionId, span: ChangeSpan): void {
     this.#parts.history.add(partition, span)
     this.#wake(span.range)
   }
 
   /** Has all waiting pulls looked at again in this turn. */
-  wakeAll (): void {
+  wakeAll(): void {
     if (this.#waiting.length > 0) this.#checkAtMs = 0
   }
 
-  #wake (range: BucketRange): void {
+  #wake(range: BucketRange): void {
     const isConcerned = ({ request }: WaitingPull): boolean => overlaps(request.range, range)
     if (!this.#waiting.some(isConcerned)) return
     this.#ready.push(...this.#waiting.filter(isConcerned))
     this.#waiting = this.#waiting.filter((pull) => !isConcerned(pull))
   }
 
-  pull (from: PeerId, request: PullRequest, nowMs: number): void {
+  pull(from: PeerId, request: PullRequest, nowMs: number): void {
     const count = this.#countByPeer.get(from) ?? 0
     if (count >= WAITING_PER_PEER_MAX) {
       this.#parts.send(from, { kind: 'pull-refused', id: request.id, reason: 'elsewhere' })
@@ -91,7 +91,7 @@ export class HistoryServer {
   }
 
   /** To be called in every turn, after entries have been applied. */
-  answer (nowMs: number): void {
+  answer(nowMs: number): void {
     if (nowMs >= this.#checkAtMs) {
       this.#ready = this.#ready.concat(this.#waiting)
       this.#waiting = []
@@ -116,16 +116,26 @@ export class HistoryServer {
     if (this.#waiting.length > 0 && this.#checkAtMs === Infinity) this.#checkAtMs = nowMs + CHECK_EVERY_MS
   }
 
-  #send ({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRefusal): void {
+  #send({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRefusal): void {
     const count = (this.#countByPeer.get(from) ?? 1) - 1
     if (count === 0) this.#countByPeer.delete(from)
     else this.#countByPeer.set(from, count)
-    this.#parts.send(from, typeof found === 'string' ? { kind: 'pull-refused', id, reason: found } : { kind: 'pulled', id, span: found })
+    this.#parts.send(
+      from,
+      typeof found === 'string' ? { kind: 'pull-refused', id, reason: found } : { kind: 'pulled', id, span: found }
+    )
   }
 
   /** The answer to a pull, or undefined if it has to wait. */
-  #find ({ request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull, nowMs: number): ChangeSpan | PullRefusal | undefined {
-    const { cluster: { map }, replicas, history } = this.#parts
+  #find(
+    { request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,
+    nowMs: number
+  ): ChangeSpan | PullRefusal | undefined {
+    const {
+      cluster: { map },
+      replicas,
+      history
+    } = this.#parts
     if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
     const queue = replicas.queueAt(bucket)
     const machine = queue?.replica.serves === true ? queue.machine : undefined

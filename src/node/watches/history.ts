@@ -1,6 +1,13 @@
 import { DecodeError } from '../../base/index.js'
 import type { Bucket, BucketRange, Logger, PartitionId, Revision } from '../../base/index.js'
-import { decodeHistoryChanges, encodeHistoryChanges, encodeHistoryLabel, historyChangesKey, historyChangesRange, historyLabelKey } from '../../disk-format/index.js'
+import {
+  decodeHistoryChanges,
+  encodeHistoryChanges,
+  encodeHistoryLabel,
+  historyChangesKey,
+  historyChangesRange,
+  historyLabelKey
+} from '../../disk-format/index.js'
 import type { HistoryLabel } from '../../disk-format/index.js'
 import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
@@ -59,7 +66,11 @@ export class History {
   /** Numbers of chunks that are still to be deleted from the disk. */
   readonly #obsolete: number[]
 
-  constructor (parts: HistoryParts, boot: HistoryBoot, tuning: Pick<NodeTuning, 'historyBytes' | 'historyMemoryBytesMax'>) {
+  constructor(
+    parts: HistoryParts,
+    boot: HistoryBoot,
+    tuning: Pick<NodeTuning, 'historyBytes' | 'historyMemoryBytesMax'>
+  ) {
     const [labels, damaged] = [boot.labels.splice(0), boot.damaged.splice(0)]
     this.#parts = parts
     this.#bytesMax = tuning.historyBytes
@@ -72,12 +83,15 @@ export class History {
     this.keepOnly(({ recoveryCount }) => recoveryCount === this.#recoveryCount)
   }
 
-  get diskUse (): DiskUse {
-    return { ...historyChangesRange(), neededBytes: this.#chunks.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0) }
+  get diskUse(): DiskUse {
+    return {
+      ...historyChangesRange(),
+      neededBytes: this.#chunks.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0)
+    }
   }
 
   /** Forgets everything if the cluster has had another recovery, which may have lost changes, and will then use their revisions again. */
-  follow (recoveryCount: number): void {
+  follow(recoveryCount: number): void {
     if (recoveryCount === this.#recoveryCount) return
     this.#recoveryCount = recoveryCount
     this.#open.clear()
@@ -86,9 +100,10 @@ export class History {
   }
 
   /** Adds what a partition's replica has just applied. */
-  add (partition: PartitionId, { range, after, upTo, changes }: ChangeSpan): void {
+  add(partition: PartitionId, { range, after, upTo, changes }: ChangeSpan): void {
     let open = this.#open.get(partition)
-    if (open === undefined || open.upTo !== after || !isSameRange(open.range, range)) open = this.#begin(partition, range, after)
+    if (open === undefined || open.upTo !== after || !isSameRange(open.range, range))
+      open = this.#begin(partition, range, after)
     let previousBytes = 0
     for (let change of changes) {
       if (change.revision !== open.upTo) {
@@ -109,7 +124,7 @@ export class History {
     if (this.#openBytes > this.#memoryBytesMax) this.closeAll()
   }
 
-  #begin (partition: PartitionId, range: BucketRange, after: Revision): OpenChunk {
+  #begin(partition: PartitionId, range: BucketRange, after: Revision): OpenChunk {
     this.close(partition)
     const open = { range, after, upTo: after, changes: [], bytes: 0 }
     this.#open.set(partition, open)
@@ -117,7 +132,7 @@ export class History {
   }
 
   /** Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since they are not applied again then. */
-  close (partition: PartitionId): void {
+  close(partition: PartitionId): void {
     const open = this.#open.get(partition)
     if (open === undefined) return
     this.#open.delete(partition)
@@ -127,7 +142,15 @@ export class History {
     const sequence = this.#nextSequence++
     const record = encodeHistoryChanges(sequence, open)
     const sizeBytes = record.reduce((sum, { length }) => sum + length, 0)
-    const chunk: Chunk = { sequence, recoveryCount: this.#recoveryCount, range: open.range, after: open.after, upTo: open.upTo, sizeBytes, record }
+    const chunk: Chunk = {
+      sequence,
+      recoveryCount: this.#recoveryCount,
+      range: open.range,
+      after: open.after,
+      upTo: open.upTo,
+      sizeBytes,
+      record
+    }
     this.#chunks.push(chunk)
     this.#bytes += chargedBytes(chunk)
     if (commit.room !== 'ample') {
@@ -136,33 +159,38 @@ export class History {
     }
     commit.putParts(historyChangesKey(sequence), record)
     commit.put(historyLabelKey(sequence), encodeHistoryLabel(chunk))
-    commit.afterNextFlush(() => { chunk.record = undefined })
+    commit.afterNextFlush(() => {
+      chunk.record = undefined
+    })
   }
 
-  closeAll (): void {
+  closeAll(): void {
     for (const partition of this.#open.keys()) this.close(partition)
   }
 
-  keepOnly (isKept: (label: HistoryLabel) => boolean): void {
+  keepOnly(isKept: (label: HistoryLabel) => boolean): void {
     this.#chunks = this.#chunks.filter((chunk) => isKept(chunk) || this.#drop(chunk))
   }
 
-  #drop (chunk: Chunk): false {
+  #drop(chunk: Chunk): false {
     this.#bytes -= chargedBytes(chunk)
     this.#obsolete.push(chunk.sequence)
     return false
   }
 
   /** Whether `trim` has more to delete. */
-  get isTrimming (): boolean {
+  get isTrimming(): boolean {
     return this.#obsolete.length > 0
   }
 
   /** Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that are about to ask for it. */
-  trim (): void {
+  trim(): void {
     const { commit } = this.#parts
     if (this.#chunks.length > 1) {
-      const bytesMax = this.#bytes > this.#memoryBytesMax && commit.room !== 'ample' ? Math.min(this.#memoryBytesMax, this.#bytesMax) : this.#bytesMax
+      const bytesMax =
+        this.#bytes > this.#memoryBytesMax && commit.room !== 'ample'
+          ? Math.min(this.#memoryBytesMax, this.#bytesMax)
+          : this.#bytesMax
       while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift() as Chunk)
     }
     if (this.#obsolete.length === 0) return
@@ -173,8 +201,9 @@ export class History {
   }
 
   /** The next changes of a bucket's partition after a revision, about `CHUNK_BYTES` at most. Undefined if the history does not have them. */
-  read (bucket: Bucket, after: Revision): ChangeSpan | undefined {
-    const follows = (chunk: Pick<ChangeSpan, 'range' | 'after' | 'upTo'>): boolean => chunk.after <= after && after < chunk.upTo && hasBucket(chunk.range, bucket)
+  read(bucket: Bucket, after: Revision): ChangeSpan | undefined {
+    const follows = (chunk: Pick<ChangeSpan, 'range' | 'after' | 'upTo'>): boolean =>
+      chunk.after <= after && after < chunk.upTo && hasBucket(chunk.range, bucket)
     for (const open of this.#open.values()) if (follows(open)) return rest(open, after)
     for (;;) {
       const at = this.#chunks.findLastIndex(follows)
@@ -185,7 +214,7 @@ export class History {
   }
 
   /** Appends the chunks that continue a span, so that a watch does not need a round trip for each small one. */
-  #extended (span: ChangeSpan, from: number): ChangeSpan {
+  #extended(span: ChangeSpan, from: number): ChangeSpan {
     const changes = [...span.changes]
     let { upTo } = span
     let bytes = spanBytes(span)
@@ -202,14 +231,20 @@ export class History {
   }
 
   /** Reads a chunk. If that fails, the chunk is dropped, and watches get its changes from another node. */
-  #load (chunk: Chunk): ChangeSpan | undefined {
+  #load(chunk: Chunk): ChangeSpan | undefined {
     try {
-      const record = chunk.record === undefined ? this.#parts.disk.get(historyChangesKey(chunk.sequence)) : Buffer.concat(chunk.record)
+      const record =
+        chunk.record === undefined
+          ? this.#parts.disk.get(historyChangesKey(chunk.sequence))
+          : Buffer.concat(chunk.record)
       if (record === undefined) throw new DecodeError('its changes are missing')
       return decodeHistoryChanges(chunk.sequence, record)
     } catch (error) {
       if (!(error instanceof DecodeError) && !(error instanceof DiskError)) throw error
-      this.#parts.log.warn('a part of the history for watches cannot be read, and is dropped', { sequence: chunk.sequence, reason: error.message })
+      this.#parts.log.warn('a part of the history for watches cannot be read, and is dropped', {
+        sequence: chunk.sequence,
+        reason: error.message
+      })
       this.keepOnly((other) => other !== chunk)
       return undefined
     }
@@ -219,6 +254,6 @@ export class History {
 const chargedBytes = ({ sizeBytes }: HistoryLabel): number => Math.max(CHUNK_BYTES_MIN, sizeBytes)
 
 /** The part of a span that follows a revision. */
-function rest ({ range, upTo, changes }: ChangeSpan, after: Revision): ChangeSpan {
+function rest({ range, upTo, changes }: ChangeSpan, after: Revision): ChangeSpan {
   return { range, after, upTo, changes: changes.slice(changes.findLastIndex(({ revision }) => revision <= after) + 1) }
 }

@@ -19,11 +19,11 @@ interface Lane {
 /** `Watches` implements this interface. */
 export interface LiveFeedOwner {
   /** These buckets are being watched, so their history has to be kept. */
-  watching (range: BucketRange): void
+  watching(range: BucketRange): void
   /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
-  arrived (span: ChangeSpan): void
+  arrived(span: ChangeSpan): void
   /** The feed cannot continue in these buckets. The owner has to make all their watches leave. @param detail undefined if the changes are gone */
-  interrupted (range: BucketRange, detail: KvErrorDetail | undefined): void
+  interrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
 }
 
 /** Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however many watches there are. */
@@ -40,13 +40,13 @@ export class LiveFeed {
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
-  constructor (pulls: Pick<Pulls, 'start' | 'cancel'>, owner: LiveFeedOwner) {
+  constructor(pulls: Pick<Pulls, 'start' | 'cancel'>, owner: LiveFeedOwner) {
     this.#pulls = pulls
     this.#owner = owner
   }
 
   /** Follows the buckets of one more watch. Those that are not followed yet begin at `head`. */
-  follow (scope: Scope, head: Position): void {
+  follow(scope: Scope, head: Position): void {
     const count = this.#watchCounts.get(scope) ?? 0
     this.#watchCounts.set(scope, count + 1)
     if (count > 0) return
@@ -54,7 +54,7 @@ export class LiveFeed {
     this.#isPlanned = false
   }
 
-  unfollow (scope: Scope): void {
+  unfollow(scope: Scope): void {
     const count = (this.#watchCounts.get(scope) ?? 1) - 1
     if (count > 0) {
       this.#watchCounts.set(scope, count)
@@ -64,23 +64,25 @@ export class LiveFeed {
     for (const bucket of scope.buckets) if (this.#count(bucket, -1) === 0) this.position.set(bucket, UNKNOWN)
   }
 
-  #count (bucket: Bucket, by: 1 | -1): number {
-    return this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by
+  #count(bucket: Bucket, by: 1 | -1): number {
+    return (this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by)
   }
 
   /** The buckets for which the feed has no replica with a living master at the moment. */
-  get troubled (): BucketRange[] {
-    return [...this.#lanes].flatMap(({ pull }) => pull === undefined || pull.troubledSinceMs === Infinity ? [] : pull.wanted.range)
+  get troubled(): BucketRange[] {
+    return [...this.#lanes].flatMap(({ pull }) =>
+      pull === undefined || pull.troubledSinceMs === Infinity ? [] : pull.wanted.range
+    )
   }
 
   /** Forgets the pulls that are under way. */
-  restart (): void {
+  restart(): void {
     for (const lane of this.#lanes) this.#close(lane)
     this.#isPlanned = false
   }
 
   /** Gives every followed bucket a lane. To be called in every turn. A lane without watches ends with its pull, unless a new one comes first. */
-  plan (map: ClusterMap): void {
+  plan(map: ClusterMap): void {
     if (this.#isPlanned) return
     this.#isPlanned = true
     const isInLane = new Uint8Array(BUCKET_COUNT)
@@ -99,13 +101,13 @@ export class LiveFeed {
     }
   }
 
-  #close (lane: Lane): void {
+  #close(lane: Lane): void {
     if (lane.pull !== undefined) this.#pulls.cancel(lane.pull)
     this.#lanes.delete(lane)
   }
 
   /** Opens a lane, unless these buckets are none or are not followed. */
-  #open (first: number, last: number): void {
+  #open(first: number, last: number): void {
     if (first > last) return
     const lane: Lane = { range: rangeOf(first, last), pull: undefined }
     const bucket = this.position.lowest(lane.range)
@@ -115,7 +117,7 @@ export class LiveFeed {
     this.#pull(lane, bucket, lane.range)
   }
 
-  #pull (lane: Lane, bucket: Bucket, range: BucketRange): void {
+  #pull(lane: Lane, bucket: Bucket, range: BucketRange): void {
     const after = toRevision(this.position.at(bucket))
     lane.pull = this.#pulls.start({ bucket, after, range }, (result) => {
       lane.pull = undefined
@@ -125,13 +127,13 @@ export class LiveFeed {
   }
 
   /** @param range undefined if the failure no longer matters, because another lane has brought the changes */
-  #failed (lane: Lane, result: Exclude<PullResult, { readonly kind: 'span' }>, range: BucketRange | undefined): void {
+  #failed(lane: Lane, result: Exclude<PullResult, { readonly kind: 'span' }>, range: BucketRange | undefined): void {
     this.#close(lane)
     this.#isPlanned = false
     if (range !== undefined) this.#owner.interrupted(range, result.kind === 'gone' ? undefined : result.detail)
   }
 
-  #pulled (lane: Lane, span: ChangeSpan, isOwn: boolean): void {
+  #pulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
     if (span.upTo > span.after) {
       // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes would be out of order.
       const laggard = this.position.lowest(span.range)
@@ -147,7 +149,7 @@ export class LiveFeed {
   }
 
   /** Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge fewer. */
-  #redraw (lane: BucketRange, partition: BucketRange): void {
+  #redraw(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {
       if (!contains(partition, other.range)) continue

@@ -19,14 +19,14 @@ export class Scope {
   /** 0 if there are no gaps between the buckets, and otherwise a hash of them. */
   readonly gapsHash: number
 
-  constructor (buckets: readonly Bucket[]) {
+  constructor(buckets: readonly Bucket[]) {
     this.buckets = buckets
     const hasGaps = (buckets.at(-1) ?? 0) - (buckets[0] ?? 0) >= buckets.length
-    this.gapsHash = hasGaps ? crc32(Buffer.from(buckets.join())) % 0x0fffffff + 1 : 0
+    this.gapsHash = hasGaps ? (crc32(Buffer.from(buckets.join())) % 0x0fffffff) + 1 : 0
   }
 
   /** The index of the first bucket that is at least `bucket`. */
-  indexFrom (bucket: number): number {
+  indexFrom(bucket: number): number {
     const { buckets } = this
     if (buckets.length === BUCKET_COUNT) return bucket
     let [low, high] = [0, buckets.length]
@@ -38,7 +38,7 @@ export class Scope {
     return low
   }
 
-  overlaps ({ first, last }: BucketRange): boolean {
+  overlaps({ first, last }: BucketRange): boolean {
     return (this.buckets[this.indexFrom(first)] ?? Infinity) <= last
   }
 }
@@ -50,23 +50,23 @@ export class Position {
   readonly scope: Scope
   readonly #revisions: number[]
 
-  constructor (scope: Scope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
+  constructor(scope: Scope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
     this.scope = scope
     this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
   }
 
   /** `UNKNOWN` also for a bucket outside of the scope. */
-  at (bucket: Bucket): number {
+  at(bucket: Bucket): number {
     const index = this.scope.indexFrom(bucket)
-    return this.scope.buckets[index] === bucket ? this.#revisions[index] as number : UNKNOWN
+    return this.scope.buckets[index] === bucket ? (this.#revisions[index] as number) : UNKNOWN
   }
 
-  set (bucket: Bucket, revision: number): void {
+  set(bucket: Bucket, revision: number): void {
     this.#revisions[this.scope.indexFrom(bucket)] = revision
   }
 
   /** Raises the known revisions in a range to at least `revision`. */
-  raise ({ first, last }: BucketRange, revision: number): void {
+  raise({ first, last }: BucketRange, revision: number): void {
     const revisions = this.#revisions
     for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
       const before = revisions[index] as number
@@ -75,7 +75,7 @@ export class Position {
   }
 
   /** The first bucket with the lowest known revision in a range, or undefined if the range has no known revision. */
-  lowest ({ first, last }: BucketRange): Bucket | undefined {
+  lowest({ first, last }: BucketRange): Bucket | undefined {
     let found: Bucket | undefined
     let lowest = Infinity
     for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
@@ -88,7 +88,7 @@ export class Position {
   }
 
   /** Whether this position is behind `other` in some bucket of `scope`. */
-  isBehind (other: Position, scope = this.scope): boolean {
+  isBehind(other: Position, scope = this.scope): boolean {
     return scope.buckets.some((bucket) => this.at(bucket) < other.at(bucket))
   }
 }
@@ -107,42 +107,55 @@ const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
  * the range before, its size less one, and the revision. A range continues across the gaps of the scope. A checksum detects a typo or a cut.
  * The count of recoveries comes first because it is small, so that the text begins with a letter, and not with a `-` as flags do.
  */
-export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string => toText(written(position, scope, timeline, Infinity))
+export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string =>
+  toText(written(position, scope, timeline, Infinity))
 
 /** Like `encodePosition`, but undefined if the text is too long to come with every event. */
-export function encodeShortPosition (position: Position, scope: Scope, timeline: Timeline): string | undefined {
-  const bytesMax = SHORT_LENGTH_MAX * 3 / 4 - 2
+export function encodeShortPosition(position: Position, scope: Scope, timeline: Timeline): string | undefined {
+  const bytesMax = (SHORT_LENGTH_MAX * 3) / 4 - 2
   const writer = written(position, scope, timeline, bytesMax)
   return writer.length > bytesMax ? undefined : toText(writer)
 }
 
 /** Stops as soon as it has written more than `bytesMax`. */
-function written (position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
+function written(position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
   const writer = new Writer(64).varint(recoveryCount).varint(clusterTag(clusterId)).varint(scope.gapsHash)
   const { buckets } = scope
   for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
     const first = buckets[index] as Bucket
     const revision = position.at(first)
-    do index++; while (index < buckets.length && position.at(buckets[index] as Bucket) === revision)
+    do index++
+    while (index < buckets.length && position.at(buckets[index] as Bucket) === revision)
     const last = buckets[index - 1] as Bucket
-    writer.varint(first - next).varint(last - first).varint(revision)
+    writer
+      .varint(first - next)
+      .varint(last - first)
+      .varint(revision)
     next = last + 1
   }
   return writer
 }
 
-function toText (writer: Writer): string {
+function toText(writer: Writer): string {
   const check = checkOf(writer.finish())
-  return writer.raw(Uint8Array.of(check >>> 8, check & 0xff)).finish().toString('base64url')
+  return writer
+    .raw(Uint8Array.of(check >>> 8, check & 0xff))
+    .finish()
+    .toString('base64url')
 }
 
 /** Reads `WatchRequest.since`. @returns `void` if a recovery has happened since, so that the position means nothing any more */
-export function decodePosition (text: string, scope: Scope, timeline: Timeline): Position | 'void' | KvErrorDetail {
-  const refuse = (reason: string): KvErrorDetail =>
-    ({ code: 'bad_request', field: 'since', reason: `${JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text)} ${reason}` })
+export function decodePosition(text: string, scope: Scope, timeline: Timeline): Position | 'void' | KvErrorDetail {
+  const refuse = (reason: string): KvErrorDetail => ({
+    code: 'bad_request',
+    field: 'since',
+    reason: `${JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text)} ${reason}`
+  })
   if (/^\d{1,15}$/.test(text)) {
     if (scope.buckets.length === 1) return new Position(scope, () => Number(text))
-    return refuse('is a revision, which will do only if all keys share a {tag} or a database above 0; use the position of an event')
+    return refuse(
+      'is a revision, which will do only if all keys share a {tag} or a database above 0; use the position of an event'
+    )
   }
   try {
     const reader = checkedReader(text)
@@ -150,7 +163,8 @@ export function decodePosition (text: string, scope: Scope, timeline: Timeline):
     if (cluster !== clusterTag(timeline.clusterId)) return refuse('is a position of another cluster')
     const position = readRanges(reader, scope)
     const isComplete = scope.buckets.every((bucket) => position.at(bucket) !== UNKNOWN)
-    if (!isComplete || (gapsHash !== 0 && gapsHash !== scope.gapsHash)) return refuse('is the position of a watch of other keys')
+    if (!isComplete || (gapsHash !== 0 && gapsHash !== scope.gapsHash))
+      return refuse('is the position of a watch of other keys')
     return recoveryCount === timeline.recoveryCount ? position : 'void'
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
@@ -158,21 +172,25 @@ export function decodePosition (text: string, scope: Scope, timeline: Timeline):
   }
 }
 
-function checkedReader (text: string): Reader {
+function checkedReader(text: string): Reader {
   const bytes = Buffer.from(text.slice(0, TEXT_LENGTH_MAX), 'base64url')
-  const isIntact = bytes.length > 2 && bytes.toString('base64url') === text && bytes.readUInt16BE(bytes.length - 2) === checkOf(bytes.subarray(0, -2))
+  const isIntact =
+    bytes.length > 2 &&
+    bytes.toString('base64url') === text &&
+    bytes.readUInt16BE(bytes.length - 2) === checkOf(bytes.subarray(0, -2))
   if (!isIntact) throw new DecodeError('a wrong checksum')
   return new Reader(bytes, 0, bytes.length - 2)
 }
 
-function readRanges (reader: Reader, scope: Scope): Position {
+function readRanges(reader: Reader, scope: Scope): Position {
   const position = new Position(scope)
   for (let next = 0; reader.remaining > 0;) {
     const first = next + reader.varint()
     next = first + reader.varint() + 1
     const revision = reader.varint()
     if (next > BUCKET_COUNT) throw new DecodeError('too many buckets')
-    for (const bucket of scope.buckets.slice(scope.indexFrom(first), scope.indexFrom(next))) position.set(bucket, revision)
+    for (const bucket of scope.buckets.slice(scope.indexFrom(first), scope.indexFrom(next)))
+      position.set(bucket, revision)
   }
   return position
 }

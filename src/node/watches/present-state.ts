@@ -8,7 +8,7 @@ import type { Watch } from './watch.js'
 /** Keys in one page, which becomes one event. */
 const PAGE_KEYS_MAX = 250
 
-export type StatePage = { readonly kind: 'page', readonly changes: readonly KeyChange[] } | Failed
+export type StatePage = { readonly kind: 'page'; readonly changes: readonly KeyChange[] } | Failed
 
 /**
  * Reads the keys of a watch after a reset, page by page. Pages are read at different times, so keys that were written after `start` are left out:
@@ -22,37 +22,70 @@ export class PresentState {
   #at = 0
   #cursor: string | undefined
 
-  constructor (store: Pick<StoreApi, 'scan' | 'transact'>, { targets, requester }: Pick<Watch, 'targets' | 'requester'>, start: Position) {
+  constructor(
+    store: Pick<StoreApi, 'scan' | 'transact'>,
+    { targets, requester }: Pick<Watch, 'targets' | 'requester'>,
+    start: Position
+  ) {
     this.#store = store
     this.#targets = targets
     this.#options = { timeoutMs: GIVE_UP_MS, requester }
     this.#start = start
   }
 
-  get isComplete (): boolean {
+  get isComplete(): boolean {
     return this.#at === this.#targets.length
   }
 
   /** Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered. */
-  next (done: (page: StatePage) => void): void {
+  next(done: (page: StatePage) => void): void {
     const { database, kind, text, bucket } = this.#targets[this.#at] as Target
     const key = Buffer.from(text, 'latin1')
     const found = (keys: readonly ScannedKey[], cursor: string | undefined): void => {
       this.#cursor = cursor
       if (cursor === undefined) this.#at++
       const unchanged = keys.filter((each) => each.revision <= this.#start.at(bucketOf(each.key, database)))
-      done({ kind: 'page', changes: unchanged.map((each): KeyChange => Object.assign({ database, kind: 'set' as const }, each)) })
+      done({
+        kind: 'page',
+        changes: unchanged.map((each): KeyChange => Object.assign({ database, kind: 'set' as const }, each))
+      })
     }
     if (kind === 'prefix') {
-      const request = { database, prefix: key, reverse: false, order: bucket === undefined ? 'any' : 'bytes', withValues: true, limit: PAGE_KEYS_MAX, cursor: this.#cursor } as const
-      this.#store.scan(request, this.#options, (answer) => { if (answer.kind === 'failed') done(answer); else found(answer.keys, answer.cursor) })
+      const request = {
+        database,
+        prefix: key,
+        reverse: false,
+        order: bucket === undefined ? 'any' : 'bytes',
+        withValues: true,
+        limit: PAGE_KEYS_MAX,
+        cursor: this.#cursor
+      } as const
+      this.#store.scan(request, this.#options, (answer) => {
+        if (answer.kind === 'failed') done(answer)
+        else found(answer.keys, answer.cursor)
+      })
       return
     }
-    this.#store.transact({ database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, this.#options, (answer) => {
-      const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-      if (answer.kind === 'failed') done(answer)
-      else if (result?.kind !== 'value') found([], undefined)
-      else found([{ key, value: result.value, revision: result.revision, ...result.expiresAtMs === undefined ? {} : { expiresAtMs: result.expiresAtMs } }], undefined)
-    })
+    this.#store.transact(
+      { database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+      this.#options,
+      (answer) => {
+        const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
+        if (answer.kind === 'failed') done(answer)
+        else if (result?.kind !== 'value') found([], undefined)
+        else
+          found(
+            [
+              {
+                key,
+                value: result.value,
+                revision: result.revision,
+                ...(result.expiresAtMs === undefined ? {} : { expiresAtMs: result.expiresAtMs })
+              }
+            ],
+            undefined
+          )
+      }
+    )
   }
 }

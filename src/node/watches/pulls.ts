@@ -24,10 +24,10 @@ const CHECK_EVERY_MS = 500
 const FORMER_REPLICAS_MAX = 32
 
 export type PullResult =
-  | { readonly kind: 'span', readonly span: ChangeSpan }
+  | { readonly kind: 'span'; readonly span: ChangeSpan }
   /** No node has the changes any more. */
   | { readonly kind: 'gone' }
-  | { readonly kind: 'failed', readonly detail: KvErrorDetail }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
 /** What is pulled: see `PullRequest`. */
 export interface Wanted {
@@ -56,7 +56,7 @@ export class Pull {
   /** Since when no replica with a master has answered, or Infinity if the last answer came from one. */
   troubledSinceMs = Infinity
 
-  constructor (wanted: Wanted, done: (result: PullResult) => void) {
+  constructor(wanted: Wanted, done: (result: PullResult) => void) {
     this.wanted = wanted
     this.done = done
   }
@@ -69,7 +69,7 @@ export interface PullsParts {
   readonly gateway: Pick<Gateway, 'nextId'>
   readonly transport: Pick<TransportReader, 'isConnected' | 'arrivedValueBytes'>
   /** Sends a request to a node, which may be this one. */
-  send (to: PeerId, request: PullRequest): void
+  send(to: PeerId, request: PullRequest): void
 }
 
 /** Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then any other. */
@@ -84,20 +84,20 @@ export class Pulls {
   /** `recoveryCountOf` of the map to which the revisions of all pulls belong. */
   recoveryCount = 0
 
-  constructor (parts: PullsParts) {
+  constructor(parts: PullsParts) {
     this.#parts = parts
   }
 
-  get count (): number {
+  get count(): number {
     return this.#all.size
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#checkAtMs
   }
 
   /** Calls `done` once, in a later call of `answered` or `tick`, unless the pull is cancelled. */
-  start (wanted: Wanted, done: (result: PullResult) => void): Pull {
+  start(wanted: Wanted, done: (result: PullResult) => void): Pull {
     const pull = new Pull(wanted, done)
     this.#all.add(pull)
     this.#checkAtMs = Math.min(this.#checkAtMs, this.#nowMs + CHECK_EVERY_MS)
@@ -105,12 +105,12 @@ export class Pulls {
     return pull
   }
 
-  cancel (pull: Pull): void {
+  cancel(pull: Pull): void {
     this.#all.delete(pull)
     this.#byId.delete(pull.id)
   }
 
-  #ask (pull: Pull, peer: PeerId): void {
+  #ask(pull: Pull, peer: PeerId): void {
     const { gateway, transport, self } = this.#parts
     const { bucket, after, range } = pull.wanted
     const mayWait = pull.troubledSinceMs === Infinity
@@ -121,10 +121,18 @@ export class Pulls {
     pull.dueMs = peer === self ? Infinity : this.#nowMs + ANSWER_MS_MAX + (mayWait ? PULL_WAIT_MS : 0)
     pull.arrivedBytes = peer === self ? 0 : transport.arrivedValueBytes(peer)
     this.#byId.set(pull.id, pull)
-    this.#parts.send(peer, { kind: 'pull', id: pull.id, recoveryCount: this.recoveryCount, bucket, after, mayWait, range })
+    this.#parts.send(peer, {
+      kind: 'pull',
+      id: pull.id,
+      recoveryCount: this.recoveryCount,
+      bucket,
+      after,
+      mayWait,
+      range
+    })
   }
 
-  answered (from: PeerId, answer: PullAnswer): void {
+  answered(from: PeerId, answer: PullAnswer): void {
     const pull = this.#byId.get(answer.id)
     if (pull?.peer !== from) return
     if (answer.kind === 'pull-refused') {
@@ -138,17 +146,19 @@ export class Pulls {
       return
     }
     // After a quiet time, this node is asked first again: it may have got a replica, or its replica may have caught up.
-    if (from === this.#parts.self || (span.upTo === after && pull.troubledSinceMs === Infinity)) this.#sources.delete(bucket)
+    if (from === this.#parts.self || (span.upTo === after && pull.troubledSinceMs === Infinity))
+      this.#sources.delete(bucket)
     else this.#sources.set(bucket, from)
     this.#finish(pull, { kind: 'span', span })
   }
 
   /** The connection to a peer was lost, or could not be opened. */
-  lost (peer: PeerId): void {
-    for (const pull of [...this.#byId.values()]) if (pull.peer === peer && this.#all.has(pull)) this.#passOver(pull, 'silent')
+  lost(peer: PeerId): void {
+    for (const pull of [...this.#byId.values()])
+      if (pull.peer === peer && this.#all.has(pull)) this.#passOver(pull, 'silent')
   }
 
-  #passOver (pull: Pull, reason: PullRefusal | 'silent'): void {
+  #passOver(pull: Pull, reason: PullRefusal | 'silent'): void {
     const nowMs = this.#nowMs
     this.#byId.delete(pull.id)
     pull.id = 0
@@ -156,7 +166,8 @@ export class Pulls {
     const isExpected = reason === 'elsewhere' && pull.peer === this.#parts.self
     if (reason === 'silent') pull.isAnySilent = true
     if (reason === 'forgotten') pull.isForgotten = true
-    else if (!isExpected) pull.troubledSinceMs = Math.min(pull.troubledSinceMs, reason === 'masterless' ? nowMs - MASTERLESS_MS : nowMs)
+    else if (!isExpected)
+      pull.troubledSinceMs = Math.min(pull.troubledSinceMs, reason === 'masterless' ? nowMs - MASTERLESS_MS : nowMs)
     const next = this.#next(pull)
     if (next !== undefined) this.#ask(pull, next)
     else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
@@ -172,7 +183,7 @@ export class Pulls {
   }
 
   /** The next node to ask in this round, or undefined if the round is over. */
-  #next ({ wanted, asked, isForgotten }: Pull): PeerId | undefined {
+  #next({ wanted, asked, isForgotten }: Pull): PeerId | undefined {
     const { self, cluster, locations, transport } = this.#parts
     if (!asked.includes(self)) return self
     const replicas = cluster.map === undefined ? [] : locations.peersOf(partitionAt(cluster.map, wanted.bucket).id)
@@ -182,20 +193,20 @@ export class Pulls {
     return cluster.connectedPeers.find((peer) => cluster.isAccepted(peer) && !asked.includes(peer))
   }
 
-  #finish (pull: Pull, result: PullResult): void {
+  #finish(pull: Pull, result: PullResult): void {
     this.cancel(pull)
     pull.done(result)
   }
 
   /** To be called in every turn, before the other methods. */
-  tick (nowMs: number): void {
+  tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = this.#all.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
     for (const pull of [...this.#all]) if (this.#all.has(pull)) this.#check(pull, nowMs)
   }
 
-  #check (pull: Pull, nowMs: number): void {
+  #check(pull: Pull, nowMs: number): void {
     const { transport, self } = this.#parts
     if (pull.troubledSinceMs !== Infinity) this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + RETRY_MS)
     if (nowMs < pull.dueMs) return
@@ -212,8 +223,11 @@ export class Pulls {
     } else this.#passOver(pull, 'silent')
   }
 
-  #fail (pull: Pull): void {
-    const { cluster: { map }, locations } = this.#parts
+  #fail(pull: Pull): void {
+    const {
+      cluster: { map },
+      locations
+    } = this.#parts
     const partition = map && partitionAt(map, pull.wanted.bucket)
     const absent = partition === undefined ? [] : locations.absentNamesOf(partition.id)
     const reason = `no replica with a master was found for ${GIVE_UP_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`

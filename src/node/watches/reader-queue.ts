@@ -12,25 +12,33 @@ export class Parcel {
   bytes = 0
   queueCount = 0
 
-  constructor (event: WatchEvent) {
+  constructor(event: WatchEvent) {
     this.event = event
   }
 
   /** Copies keys and values. They are views of log entries, frames and chunks, and would keep these much larger buffers in memory. */
-  pack (): void {
+  pack(): void {
     const { event } = this
-    this.bytes = OBJECT_BYTES + ('position' in event ? event.position?.length ?? 0 : 0)
+    this.bytes = OBJECT_BYTES + ('position' in event ? (event.position?.length ?? 0) : 0)
     if (event.kind !== 'changes') return
-    const size = event.changes.reduce((sum, { key, value, previous }) => sum + key.length + (value?.length ?? 0) + (previous?.length ?? 0), 0)
+    const size = event.changes.reduce(
+      (sum, { key, value, previous }) => sum + key.length + (value?.length ?? 0) + (previous?.length ?? 0),
+      0
+    )
     const buffer = Buffer.allocUnsafeSlow(size)
     let at = 0
     const copy = (bytes: Uint8Array): Uint8Array => {
       buffer.set(bytes, at)
-      return buffer.subarray(at, at += bytes.length)
+      return buffer.subarray(at, (at += bytes.length))
     }
     const changes = event.changes.map((change): KeyChange => {
       const { key, value, previous } = change
-      return { ...change, key: copy(key), ...value && { value: copy(value) }, ...previous && { previous: copy(previous) } }
+      return {
+        ...change,
+        key: copy(key),
+        ...(value && { value: copy(value) }),
+        ...(previous && { previous: copy(previous) })
+      }
     })
     this.event = { kind: 'changes', changes, position: event.position }
     this.bytes += size + changes.length * OBJECT_BYTES
@@ -55,47 +63,48 @@ export class ReaderQueue {
   /** The position from which the reader can continue, going by the events that it has got. */
   position: string | undefined
 
-  constructor (reader: WatchReader, all: QueuedBytes) {
+  constructor(reader: WatchReader, all: QueuedBytes) {
     this.reader = reader
     this.#all = all
   }
 
   /** Bytes of the waiting events; 0 if there are none. */
-  get bytes (): number {
+  get bytes(): number {
     return this.#bytes
   }
 
   /** Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow. */
-  get backlogBytes (): number {
+  get backlogBytes(): number {
     return this.#bytes - (this.#parcels[0]?.bytes ?? 0)
   }
 
   /** Bytes that wait for all readers of the node. */
-  get totalBytes (): number {
+  get totalBytes(): number {
     return this.#all.total
   }
 
   /** Whether the reader has asked for a pause. */
-  get isBlocked (): boolean {
+  get isBlocked(): boolean {
     return this.#isBlocked
   }
 
-  push (parcel: Parcel): void {
+  push(parcel: Parcel): void {
     if (!this.#isBlocked) {
       this.#hand(parcel.event)
       return
     }
-    if (parcel.event.kind === 'mark' && this.#parcels.at(-1)?.event.kind === 'mark') this.#release(this.#parcels.pop() as Parcel)
+    if (parcel.event.kind === 'mark' && this.#parcels.at(-1)?.event.kind === 'mark')
+      this.#release(this.#parcels.pop() as Parcel)
     this.#parcels.push(this.#hold(parcel))
   }
 
-  #hand (event: WatchEvent): void {
-    this.position = event.kind === 'reset' ? 'start' : event.position ?? this.position
+  #hand(event: WatchEvent): void {
+    this.position = event.kind === 'reset' ? 'start' : (event.position ?? this.position)
     this.#isBlocked = !this.reader.event(event)
   }
 
   /** The reader can take events again. */
-  resume (): void {
+  resume(): void {
     this.#isBlocked = false
     let count = 0
     for (const parcel of this.#parcels) {
@@ -108,16 +117,17 @@ export class ReaderQueue {
   }
 
   /** Drops the waiting events. */
-  clear (): void {
+  clear(): void {
     for (const parcel of this.#parcels) this.#release(parcel)
     this.#parcels = []
   }
 
   /** Drops the changes that a later one of the same key replaces. Does nothing if little was added since the last time, to bound its cost. */
-  keepLatest (): void {
+  keepLatest(): void {
     if (4 * this.#newBytes < this.#bytes) return
     const seen = new Set<string>()
-    const isLatest = ({ kind, database, key }: KeyChange): boolean => kind === 'cleared' || seen.size < seen.add(`${database} ${keyText(key)}`).size
+    const isLatest = ({ kind, database, key }: KeyChange): boolean =>
+      kind === 'cleared' || seen.size < seen.add(`${database} ${keyText(key)}`).size
     const kept: Parcel[] = []
     for (const parcel of this.#parcels.toReversed()) {
       const { event } = parcel
@@ -134,7 +144,7 @@ export class ReaderQueue {
     this.#newBytes = 0
   }
 
-  #hold (parcel: Parcel): Parcel {
+  #hold(parcel: Parcel): Parcel {
     if (parcel.bytes === 0) parcel.pack()
     this.#all.total += PLACE_BYTES + (parcel.queueCount++ === 0 ? parcel.bytes : 0)
     if (this.#bytes === 0) this.#all.readers.add(this.reader)
@@ -143,7 +153,7 @@ export class ReaderQueue {
     return parcel
   }
 
-  #release (parcel: Parcel): void {
+  #release(parcel: Parcel): void {
     this.#all.total -= PLACE_BYTES + (--parcel.queueCount === 0 ? parcel.bytes : 0)
     this.#bytes -= parcel.bytes
     if (this.#bytes === 0) this.#all.readers.delete(this.reader)

@@ -16,27 +16,47 @@ export interface Target {
 }
 
 /** Why these targets cannot be watched, or undefined if they can. */
-export function targetsProblem (targets: readonly WatchTarget[]): KvErrorDetail | undefined {
+export function targetsProblem(targets: readonly WatchTarget[]): KvErrorDetail | undefined {
   if (targets.length === 0 || targets.length > WATCH_TARGET_COUNT_MAX) {
-    return { code: 'bad_request', field: 'key', reason: `a watch needs 1 to ${WATCH_TARGET_COUNT_MAX} keys and prefixes, and this one has ${targets.length}` }
+    return {
+      code: 'bad_request',
+      field: 'key',
+      reason: `a watch needs 1 to ${WATCH_TARGET_COUNT_MAX} keys and prefixes, and this one has ${targets.length}`
+    }
   }
   for (const { database, kind, key } of targets) {
-    if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX) return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
+    if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX)
+      return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
     if (kind === 'key' && key.length === 0) return { code: 'bad_request', field: 'key', reason: 'it must not be empty' }
-    if (key.length > KEY_SIZE_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX }
+    if (key.length > KEY_SIZE_BYTES_MAX)
+      return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX }
   }
   return undefined
 }
 
 /** Leaves out the targets that others include, so that a key matches at most one. */
-export function distinctTargets (given: readonly WatchTarget[]): Target[] {
-  const sorted = given.toSorted((one, other) => one.database - other.database || Buffer.compare(one.key, other.key) || Number(one.kind === 'key') - Number(other.kind === 'key'))
+export function distinctTargets(given: readonly WatchTarget[]): Target[] {
+  const sorted = given.toSorted(
+    (one, other) =>
+      one.database - other.database ||
+      Buffer.compare(one.key, other.key) ||
+      Number(one.kind === 'key') - Number(other.kind === 'key')
+  )
   const targets: Target[] = []
   for (const { database, kind, key } of sorted) {
     const text = keyText(key)
     const before = targets.at(-1)
-    if (before?.database === database && (before.kind === 'prefix' ? text.startsWith(before.text) : text === before.text)) continue
-    targets.push({ database, kind, text, bucket: kind === 'key' || database !== 0 ? bucketOf(key, database) : tagBucket(key) })
+    if (
+      before?.database === database &&
+      (before.kind === 'prefix' ? text.startsWith(before.text) : text === before.text)
+    )
+      continue
+    targets.push({
+      database,
+      kind,
+      text,
+      bucket: kind === 'key' || database !== 0 ? bucketOf(key, database) : tagBucket(key)
+    })
   }
   return targets
 }
@@ -53,7 +73,7 @@ class DatabaseIndex<Item> {
 export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
   readonly #databases = new Map<number, DatabaseIndex<Item>>()
 
-  add (item: Item): void {
+  add(item: Item): void {
     for (const { database, kind, text } of item.targets) {
       const index = this.#databases.get(database) ?? new DatabaseIndex()
       this.#databases.set(database, index)
@@ -67,7 +87,7 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
     }
   }
 
-  delete (item: Item): void {
+  delete(item: Item): void {
     for (const { database, kind, text } of item.targets) {
       const index = this.#databases.get(database)
       const items = index?.[kind].get(text)
@@ -84,12 +104,12 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
   }
 
   /** The items with a target in this database. */
-  inDatabase (database: number): Iterable<Item> {
+  inDatabase(database: number): Iterable<Item> {
     return this.#databases.get(database)?.items ?? []
   }
 
   /** The items that watch this key, in sets that have no item in common. */
-  matching (database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
+  matching(database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
     const index = this.#databases.get(database)
     if (index === undefined) return []
     const text = keyText(key)

@@ -28,43 +28,44 @@ export class WatchList {
   readonly #own = ownHolder()
 
   /** @param bytesMax `NodeTuning.watchesBytesMax` */
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytes = new Budget(RESOURCES.watchBytes, limitWithin(bytesMax))
   }
 
-  get size (): number {
+  get size(): number {
     return this.#byReader.size
   }
 
-  get (reader: WatchReader): Watch | undefined {
+  get(reader: WatchReader): Watch | undefined {
     return this.#byReader.get(reader)
   }
 
-  all (): Watch[] {
+  all(): Watch[] {
     return [...this.#byReader.values()]
   }
 
   /** The watches for whose readers events wait. */
-  withQueues (): Watch[] {
+  withQueues(): Watch[] {
     return [...this.queued.readers].flatMap((reader) => this.get(reader) ?? [])
   }
 
   /** The oldest watch with these buckets. */
-  oldestWith (scope: Scope): Watch | undefined {
+  oldestWith(scope: Scope): Watch | undefined {
     const [oldest] = this.#groups.get(nameOf(scope))?.watches ?? []
     return oldest
   }
 
-  groups (): Iterable<WatchGroup> {
+  groups(): Iterable<WatchGroup> {
     return this.#groups.values()
   }
 
   /** Adds a watch, or says why it is refused. @param markAtMs when its first regular mark is due at the latest */
-  add (request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
+  add(request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
     const problem = targetsProblem(request.targets)
     if (problem !== undefined) return problem
     const targets = distinctTargets(request.targets)
-    if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets))) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
+    if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets)))
+      return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
     const own = scopeOf(targets)
     const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }
     const watch = new Watch(request, targets, group.scope, new ReaderQueue(reader, this.queued))
@@ -74,7 +75,7 @@ export class WatchList {
     return watch
   }
 
-  delete (watch: Watch): void {
+  delete(watch: Watch): void {
     this.#byReader.delete(watch.queue.reader)
     this.#bytes.release(watch.requester?.client ?? this.#own, bytesOf(watch.targets))
     watch.queue.clear()
@@ -83,10 +84,11 @@ export class WatchList {
   }
 }
 
-const bytesOf = (targets: readonly Target[]): number => targets.reduce((bytes, { text }) => bytes + TARGET_BYTES + text.length, WATCH_BYTES)
-const nameOf = ({ buckets }: Scope): string => buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join()
+const bytesOf = (targets: readonly Target[]): number =>
+  targets.reduce((bytes, { text }) => bytes + TARGET_BYTES + text.length, WATCH_BYTES)
+const nameOf = ({ buckets }: Scope): string => (buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join())
 
-function scopeOf (targets: readonly Target[]): Scope {
+function scopeOf(targets: readonly Target[]): Scope {
   const buckets = new Set<Bucket>()
   for (const { bucket } of targets) {
     if (bucket === undefined) return EVERY_BUCKET

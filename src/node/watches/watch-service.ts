@@ -3,7 +3,15 @@ import { partitionAt, recoveryCountOf } from '../../cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
 import { refuseCall, storeApiOf } from '../../ports/index.js'
-import type { DiskReader, DiskUse, NodeOptions, Scheduler, StoreCall, TransportReader, Turn } from '../../ports/index.js'
+import type {
+  DiskReader,
+  DiskUse,
+  NodeOptions,
+  Scheduler,
+  StoreCall,
+  TransportReader,
+  Turn
+} from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { HistoryBoot } from '../persistence/history-boot.js'
@@ -49,52 +57,69 @@ export class WatchService implements ChangeListener {
   /** The latest time for the next turn. */
   nextDeadlineMs = Infinity
 
-  constructor (parts: WatchServiceParts, options: Pick<NodeOptions, 'peer' | 'tuning'>, boot: HistoryBoot) {
+  constructor(parts: WatchServiceParts, options: Pick<NodeOptions, 'peer' | 'tuning'>, boot: HistoryBoot) {
     const { cluster, replicas, locations, gateway, transport, turn } = parts
     const self = options.peer
-    const send = (to: PeerId, message: WatchMessage): void => { if (to === self) this.step(self, message); else parts.outbox.kv(to, message) }
+    const send = (to: PeerId, message: WatchMessage): void => {
+      if (to === self) this.step(self, message)
+      else parts.outbox.kv(to, message)
+    }
     this.#parts = parts
     this.#watched = new WatchedBuckets(parts, boot.watched, turn.nowMs)
     this.#history = new History(parts, boot, options.tuning)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
-    this.#server = new HistoryServer({ cluster, replicas, history: this.#history, watched: this.#watched, send }, options.tuning.electionTimeoutMsMin)
+    this.#server = new HistoryServer(
+      { cluster, replicas, history: this.#history, watched: this.#watched, send },
+      options.tuning.electionTimeoutMsMin
+    )
     this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
-    this.#watches = new Watches({
-      pulls: this.#pulls,
-      store: storeApiOf((call) => { turn.input({ kind: 'store', call }) }),
-      readHead: (bucket, done) => { this.#readHead(bucket, done) },
-      watching: (range) => { this.#watching(range) },
-      soon: (work) => { this.#soon(work) }
-    }, options.tuning)
+    this.#watches = new Watches(
+      {
+        pulls: this.#pulls,
+        store: storeApiOf((call) => {
+          turn.input({ kind: 'store', call })
+        }),
+        readHead: (bucket, done) => {
+          this.#readHead(bucket, done)
+        },
+        watching: (range) => {
+          this.#watching(range)
+        },
+        soon: (work) => {
+          this.#soon(work)
+        }
+      },
+      options.tuning
+    )
   }
 
-  get underWay (): Readonly<Record<string, number>> {
+  get underWay(): Readonly<Record<string, number>> {
     return { watches: this.#watches.count, pulls: this.#pulls.count, pullsOfOthers: this.#server.pullCount }
   }
 
-  get diskUse (): DiskUse {
+  get diskUse(): DiskUse {
     return this.#history.diskUse
   }
 
-  wantsChanges (range: BucketRange): boolean {
+  wantsChanges(range: BucketRange): boolean {
     return this.#watched.has(range)
   }
 
-  changed (partition: PartitionId, span: ChangeSpan): void {
+  changed(partition: PartitionId, span: ChangeSpan): void {
     this.#followMap()
     this.#server.applied(partition, span)
   }
 
-  storing (partition: PartitionId): void {
+  storing(partition: PartitionId): void {
     this.#history.close(partition)
   }
 
   /** The buckets of some replica have changed. */
-  resliced (): void {
+  resliced(): void {
     this.#server.wakeAll()
   }
 
-  take (call: WatchCall): void {
+  take(call: WatchCall): void {
     this.#work.push(() => {
       if (call.call !== 'watch') {
         if (call.call === 'resume-watch') this.#watches.resume(call.reader)
@@ -107,52 +132,66 @@ export class WatchService implements ChangeListener {
     })
   }
 
-  #refusal (): KvErrorDetail | undefined {
+  #refusal(): KvErrorDetail | undefined {
     if (this.#parts.turn.isStopping) return { code: 'stopping' }
     return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
   }
 
   /** Handles a message of another node, or of this one. */
-  step (from: PeerId, message: WatchMessage): void {
+  step(from: PeerId, message: WatchMessage): void {
     const { nowMs } = this.#parts.turn
     if (message.kind === 'pull') this.#server.pull(from, message, nowMs)
     else if (message.kind === 'keep-history') this.#watched.heard(message.watched, nowMs)
     else this.#answered(from, message)
   }
 
-  #answered (from: PeerId, answer: PullAnswer): void {
-    this.#work.push(() => { this.#pulls.answered(from, answer) })
+  #answered(from: PeerId, answer: PullAnswer): void {
+    this.#work.push(() => {
+      this.#pulls.answered(from, answer)
+    })
   }
 
-  accepted (peer: PeerId): void {
+  accepted(peer: PeerId): void {
     this.#watched.tell(peer, this.#parts.turn.nowMs)
   }
 
   /** The connection to a peer was lost, or could not be opened. */
-  lost (peer: PeerId): void {
-    if (this.#pulls.count > 0) this.#work.push(() => { this.#pulls.lost(peer) })
+  lost(peer: PeerId): void {
+    if (this.#pulls.count > 0)
+      this.#work.push(() => {
+        this.#pulls.lost(peer)
+      })
   }
 
-  #soon (work: () => void): void {
+  #soon(work: () => void): void {
     this.#work.push(work)
     this.#parts.scheduler.requestTurn()
   }
 
-  #watching (range: BucketRange): void {
+  #watching(range: BucketRange): void {
     const map = this.#map
-    if (map !== undefined && this.#watched.renew(range, this.#parts.turn.nowMs)) this.#watched.spread(this.#parts.locations.peersOf(partitionAt(map, range.first).id))
+    if (map !== undefined && this.#watched.renew(range, this.#parts.turn.nowMs))
+      this.#watched.spread(this.#parts.locations.peersOf(partitionAt(map, range.first).id))
   }
 
   /** The replicas hear that they have to keep history before they get the read, so that their history begins no later than the head. */
-  #readHead (bucket: Bucket, done: (answer: HeadAnswer) => void): void {
+  #readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void {
     const { gateway, turn } = this.#parts
     if (this.#map !== undefined) this.#watching(partitionAt(this.#map, bucket).range)
-    gateway.query(bucket, { kind: 'head' }, { consistency: 'linearizable', timeoutMs: GIVE_UP_MS }, (answer) => {
-      this.#soon(() => { done(answer.kind === 'failed' ? answer : answer.result) })
-    }, turn.nowMs)
+    gateway.query(
+      bucket,
+      { kind: 'head' },
+      { consistency: 'linearizable', timeoutMs: GIVE_UP_MS },
+      (answer) => {
+        this.#soon(() => {
+          done(answer.kind === 'failed' ? answer : answer.result)
+        })
+      },
+      turn.nowMs
+    )
   }
 
-  #followMap (): void {
+  #followMap(): void {
     const { map, clusterId } = this.#parts.cluster
     if (map === this.#map || map === undefined || clusterId === undefined) return
     const recoveryCount = recoveryCountOf(map)
@@ -165,13 +204,17 @@ export class WatchService implements ChangeListener {
   }
 
   /** To be called at the end of every turn, after entries have been applied and the turn's frames have been sent. */
-  endTurn (nowMs: number): void {
-    const isUnused = this.#watched.isEmpty && this.#work.length === 0 && this.#watches.count + this.#pulls.count + this.#server.pullCount === 0 && !this.#history.isTrimming
+  endTurn(nowMs: number): void {
+    const isUnused =
+      this.#watched.isEmpty &&
+      this.#work.length === 0 &&
+      this.#watches.count + this.#pulls.count + this.#server.pullCount === 0 &&
+      !this.#history.isTrimming
     if (isUnused) this.nextDeadlineMs = Infinity
     else this.#endTurn(nowMs)
   }
 
-  #endTurn (nowMs: number): void {
+  #endTurn(nowMs: number): void {
     const { outbox, scheduler, turn } = this.#parts
     this.#followMap()
     this.#server.answer(nowMs)
@@ -190,7 +233,12 @@ export class WatchService implements ChangeListener {
     }
     this.#history.trim()
     outbox.flush()
-    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#map !== undefined ? this.#watched.nextDeadlineMs : Infinity)
+    const dueMs = Math.min(
+      this.#server.nextDeadlineMs,
+      this.#pulls.nextDeadlineMs,
+      this.#watches.nextDeadlineMs,
+      this.#map !== undefined ? this.#watched.nextDeadlineMs : Infinity
+    )
     const isDue = dueMs <= nowMs || this.#work.length > 0 || this.#history.isTrimming
     this.nextDeadlineMs = isDue ? Infinity : dueMs
     if (isDue) scheduler.requestTurn()

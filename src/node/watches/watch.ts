@@ -23,7 +23,12 @@ export class Watch {
   /** Rises whenever the watch starts again, so that answers for an earlier start can be ignored. */
   startCount = 0
 
-  constructor ({ withPrevious, latestOnly, requester }: WatchRequest, targets: readonly Target[], scope: Scope, queue: ReaderQueue) {
+  constructor(
+    { withPrevious, latestOnly, requester }: WatchRequest,
+    targets: readonly Target[],
+    scope: Scope,
+    queue: ReaderQueue
+  ) {
     this.targets = targets
     this.scope = scope
     this.withPrevious = withPrevious
@@ -32,7 +37,7 @@ export class Watch {
     this.queue = queue
   }
 
-  tell (event: WatchEvent): void {
+  tell(event: WatchEvent): void {
     this.queue.push(new Parcel(event))
   }
 }
@@ -40,6 +45,6 @@ export class Watch {
 /** Is told when a watch cannot continue. `Watches` implements this interface. */
 export interface WatchOwner {
   /** The changes that the watch needs next are gone. */
-  reset (watch: Watch): void
-  end (watch: Watch, detail: KvErrorDetail): void
+  reset(watch: Watch): void
+  end(watch: Watch, detail: KvErrorDetail): void
 }

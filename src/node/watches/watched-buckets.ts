@@ -13,7 +13,7 @@ const RENEW_EVERY_MS = 60_000
 export interface WatchedBucketsParts {
   readonly commit: Pick<GroupCommit, 'put' | 'delete'>
   readonly outbox: Pick<Outbox, 'kv'>
-  readonly cluster: { readonly connectedPeers: readonly PeerId[], isAccepted (peer: PeerId): boolean }
+  readonly cluster: { readonly connectedPeers: readonly PeerId[]; isAccepted(peer: PeerId): boolean }
 }
 
 /**
@@ -32,24 +32,24 @@ export class WatchedBuckets {
   readonly #dialled = new Set<PeerId>()
 
   /** @param stored what the previous process left. The time for which the node was down does not count */
-  constructor (parts: WatchedBucketsParts, stored: readonly WatchedRange[], nowMs: number) {
+  constructor(parts: WatchedBucketsParts, stored: readonly WatchedRange[], nowMs: number) {
     this.#parts = parts
     this.heard(stored, nowMs)
   }
 
-  get isEmpty (): boolean {
+  get isEmpty(): boolean {
     return !this.#isAnyWatched
   }
 
   /** Whether any of these buckets is watched. */
-  has ({ first, last }: BucketRange): boolean {
+  has({ first, last }: BucketRange): boolean {
     if (!this.#isAnyWatched) return false
     for (let bucket: number = first; bucket <= last; bucket++) if (this.#untilMs[bucket] !== -Infinity) return true
     return false
   }
 
   /** These buckets are being watched at the moment. @returns whether that has extended their time */
-  renew (range: BucketRange, nowMs: number): boolean {
+  renew(range: BucketRange, nowMs: number): boolean {
     for (let bucket: number = range.first; bucket <= range.last; bucket++) {
       if ((this.#untilMs[bucket] as number) >= nowMs + KEPT_MS) continue
       this.heard([{ range, forMs: KEPT_MS + RENEW_EVERY_MS }], nowMs)
@@ -59,13 +59,13 @@ export class WatchedBuckets {
   }
 
   /** Makes the next `tick` tell all connected peers, and `replicas` too. */
-  spread (replicas: readonly PeerId[]): void {
+  spread(replicas: readonly PeerId[]): void {
     this.#isUntold = true
     for (const peer of replicas) this.#dialled.add(peer)
   }
 
   /** Takes over what another node knows. */
-  heard (watched: readonly WatchedRange[], nowMs: number): void {
+  heard(watched: readonly WatchedRange[], nowMs: number): void {
     for (const { range, forMs } of watched) {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
@@ -78,26 +78,33 @@ export class WatchedBuckets {
   }
 
   /** Tells a peer what is watched. */
-  tell (peer: PeerId, nowMs: number): void {
+  tell(peer: PeerId, nowMs: number): void {
     if (this.#isAnyWatched) this.#parts.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#isUntold ? 0 : this.#storeAtMs
   }
 
   /** @returns whether some buckets have ceased to be watched */
-  tick (nowMs: number): boolean {
+  tick(nowMs: number): boolean {
     const { commit, cluster, outbox } = this.#parts
     if (this.#isUntold) {
       const watched = this.#ranges(nowMs)
-      for (const peer of new Set([...cluster.connectedPeers.filter((each) => cluster.isAccepted(each)), ...this.#dialled])) outbox.kv(peer, { kind: 'keep-history', watched })
+      for (const peer of new Set([
+        ...cluster.connectedPeers.filter((each) => cluster.isAccepted(each)),
+        ...this.#dialled
+      ]))
+        outbox.kv(peer, { kind: 'keep-history', watched })
       this.#dialled.clear()
       this.#isUntold = false
     }
     if (nowMs < this.#storeAtMs) return false
     const hasEnded = this.#untilMs.some((untilMs) => untilMs !== -Infinity && untilMs <= nowMs)
-    if (hasEnded) this.#untilMs.forEach((untilMs, bucket) => { if (untilMs <= nowMs) this.#untilMs[bucket] = -Infinity })
+    if (hasEnded)
+      this.#untilMs.forEach((untilMs, bucket) => {
+        if (untilMs <= nowMs) this.#untilMs[bucket] = -Infinity
+      })
     const watched = this.#ranges(nowMs)
     this.#isAnyWatched = watched.length > 0
     this.#storeAtMs = this.#isAnyWatched ? nowMs + RENEW_EVERY_MS : Infinity
@@ -106,12 +113,13 @@ export class WatchedBuckets {
     return hasEnded
   }
 
-  #ranges (nowMs: number): WatchedRange[] {
+  #ranges(nowMs: number): WatchedRange[] {
     const watched: WatchedRange[] = []
     for (let first = 0, last = 0; first < BUCKET_COUNT; first = ++last) {
       const untilMs = this.#untilMs[first] as number
       while (this.#untilMs[last + 1] === untilMs) last++
-      if (untilMs > nowMs) watched.push({ range: { first: toBucket(first), last: toBucket(last) }, forMs: Math.ceil(untilMs - nowMs) })
+      if (untilMs > nowMs)
+        watched.push({ range: { first: toBucket(first), last: toBucket(last) }, forMs: Math.ceil(untilMs - nowMs) })
     }
     return watched
   }

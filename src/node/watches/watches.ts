@@ -30,11 +30,11 @@ export interface WatchesParts {
   readonly pulls: Pick<Pulls, 'start' | 'cancel'>
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the head of a bucket's partition, and calls back within a later turn. */
-  readHead (bucket: Bucket, done: (answer: HeadAnswer) => void): void
+  readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void
   /** These buckets are being watched, so their history has to be kept. */
-  watching (range: BucketRange): void
+  watching(range: BucketRange): void
   /** Calls back within a turn. */
-  soon (work: () => void): void
+  soon(work: () => void): void
 }
 
 /** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
@@ -48,36 +48,52 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   #timeline: Timeline | undefined
   #checkAtMs = Infinity
 
-  constructor (parts: WatchesParts, { watchQueuesBytesMax, watchesBytesMax }: Pick<NodeTuning, 'watchQueuesBytesMax' | 'watchesBytesMax'>) {
+  constructor(
+    parts: WatchesParts,
+    { watchQueuesBytesMax, watchesBytesMax }: Pick<NodeTuning, 'watchQueuesBytesMax' | 'watchesBytesMax'>
+  ) {
     this.#parts = parts
     this.#queuesBytesMax = watchQueuesBytesMax
     this.#list = new WatchList(watchesBytesMax)
-    this.#heads = new Heads((bucket, done) => { parts.readHead(bucket, done) })
+    this.#heads = new Heads((bucket, done) => {
+      parts.readHead(bucket, done)
+    })
     this.#feed = new LiveFeed(parts.pulls, this)
-    this.#catchUps = new CatchUps({ feed: this.#feed, pulls: parts.pulls, heads: this.#heads, owner: this, soon: (work) => { parts.soon(work) } }, watchQueuesBytesMax)
+    this.#catchUps = new CatchUps(
+      {
+        feed: this.#feed,
+        pulls: parts.pulls,
+        heads: this.#heads,
+        owner: this,
+        soon: (work) => {
+          parts.soon(work)
+        }
+      },
+      watchQueuesBytesMax
+    )
   }
 
-  get count (): number {
+  get count(): number {
     return this.#list.size
   }
 
-  get nextDeadlineMs (): number {
+  get nextDeadlineMs(): number {
     return this.#checkAtMs
   }
 
-  get timeline (): Timeline {
+  get timeline(): Timeline {
     assert(this.#timeline !== undefined, 'watches are refused until the node has a map')
     return this.#timeline
   }
 
   /** To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so all watches are reset. */
-  follow (timeline: Timeline): void {
+  follow(timeline: Timeline): void {
     this.#timeline = timeline
     this.#feed.restart()
     for (const watch of this.#list.all()) this.reset(watch)
   }
 
-  start (request: WatchRequest, reader: WatchReader, nowMs: number): void {
+  start(request: WatchRequest, reader: WatchReader, nowMs: number): void {
     const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
     if (!(watch instanceof Watch)) {
       reader.event({ kind: 'ended', detail: watch, position: undefined })
@@ -85,18 +101,22 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     }
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + CHECK_EVERY_MS)
     const { since } = request
-    const from = since === undefined || since === 'start' ? undefined : decodePosition(since, watch.scope, this.timeline)
+    const from =
+      since === undefined || since === 'start' ? undefined : decodePosition(since, watch.scope, this.timeline)
     if (typeof from === 'object' && 'code' in from) {
       this.end(watch, from)
       return
     }
     watch.queue.position = since
     if (since === 'start' || from === 'void') this.reset(watch)
-    else this.#withHead(watch, (head) => { this.#begin(watch, head, since) })
+    else
+      this.#withHead(watch, (head) => {
+        this.#begin(watch, head, since)
+      })
   }
 
   /** Calls back once the present revisions of the watch's buckets are known, and the live feed follows them. */
-  #withHead (watch: Watch, next: (head: Position) => void): void {
+  #withHead(watch: Watch, next: (head: Position) => void): void {
     const startCount = ++watch.startCount
     this.#heads.ask(watch.scope, (head) => {
       if (watch.startCount !== startCount) return
@@ -108,7 +128,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   /** `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may wait for a head. */
-  #begin (watch: Watch, head: Position, since: string | undefined): void {
+  #begin(watch: Watch, head: Position, since: string | undefined): void {
     const { scope } = watch
     const from = since === undefined ? this.#beginning(scope, head) : decodePosition(since, scope, this.timeline)
     if (!(from instanceof Position) || (since !== undefined && head.isBehind(from))) {
@@ -124,23 +144,25 @@ export class Watches implements LiveFeedOwner, WatchOwner {
    * some buckets of a partition, and the watch would then get a change, and miss a later one of the same log. That cannot be if there is only one
    * bucket, or if a watch of the same buckets is at the feed's position. Partitions cannot be told from revisions: two may have merged since the read.
    */
-  #beginning (scope: Scope, head: Position): Position {
+  #beginning(scope: Scope, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
     return isEven ? new Position(scope, (bucket) => Math.max(head.at(bucket), this.#feed.position.at(bucket))) : head
   }
 
-  #beginWithState (watch: Watch, head: Position): void {
+  #beginWithState(watch: Watch, head: Position): void {
     watch.queue.clear()
     watch.tell({ kind: 'reset' })
     this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch, head))
   }
 
-  reset (watch: Watch): void {
+  reset(watch: Watch): void {
     this.#leave(watch, 'starting')
-    this.#withHead(watch, (head) => { this.#beginWithState(watch, head) })
+    this.#withHead(watch, (head) => {
+      this.#beginWithState(watch, head)
+    })
   }
 
-  end (watch: Watch, detail: KvErrorDetail): void {
+  end(watch: Watch, detail: KvErrorDetail): void {
     const { queue } = watch
     const exact = queue.bytes === 0 ? this.#positionOf(watch) : undefined
     const position = exact === undefined ? queue.position : encodePosition(exact, watch.scope, this.timeline)
@@ -148,16 +170,16 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     queue.reader.event({ kind: 'ended', detail, position })
   }
 
-  endAll (detail: KvErrorDetail): void {
+  endAll(detail: KvErrorDetail): void {
     for (const watch of this.#list.all()) this.end(watch, detail)
   }
 
-  cancel (reader: WatchReader): void {
+  cancel(reader: WatchReader): void {
     const watch = this.#list.get(reader)
     if (watch !== undefined) this.#remove(watch)
   }
 
-  resume (reader: WatchReader): void {
+  resume(reader: WatchReader): void {
     const watch = this.#list.get(reader)
     if (watch === undefined) return
     if (watch.latestOnly) watch.queue.keepLatest()
@@ -165,12 +187,12 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     this.#catchUps.resumed(watch)
   }
 
-  #remove (watch: Watch): void {
+  #remove(watch: Watch): void {
     this.#leave(watch, 'ended')
     this.#list.delete(watch)
   }
 
-  #leave (watch: Watch, stage: 'starting' | 'ended'): void {
+  #leave(watch: Watch, stage: 'starting' | 'ended'): void {
     if (watch.stage === 'live') this.#feed.index.delete(watch)
     if (watch.stage !== 'starting') this.#feed.unfollow(watch.scope)
     this.#catchUps.delete(watch)
@@ -179,16 +201,16 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   /** Undefined unless the watch can be continued from a position. */
-  #positionOf (watch: Watch): Position | undefined {
+  #positionOf(watch: Watch): Position | undefined {
     if (watch.stage === 'live') return this.#feed.position
     return watch.stage === 'catching-up' ? this.#catchUps.positionOf(watch) : undefined
   }
 
-  watching (range: BucketRange): void {
+  watching(range: BucketRange): void {
     this.#parts.watching(range)
   }
 
-  arrived (span: ChangeSpan): void {
+  arrived(span: ChangeSpan): void {
     if (this.#list.queued.total > QUEUE_BYTES_MAX) this.#relieve()
     const { position } = this.#feed
     const lowest = position.lowest(span.range)
@@ -197,14 +219,17 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   /** Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and catches up later. */
-  #relieve (): void {
+  #relieve(): void {
     const { queued } = this.#list
     const isOver = queued.total > this.#queuesBytesMax
-    const slow = this.#list.withQueues().filter(({ queue, stage }) => isOver || (stage === 'live' && queue.backlogBytes > QUEUE_BYTES_MAX))
+    const slow = this.#list
+      .withQueues()
+      .filter(({ queue, stage }) => isOver || (stage === 'live' && queue.backlogBytes > QUEUE_BYTES_MAX))
     for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
       if (watch.latestOnly) watch.queue.keepLatest()
       const isTooLong = watch.stage === 'live' && watch.queue.backlogBytes > QUEUE_BYTES_MAX
-      if (queued.total > this.#queuesBytesMax || (isTooLong && !watch.latestOnly)) this.end(watch, { code: 'reader_too_slow' })
+      if (queued.total > this.#queuesBytesMax || (isTooLong && !watch.latestOnly))
+        this.end(watch, { code: 'reader_too_slow' })
       else if (isTooLong) {
         this.#feed.index.delete(watch)
         this.#catchUps.add(watch, this.#feed.position)
@@ -212,7 +237,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     }
   }
 
-  interrupted (range: BucketRange, detail: KvErrorDetail | undefined): void {
+  interrupted(range: BucketRange, detail: KvErrorDetail | undefined): void {
     for (const watch of this.#list.all()) {
       if (watch.stage === 'starting' || !watch.scope.overlaps(range)) continue
       if (detail === undefined) this.reset(watch)
@@ -221,7 +246,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   /** To be called in every turn, after the other methods. */
-  step (map: ClusterMap, nowMs: number): void {
+  step(map: ClusterMap, nowMs: number): void {
     if (this.#list.queued.total > this.#queuesBytesMax) this.#relieve()
     this.#catchUps.step()
     this.#feed.plan(map)
@@ -236,12 +261,14 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     }
   }
 
-  #mark ({ scope, watches }: WatchGroup): void {
-    const markAt = (position: Position): Parcel => new Parcel({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
+  #mark({ scope, watches }: WatchGroup): void {
+    const markAt = (position: Position): Parcel =>
+      new Parcel({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
     let shared: Parcel | undefined
     for (const watch of watches) {
       const position = this.#positionOf(watch)
-      if (position !== undefined) watch.queue.push(watch.stage === 'live' ? shared ??= markAt(position) : markAt(position))
+      if (position !== undefined)
+        watch.queue.push(watch.stage === 'live' ? (shared ??= markAt(position)) : markAt(position))
     }
   }
 }

@@ -13,7 +13,10 @@ interface Figure {
 }
 
 const latency = (title: string, field: 'readMs' | 'writeMs'): Figure => ({
-  title, valueOf: (rates) => rates[field]?.p50, format: formatMs, remarkOf: ({ [field]: quantiles }) => quantiles === null ? undefined : `p99 ${formatMs(quantiles.p99)}`
+  title,
+  valueOf: (rates) => rates[field]?.p50,
+  format: formatMs,
+  remarkOf: ({ [field]: quantiles }) => (quantiles === null ? undefined : `p99 ${formatMs(quantiles.p99)}`)
 })
 
 const FIGURES: readonly Figure[] = [
@@ -25,19 +28,24 @@ const FIGURES: readonly Figure[] = [
 ]
 
 /** The rates and latencies of the whole cluster, each with its curve. */
-export function Traffic ({ activity: { data, error, samples } }: { readonly activity: ActivityWithHistory }): JSX.Element {
+export function Traffic({
+  activity: { data, error, samples }
+}: {
+  readonly activity: ActivityWithHistory
+}): JSX.Element {
   const hasContact = useStore(live).error === undefined
   const rates = hasContact && error === undefined ? data?.total : undefined
   return (
-    <section aria-label='Requests of clients'>
-      <dl class='activity-figures'>
+    <section aria-label="Requests of clients">
+      <dl class="activity-figures">
         {FIGURES.map((figure) => {
           const value = rates === undefined ? undefined : figure.valueOf(rates)
           return (
-            <div class='card'>
+            <div class="card">
               <dt>{figure.title}</dt>
               <dd>
-                <span class='value'>{value === undefined ? '–' : figure.format(value)}</span> {rates !== undefined && <small class='muted'>{figure.remarkOf?.(rates)}</small>}
+                <span class="value">{value === undefined ? '–' : figure.format(value)}</span>{' '}
+                {rates !== undefined && <small class="muted">{figure.remarkOf?.(rates)}</small>}
                 <Curve samples={samples} figure={figure} />
               </dd>
             </div>
@@ -54,7 +62,7 @@ const HEIGHT = 40
 const GAP_MS = 4 * POLL_MS
 
 /** From zero to the highest value, with the present at the right edge. */
-function Curve ({ samples, figure }: { readonly samples: readonly Sample[], readonly figure: Figure }): JSX.Element {
+function Curve({ samples, figure }: { readonly samples: readonly Sample[]; readonly figure: Figure }): JSX.Element {
   const endMs = samples.at(-1)?.atMs ?? 0
   const spanMs = Math.max(POLL_MS, endMs - (samples[0]?.atMs ?? 0))
   const highest = Math.max(0, ...samples.map(({ rates }) => figure.valueOf(rates) ?? 0))
@@ -64,15 +72,20 @@ function Curve ({ samples, figure }: { readonly samples: readonly Sample[], read
     const value = figure.valueOf(rates)
     if (value === undefined) continue
     if (atMs - lastMs > GAP_MS) runs.push([])
-    runs.at(-1)?.push([(WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1), (HEIGHT - 2 - (HEIGHT - 8) * value / (highest || 1)).toFixed(1)])
+    runs
+      .at(-1)
+      ?.push([
+        (WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1),
+        (HEIGHT - 2 - ((HEIGHT - 8) * value) / (highest || 1)).toFixed(1)
+      ])
     lastMs = atMs
   }
   const label = `In the last ${formatMs(spanMs)} at most ${figure.format(highest)}`
   return (
-    <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio='none' role='img' aria-label={label}>
+    <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>
       <title>{label}</title>
-      <path class='area' d={runs.map((run) => `M${run[0]?.[0]},${HEIGHT}L${run.join(' ')}V${HEIGHT}Z`).join('')} />
-      <path class='line' d={runs.map((run) => `M${run.join(' ')}`).join('')} />
+      <path class="area" d={runs.map((run) => `M${run[0]?.[0]},${HEIGHT}L${run.join(' ')}V${HEIGHT}Z`).join('')} />
+      <path class="line" d={runs.map((run) => `M${run.join(' ')}`).join('')} />
     </svg>
   )
 }

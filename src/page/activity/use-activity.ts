@@ -21,11 +21,12 @@ export interface ActivityWithHistory extends Loaded<Json<Activity>> {
 let samples: readonly Sample[] = []
 
 /** Polls `/v1/activity`, and remembers the totals of the last minutes. */
-export function useActivity (): ActivityWithHistory {
+export function useActivity(): ActivityWithHistory {
   const loaded = useJson<Json<Activity>>('/v1/activity', POLL_MS)
   useMemo(() => {
     const nowMs = performance.now()
-    if (loaded.data !== undefined) samples = [...samples.filter(({ atMs }) => nowMs - atMs < HISTORY_MS), { atMs: nowMs, rates: loaded.data.total }]
+    if (loaded.data !== undefined)
+      samples = [...samples.filter(({ atMs }) => nowMs - atMs < HISTORY_MS), { atMs: nowMs, rates: loaded.data.total }]
   }, [loaded.data])
   return { ...loaded, samples }
 }

@@ -11,7 +11,7 @@ type Report = Json<Activity>
 
 const SHORT_LIST_COUNT = 8
 
-export function ActivityView (): JSX.Element {
+export function ActivityView(): JSX.Element {
   const activity = useActivity()
   const hasContact = useStore(live).error === undefined
   /** The lists stand still on request, so that they can be read out, and a key can be clicked. */
@@ -25,11 +25,23 @@ export function ActivityView (): JSX.Element {
       <Traffic activity={activity} />
       {report !== undefined && (
         <>
-          <div class='row end'>
-            <Button onClick={() => { setIsLong(!isLong) }}>{isLong ? 'Shorter lists' : 'Longer lists'}</Button>
-            <Button onClick={() => { setPaused(paused === undefined ? whole : undefined) }}>{paused === undefined ? 'Pause the lists' : 'Resume the lists'}</Button>
+          <div class="row end">
+            <Button
+              onClick={() => {
+                setIsLong(!isLong)
+              }}
+            >
+              {isLong ? 'Shorter lists' : 'Longer lists'}
+            </Button>
+            <Button
+              onClick={() => {
+                setPaused(paused === undefined ? whole : undefined)
+              }}
+            >
+              {paused === undefined ? 'Pause the lists' : 'Resume the lists'}
+            </Button>
           </div>
-          <div class='columns activity-lists'>
+          <div class="columns activity-lists">
             <HotKeys report={report} />
             <SlowKeys report={report} />
             <HotPartitions report={report} />
@@ -42,58 +54,93 @@ export function ActivityView (): JSX.Element {
   )
 }
 
-function shortened (report: Report): Report {
+function shortened(report: Report): Report {
   const top = <Row,>(rows: readonly Row[]): Row[] => rows.slice(0, SHORT_LIST_COUNT)
-  return { ...report, hotKeys: top(report.hotKeys), slowKeys: top(report.slowKeys), hotPartitions: top(report.hotPartitions), slowPartitions: top(report.slowPartitions) }
+  return {
+    ...report,
+    hotKeys: top(report.hotKeys),
+    slowKeys: top(report.slowKeys),
+    hotPartitions: top(report.hotPartitions),
+    slowPartitions: top(report.slowPartitions)
+  }
 }
 
 const IDLE = 'No requests in this time.'
-const spanOf = ({ windowSeconds }: Report): string => `last ${windowSeconds < 120 ? counted(Math.round(windowSeconds), 'second') : counted(Math.round(windowSeconds / 60), 'minute')}`
-const remark = (text: string): JSX.Element => <small class='muted'>{text}</small>
+const spanOf = ({ windowSeconds }: Report): string =>
+  `last ${windowSeconds < 120 ? counted(Math.round(windowSeconds), 'second') : counted(Math.round(windowSeconds / 60), 'minute')}`
+const remark = (text: string): JSX.Element => <small class="muted">{text}</small>
 const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
 
-function keyLink ({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
+function keyLink({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
   const text = keyText(fromJson(key, keyEncoding ?? undefined))
   return (
-    <span class='activity-key'>
-      <a class='mono' title={text} href={hashFor('keys', { db: String(db), key: text })}>{text}</a>
+    <span class="activity-key">
+      <a class="mono" title={text} href={hashFor('keys', { db: String(db), key: text })}>
+        {text}
+      </a>
       {db !== 0 && <Badge>db {db}</Badge>}
     </span>
   )
 }
 
 /** A figure beside a bar that shows its share of the highest one. */
-function bar (text: string, value: number, highest = value): JSX.Element {
-  return <span class='activity-bar'>{text}<i><i style={{ width: `${100 * value / (highest || 1)}%` }} /></i></span>
+function bar(text: string, value: number, highest = value): JSX.Element {
+  return (
+    <span class="activity-bar">
+      {text}
+      <i>
+        <i style={{ width: `${(100 * value) / (highest || 1)}%` }} />
+      </i>
+    </span>
+  )
 }
 
-function MasterOf ({ partition }: { readonly partition: number }): JSX.Element {
+function MasterOf({ partition }: { readonly partition: number }): JSX.Element {
   return <>{useStore(live).overview?.partitions[partition]?.master ?? '–'}</>
 }
 
-function HotKeys ({ report }: { readonly report: Report }): JSX.Element {
+function HotKeys({ report }: { readonly report: Report }): JSX.Element {
   const rows = report.hotKeys
   return (
-    <Card title='Hottest keys' actions={remark(`${spanOf(report)}, estimated from a sample`)}>
+    <Card title="Hottest keys" actions={remark(`${spanOf(report)}, estimated from a sample`)}>
       <Table
-        label='Keys by requests' rows={rows} keyOf={idOf} empty={IDLE} columns={[
+        label="Keys by requests"
+        rows={rows}
+        keyOf={idOf}
+        empty={IDLE}
+        columns={[
           { title: 'Key', cell: keyLink },
           { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
-          { title: 'Per second', cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond), isNumber: true }
+          {
+            title: 'Per second',
+            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
+            isNumber: true
+          }
         ]}
       />
     </Card>
   )
 }
 
-function SlowKeys ({ report }: { readonly report: Report }): JSX.Element {
+function SlowKeys({ report }: { readonly report: Report }): JSX.Element {
   const rows = report.slowKeys
   return (
-    <Card title='Slowest keys' actions={remark(spanOf(report))}>
+    <Card title="Slowest keys" actions={remark(spanOf(report))}>
       <Table
-        label='Keys by their slowest request' rows={rows} keyOf={(row) => `${idOf(row)} ${row.kind} ${row.node}`} empty={IDLE} columns={[
+        label="Keys by their slowest request"
+        rows={rows}
+        keyOf={(row) => `${idOf(row)} ${row.kind} ${row.node}`}
+        empty={IDLE}
+        columns={[
           { title: 'Key', cell: keyLink },
-          { title: 'Request', cell: ({ kind, node, agoSeconds }) => <small class='muted'>{kind} on {node}, {Math.round(agoSeconds)} s ago</small> },
+          {
+            title: 'Request',
+            cell: ({ kind, node, agoSeconds }) => (
+              <small class="muted">
+                {kind} on {node}, {Math.round(agoSeconds)} s ago
+              </small>
+            )
+          },
           { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
         ]}
       />
@@ -101,46 +148,73 @@ function SlowKeys ({ report }: { readonly report: Report }): JSX.Element {
   )
 }
 
-function HotPartitions ({ report }: { readonly report: Report }): JSX.Element {
+function HotPartitions({ report }: { readonly report: Report }): JSX.Element {
   const rows = report.hotPartitions
   return (
-    <Card title='Hottest partitions' actions={remark(spanOf(report))}>
+    <Card title="Hottest partitions" actions={remark(spanOf(report))}>
       <Table
-        label='Partitions by requests' rows={rows} keyOf={({ partition }) => partition} empty={IDLE} columns={[
+        label="Partitions by requests"
+        rows={rows}
+        keyOf={({ partition }) => partition}
+        empty={IDLE}
+        columns={[
           { title: 'Partition', cell: ({ partition }) => partition },
           { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
-          { title: 'Per second', cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond), isNumber: true }
+          {
+            title: 'Per second',
+            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
+            isNumber: true
+          }
         ]}
       />
     </Card>
   )
 }
 
-function SlowPartitions ({ report }: { readonly report: Report }): JSX.Element {
+function SlowPartitions({ report }: { readonly report: Report }): JSX.Element {
   const rows = report.slowPartitions
   return (
-    <Card title='Slowest partitions' actions={remark(spanOf(report))}>
+    <Card title="Slowest partitions" actions={remark(spanOf(report))}>
       <Table
-        label='Partitions by latency' rows={rows} keyOf={({ partition }) => partition} empty={IDLE} columns={[
+        label="Partitions by latency"
+        rows={rows}
+        keyOf={({ partition }) => partition}
+        empty={IDLE}
+        columns={[
           { title: 'Partition', cell: ({ partition }) => partition },
           { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
           { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
-          { title: 'Mean', cell: ({ meanMs }) => bar(formatMs(meanMs), meanMs, Math.max(...rows.map((row) => row.meanMs))), isNumber: true }
+          {
+            title: 'Mean',
+            cell: ({ meanMs }) => bar(formatMs(meanMs), meanMs, Math.max(...rows.map((row) => row.meanMs))),
+            isNumber: true
+          }
         ]}
       />
     </Card>
   )
 }
 
-const quantiles = (latency: Json<Latency> | null | undefined): string => latency === null || latency === undefined ? '–' : `${formatMs(latency.p50)} / ${formatMs(latency.p99)}`
-const rate = (perSecond: number | undefined): string => perSecond === undefined ? '–' : formatCount(perSecond)
+const quantiles = (latency: Json<Latency> | null | undefined): string =>
+  latency === null || latency === undefined ? '–' : `${formatMs(latency.p50)} / ${formatMs(latency.p99)}`
+const rate = (perSecond: number | undefined): string => (perSecond === undefined ? '–' : formatCount(perSecond))
 
-function ByNode ({ report }: { readonly report: Report }): JSX.Element {
+function ByNode({ report }: { readonly report: Report }): JSX.Element {
   return (
-    <Card title='By node' actions={remark('the node that the client asked')}>
+    <Card title="By node" actions={remark('the node that the client asked')}>
       <Table
-        label='Requests by node' rows={report.nodes} keyOf={({ name }) => name} columns={[
-          { title: 'Node', cell: ({ name, rates }) => <>{name} {rates === null && <Badge tone='warning'>no answer</Badge>}</> },
+        label="Requests by node"
+        rows={report.nodes}
+        keyOf={({ name }) => name}
+        columns={[
+          {
+            title: 'Node',
+            cell: ({ name, rates }) => (
+              <>
+                {name} {rates === null && <Badge tone="warning">no answer</Badge>}
+              </>
+            )
+          },
           { title: 'Reads/s', cell: ({ rates }) => rate(rates?.readsPerSecond), isNumber: true },
           { title: 'Writes/s', cell: ({ rates }) => rate(rates?.writesPerSecond), isNumber: true },
           { title: 'Failures/s', cell: ({ rates }) => rate(rates?.failuresPerSecond), isNumber: true },

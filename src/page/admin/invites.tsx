@@ -1,7 +1,22 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { requestJson, useJson } from '../api/index.js'
-import { Badge, Button, Card, type Column, Confirm, DurationField, FormDialog, Notice, Problem, Table, announce, counted, formatDate, parseDuration } from '../parts/index.js'
+import {
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Confirm,
+  DurationField,
+  FormDialog,
+  Notice,
+  Problem,
+  Table,
+  announce,
+  counted,
+  formatDate,
+  parseDuration
+} from '../parts/index.js'
 import { SecretDialog } from './secret.js'
 
 interface Invite {
@@ -17,15 +32,27 @@ interface Made {
 
 const LIST_MS = 5000
 const COLUMNS: ReadonlyArray<Column<Invite>> = [
-  { title: 'Public key', cell: ({ key }) => <span class='mono admin-key' title={key}>…{key.slice(-8)}</span> },
+  {
+    title: 'Public key',
+    cell: ({ key }) => (
+      <span class="mono admin-key" title={key}>
+        …{key.slice(-8)}
+      </span>
+    )
+  },
   { title: 'State', cell: ({ state }) => <Badge tone={state === 'unused' ? 'ok' : 'info'}>{state}</Badge> },
   { title: 'Expires', cell: ({ expiresAt }) => formatDate(expiresAt) }
 ]
 
-export function Invites (): JSX.Element {
-  const { data, error, reload } = useJson<{ required: boolean, invites: Invite[], revoked: string[] }>('/v1/invites', LIST_MS)
+export function Invites(): JSX.Element {
+  const { data, error, reload } = useJson<{ required: boolean; invites: Invite[]; revoked: string[] }>(
+    '/v1/invites',
+    LIST_MS
+  )
   const [doing, setDoing] = useState<'create' | 'cancel' | 'off' | Made>()
-  const end = (): void => { setDoing(undefined) }
+  const end = (): void => {
+    setDoing(undefined)
+  }
   const cancel = async (required: boolean): Promise<void> => {
     await requestJson('/v1/invites', { method: 'DELETE', query: { required } })
     announce(required ? 'All unused invites are cancelled.' : 'Nodes need no invite any more.')
@@ -34,48 +61,135 @@ export function Invites (): JSX.Element {
   const unusedCount = data?.invites.filter(({ state }) => state === 'unused').length ?? 0
   const actions = data && (
     <>
-      {data.required && <Button kind='quiet' onClick={() => { setDoing('off') }}>Stop requiring invites</Button>}
-      {unusedCount > 0 && <Button onClick={() => { setDoing('cancel') }}>Cancel unused invites</Button>}
-      <Button onClick={() => { setDoing('create') }}>New invite</Button>
+      {data.required && (
+        <Button
+          kind="quiet"
+          onClick={() => {
+            setDoing('off')
+          }}
+        >
+          Stop requiring invites
+        </Button>
+      )}
+      {unusedCount > 0 && (
+        <Button
+          onClick={() => {
+            setDoing('cancel')
+          }}
+        >
+          Cancel unused invites
+        </Button>
+      )}
+      <Button
+        onClick={() => {
+          setDoing('create')
+        }}
+      >
+        New invite
+      </Button>
     </>
   )
   return (
-    <Card title='Invites' actions={actions}>
+    <Card title="Invites" actions={actions}>
       <Problem error={error} />
-      {data !== undefined && <p class='muted'>{data.required ? 'Only invited nodes are admitted.' : 'Nodes need no invite: any node may join that knows the cluster’s secret, if it has one.'}</p>}
-      {data !== undefined && data.invites.length > 0 && <Table label='Invites' columns={COLUMNS} rows={data.invites} keyOf={({ key }) => key} />}
-      {data !== undefined && data.revoked.length > 0 && <details><summary>{counted(data.revoked.length, 'revoked node')}</summary><ul>{data.revoked.map((peer) => <li class='mono'>{peer}</li>)}</ul></details>}
-      {doing === 'create' && <NewInvite isFirst={data?.required !== true} onClose={end} onMade={(made) => { setDoing(made); reload() }} />}
+      {data !== undefined && (
+        <p class="muted">
+          {data.required
+            ? 'Only invited nodes are admitted.'
+            : 'Nodes need no invite: any node may join that knows the cluster’s secret, if it has one.'}
+        </p>
+      )}
+      {data !== undefined && data.invites.length > 0 && (
+        <Table label="Invites" columns={COLUMNS} rows={data.invites} keyOf={({ key }) => key} />
+      )}
+      {data !== undefined && data.revoked.length > 0 && (
+        <details>
+          <summary>{counted(data.revoked.length, 'revoked node')}</summary>
+          <ul>
+            {data.revoked.map((peer) => (
+              <li class="mono">{peer}</li>
+            ))}
+          </ul>
+        </details>
+      )}
+      {doing === 'create' && (
+        <NewInvite
+          isFirst={data?.required !== true}
+          onClose={end}
+          onMade={(made) => {
+            setDoing(made)
+            reload()
+          }}
+        />
+      )}
       {typeof doing === 'object' && (
-        <SecretDialog title='The invite' label='Command for the new machine' secret={`gokeydb join ${doing.invite}`} onClose={end}>
-          <p class='muted'>It admits one node until {formatDate(doing.expiresAt)}. Treat it like the cluster’s secret, which is in it.</p>
+        <SecretDialog
+          title="The invite"
+          label="Command for the new machine"
+          secret={`gokeydb join ${doing.invite}`}
+          onClose={end}
+        >
+          <p class="muted">
+            It admits one node until {formatDate(doing.expiresAt)}. Treat it like the cluster’s secret, which is in it.
+          </p>
         </SecretDialog>
       )}
       {doing === 'cancel' && (
-        <Confirm title='Cancel all unused invites?' action={`Cancel ${counted(unusedCount, 'invite')}`} onClose={end} onConfirm={() => cancel(true)}>
+        <Confirm
+          title="Cancel all unused invites?"
+          action={`Cancel ${counted(unusedCount, 'invite')}`}
+          onClose={end}
+          onConfirm={() => cancel(true)}
+        >
           <p>No node can join with them afterwards. Nodes that have joined stay.</p>
         </Confirm>
       )}
       {doing === 'off' && (
-        <Confirm title='Admit nodes without an invite?' action='Admit them' onClose={end} onConfirm={() => cancel(false)}>
-          <p>Any node that knows the cluster’s secret may join then, or any node at all if there is no secret, and a member can do everything. Unused invites are cancelled.</p>
+        <Confirm
+          title="Admit nodes without an invite?"
+          action="Admit them"
+          onClose={end}
+          onConfirm={() => cancel(false)}
+        >
+          <p>
+            Any node that knows the cluster’s secret may join then, or any node at all if there is no secret, and a
+            member can do everything. Unused invites are cancelled.
+          </p>
         </Confirm>
       )}
     </Card>
   )
 }
 
-function NewInvite ({ isFirst, onMade, onClose }: { readonly isFirst: boolean, readonly onMade: (made: Made) => void, readonly onClose: () => void }): JSX.Element {
+function NewInvite({
+  isFirst,
+  onMade,
+  onClose
+}: {
+  readonly isFirst: boolean
+  readonly onMade: (made: Made) => void
+  readonly onClose: () => void
+}): JSX.Element {
   const [expiry, setExpiry] = useState('')
-  const create = async (): Promise<void> => { onMade(await requestJson<Made>('/v1/invites', { method: 'POST', query: { ttl: parseDuration(expiry) } })) }
+  const create = async (): Promise<void> => {
+    onMade(await requestJson<Made>('/v1/invites', { method: 'POST', query: { ttl: parseDuration(expiry) } }))
+  }
   return (
-    <FormDialog title='Invite a node' action='Create' onSubmit={create} onClose={onClose}>
+    <FormDialog title="Invite a node" action="Create" onSubmit={create} onClose={onClose}>
       {isFirst && (
-        <Notice tone='warning'>
-          <p><b>From this invite on, only invited nodes are admitted</b>, even if they know the secret or are in the configuration file. Present members stay.</p>
+        <Notice tone="warning">
+          <p>
+            <b>From this invite on, only invited nodes are admitted</b>, even if they know the secret or are in the
+            configuration file. Present members stay.
+          </p>
         </Notice>
       )}
-      <DurationField label='Expires after' hint='Leave it empty for 10 minutes. The most is 30 days.' value={expiry} onChange={setExpiry} />
+      <DurationField
+        label="Expires after"
+        hint="Leave it empty for 10 minutes. The most is 30 days."
+        value={expiry}
+        onChange={setExpiry}
+      />
     </FormDialog>
   )
 }

@@ -6,46 +6,108 @@ import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, cou
 
 type Member = Json<OverviewMember>
 
-function State ({ member: { health, leaving, revoked } }: { readonly member: Member }): JSX.Element {
-  if (revoked) return <Badge tone='critical'>revoked</Badge>
-  if (leaving && health !== 'left') return <Badge tone='warning'>{health === 'alive' ? 'leaving' : `${health}, leaving`}</Badge>
-  return <Badge tone={health === 'alive' ? 'ok' : health === 'dead' ? 'critical' : health === 'suspect' ? 'warning' : 'info'}>{health}</Badge>
+function State({ member: { health, leaving, revoked } }: { readonly member: Member }): JSX.Element {
+  if (revoked) return <Badge tone="critical">revoked</Badge>
+  if (leaving && health !== 'left')
+    return <Badge tone="warning">{health === 'alive' ? 'leaving' : `${health}, leaving`}</Badge>
+  return (
+    <Badge
+      tone={health === 'alive' ? 'ok' : health === 'dead' ? 'critical' : health === 'suspect' ? 'warning' : 'info'}
+    >
+      {health}
+    </Badge>
+  )
 }
 
 /** Lets a member leave, or stay after all. */
-export function Members (): JSX.Element {
+export function Members(): JSX.Element {
   const { overview } = useStore(live)
   const [chosen, setAsked] = useState<Member>()
   // What Leave does depends on the member's health when it is confirmed. Only the question, leave or stay, remains as it was asked.
-  const asked = chosen && { ...chosen, ...overview?.members.find(({ name }) => name === chosen.name), leaving: chosen.leaving }
-  const end = (): void => { setAsked(undefined) }
+  const asked = chosen && {
+    ...chosen,
+    ...overview?.members.find(({ name }) => name === chosen.name),
+    leaving: chosen.leaving
+  }
+  const end = (): void => {
+    setAsked(undefined)
+  }
   const change = async ({ name: member, health }: Member, to: 'leave' | 'stay'): Promise<void> => {
     await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
     announce(to === 'leave' && health !== 'alive' ? `${member} is declared lost.` : `${member} ${to}s.`)
   }
   const columns: Array<Column<Member>> = [
-    { title: 'Node', cell: ({ name, self }) => <><b>{name}</b> {self && <Badge>this one</Badge>}</> },
+    {
+      title: 'Node',
+      cell: ({ name, self }) => (
+        <>
+          <b>{name}</b> {self && <Badge>this one</Badge>}
+        </>
+      )
+    },
     { title: 'State', cell: (member) => <State member={member} /> },
     { title: 'Replicas', isNumber: true, cell: ({ replicas }) => replicas },
     {
       title: 'Action',
       isNumber: true,
-      cell: (member) => !member.revoked && <Button aria-label={`Let ${member.name} ${member.leaving ? 'stay' : 'leave'}`} onClick={() => { setAsked(member) }}>{member.leaving ? 'Stay' : 'Leave'}</Button>
+      cell: (member) =>
+        !member.revoked && (
+          <Button
+            aria-label={`Let ${member.name} ${member.leaving ? 'stay' : 'leave'}`}
+            onClick={() => {
+              setAsked(member)
+            }}
+          >
+            {member.leaving ? 'Stay' : 'Leave'}
+          </Button>
+        )
     }
   ]
   return (
-    <Card title='Members' class='admin-members'>
-      <Table label='Members' columns={columns} rows={overview?.members ?? []} keyOf={({ name }) => name} empty='Reading…' />
+    <Card title="Members" class="admin-members">
+      <Table
+        label="Members"
+        columns={columns}
+        rows={overview?.members ?? []}
+        keyOf={({ name }) => name}
+        empty="Reading…"
+      />
       {asked?.leaving === false && (
-        <Confirm title={`Let ${asked.name} leave the cluster?`} action='Leave' onClose={end} onConfirm={() => change(asked, 'leave')}>
-          {asked.health === 'alive'
-            ? <p>{asked.replicas > 0 && `It hands its ${counted(asked.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}A node that has left stops for good.</p>
-            : <Notice tone='warning'><p>{asked.name} does not answer, so it counts as lost for good. Its replicas are rebuilt from the other copies; if the configuration file places them, on a new node of the same name.</p></Notice>}
-          {asked.self && <Notice tone='warning'><p>This page comes from {asked.name}. Afterwards, open it at another node.</p></Notice>}
+        <Confirm
+          title={`Let ${asked.name} leave the cluster?`}
+          action="Leave"
+          onClose={end}
+          onConfirm={() => change(asked, 'leave')}
+        >
+          {asked.health === 'alive' ? (
+            <p>
+              {asked.replicas > 0 &&
+                `It hands its ${counted(asked.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
+              A node that has left stops for good.
+            </p>
+          ) : (
+            <Notice tone="warning">
+              <p>
+                {asked.name} does not answer, so it counts as lost for good. Its replicas are rebuilt from the other
+                copies; if the configuration file places them, on a new node of the same name.
+              </p>
+            </Notice>
+          )}
+          {asked.self && (
+            <Notice tone="warning">
+              <p>This page comes from {asked.name}. Afterwards, open it at another node.</p>
+            </Notice>
+          )}
         </Confirm>
       )}
       {asked?.leaving === true && (
-        <Confirm title={`Let ${asked.name} stay?`} action='Stay' kind='primary' onClose={end} onConfirm={() => change(asked, 'stay')}>
+        <Confirm
+          title={`Let ${asked.name} stay?`}
+          action="Stay"
+          kind="primary"
+          onClose={end}
+          onConfirm={() => change(asked, 'stay')}
+        >
           <p>It remains a member, and can get replicas again.</p>
         </Confirm>
       )}

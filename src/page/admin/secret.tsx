@@ -11,25 +11,51 @@ interface Props {
 }
 
 /** Shows what the cluster will never show again. */
-export function SecretDialog ({ title, label, secret, onClose, children }: Props): JSX.Element {
+export function SecretDialog({ title, label, secret, onClose, children }: Props): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null)
   const [outcome, setOutcome] = useState('')
   const copy = async (): Promise<void> => {
     field.current?.select()
     // Without TLS, and other than on localhost, a page has no `navigator.clipboard`.
-    const isCopied = isSecureContext ? await navigator.clipboard.writeText(secret).then(() => true, () => false) : document.execCommand('copy')
+    const isCopied = isSecureContext
+      ? await navigator.clipboard.writeText(secret).then(
+          () => true,
+          () => false
+        )
+      : document.execCommand('copy')
     setOutcome(isCopied ? 'Copied.' : 'The browser has refused. It is selected: copy it by hand.')
   }
   return (
     <Dialog title={title} onClose={onClose}>
-      <Field label={label} hint='Copy it now. It is not shown again.'>
-        {(control) => <textarea {...control} ref={field} class='admin-secret' readOnly rows={secret.length > 100 ? 6 : 2} value={secret} onFocus={(event) => { event.currentTarget.select() }} />}
+      <Field label={label} hint="Copy it now. It is not shown again.">
+        {(control) => (
+          <textarea
+            {...control}
+            ref={field}
+            class="admin-secret"
+            readOnly
+            rows={secret.length > 100 ? 6 : 2}
+            value={secret}
+            onFocus={(event) => {
+              event.currentTarget.select()
+            }}
+          />
+        )}
       </Field>
       {children}
-      <div class='row end'>
-        <span class='muted' role='status'>{outcome}</span>
+      <div class="row end">
+        <span class="muted" role="status">
+          {outcome}
+        </span>
         <Button onClick={onClose}>Done</Button>
-        <Button kind='primary' onClick={() => { void copy() }}>Copy</Button>
+        <Button
+          kind="primary"
+          onClick={() => {
+            void copy()
+          }}
+        >
+          Copy
+        </Button>
       </div>
     </Dialog>
   )

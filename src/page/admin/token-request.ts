@@ -9,13 +9,21 @@ export interface TokenForm {
   readonly databases: string
 }
 
-const linesOf = (text: string): string[] => text.split('\n').map((line) => line.trim()).filter((line) => line !== '')
+const linesOf = (text: string): string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
 
 /** The body of `POST /v1/tokens`. The node checks the rest. @throws {Error} for databases that are no numbers, which must not come to mean "all" */
-export function tokenRequest ({ name, isAdmin, read, write, databases }: TokenForm, ttlSeconds: number | undefined): object {
-  const common = { name: name.trim(), ...ttlSeconds !== undefined && { ttl: ttlSeconds } }
+export function tokenRequest(
+  { name, isAdmin, read, write, databases }: TokenForm,
+  ttlSeconds: number | undefined
+): object {
+  const common = { name: name.trim(), ...(ttlSeconds !== undefined && { ttl: ttlSeconds }) }
   if (isAdmin) return { ...common, admin: true }
-  if (!/^\s*(\d+([\s,]+\d+)*\s*)?$/.test(databases)) throw new Error(`Databases must be numbers with commas between them, not "${databases}".`)
+  if (!/^\s*(\d+([\s,]+\d+)*\s*)?$/.test(databases))
+    throw new Error(`Databases must be numbers with commas between them, not "${databases}".`)
   const db = databases.match(/\d+/g)?.map(Number)
-  return { ...common, read: linesOf(read), write: linesOf(write), ...db !== undefined && { db } }
+  return { ...common, read: linesOf(read), write: linesOf(write), ...(db !== undefined && { db }) }
 }

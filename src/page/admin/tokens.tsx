@@ -1,7 +1,22 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Rights, requestJson, useJson } from '../api/index.js'
-import { Badge, Button, Card, type Column, Confirm, DurationField, Field, FormDialog, Notice, Problem, Table, announce, formatDate, parseDuration } from '../parts/index.js'
+import {
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Confirm,
+  DurationField,
+  Field,
+  FormDialog,
+  Notice,
+  Problem,
+  Table,
+  announce,
+  formatDate,
+  parseDuration
+} from '../parts/index.js'
 import { SecretDialog } from './secret.js'
 import { type TokenForm, tokenRequest } from './token-request.js'
 
@@ -18,69 +33,226 @@ interface Made {
 
 const LIST_MS = 5000
 
-export function Tokens ({ ownName }: { readonly ownName: string }): JSX.Element {
+export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
   const { data, error, reload } = useJson<{ tokens: Token[] }>('/v1/tokens', LIST_MS)
-  const [doing, setDoing] = useState<{ kind: 'create' } | { kind: 'show', made: Made } | { kind: 'revoke', name: string }>()
-  const end = (): void => { setDoing(undefined) }
+  const [doing, setDoing] = useState<
+    { kind: 'create' } | { kind: 'show'; made: Made } | { kind: 'revoke'; name: string }
+  >()
+  const end = (): void => {
+    setDoing(undefined)
+  }
   const revoke = async (name: string): Promise<void> => {
     await requestJson('/v1/tokens', { method: 'DELETE', query: { name } })
     announce(`The token ${name} is revoked.`)
     reload()
   }
   const columns: Array<Column<Token>> = [
-    { title: 'Name', cell: ({ name }) => <><b>{name}</b> {name === ownName && <Badge>yours</Badge>}</> },
-    { title: 'Rights', cell: (token) => token.admin ? <Badge tone='warning'>administrator</Badge> : <><Patterns right='write' patterns={token.write} /><Patterns right='read' patterns={token.read} /></> },
-    { title: 'Databases', cell: ({ db }) => <><span class='admin-label'>databases: </span>{db.length === 0 ? 'all' : db.join(', ')}</> },
-    { title: 'Created', cell: ({ createdAt }) => <><span class='admin-label'>created: </span>{formatDate(createdAt)}</> },
-    { title: 'Expires', cell: ({ expiresAt, expired }) => expired ? <Badge tone='critical'>expired</Badge> : <><span class='admin-label'>expires: </span>{expiresAt === null ? 'never' : formatDate(expiresAt)}</> },
-    { title: 'Action', isNumber: true, cell: ({ name }) => <Button aria-label={`Revoke ${name}`} onClick={() => { setDoing({ kind: 'revoke', name }) }}>Revoke</Button> }
+    {
+      title: 'Name',
+      cell: ({ name }) => (
+        <>
+          <b>{name}</b> {name === ownName && <Badge>yours</Badge>}
+        </>
+      )
+    },
+    {
+      title: 'Rights',
+      cell: (token) =>
+        token.admin ? (
+          <Badge tone="warning">administrator</Badge>
+        ) : (
+          <>
+            <Patterns right="write" patterns={token.write} />
+            <Patterns right="read" patterns={token.read} />
+          </>
+        )
+    },
+    {
+      title: 'Databases',
+      cell: ({ db }) => (
+        <>
+          <span class="admin-label">databases: </span>
+          {db.length === 0 ? 'all' : db.join(', ')}
+        </>
+      )
+    },
+    {
+      title: 'Created',
+      cell: ({ createdAt }) => (
+        <>
+          <span class="admin-label">created: </span>
+          {formatDate(createdAt)}
+        </>
+      )
+    },
+    {
+      title: 'Expires',
+      cell: ({ expiresAt, expired }) =>
+        expired ? (
+          <Badge tone="critical">expired</Badge>
+        ) : (
+          <>
+            <span class="admin-label">expires: </span>
+            {expiresAt === null ? 'never' : formatDate(expiresAt)}
+          </>
+        )
+    },
+    {
+      title: 'Action',
+      isNumber: true,
+      cell: ({ name }) => (
+        <Button
+          aria-label={`Revoke ${name}`}
+          onClick={() => {
+            setDoing({ kind: 'revoke', name })
+          }}
+        >
+          Revoke
+        </Button>
+      )
+    }
   ]
   return (
-    <Card title='Tokens' class='admin-tokens' actions={<Button onClick={() => { setDoing({ kind: 'create' }) }}>New token</Button>}>
+    <Card
+      title="Tokens"
+      class="admin-tokens"
+      actions={
+        <Button
+          onClick={() => {
+            setDoing({ kind: 'create' })
+          }}
+        >
+          New token
+        </Button>
+      }
+    >
       <Problem error={error} />
-      {data !== undefined && <Table label='Tokens' columns={columns} rows={data.tokens} keyOf={({ name }) => name} empty='There are no tokens. Clients on other machines need one.' />}
-      {doing?.kind === 'create' && <NewToken onClose={end} onMade={(made) => { setDoing({ kind: 'show', made }); reload() }} />}
+      {data !== undefined && (
+        <Table
+          label="Tokens"
+          columns={columns}
+          rows={data.tokens}
+          keyOf={({ name }) => name}
+          empty="There are no tokens. Clients on other machines need one."
+        />
+      )}
+      {doing?.kind === 'create' && (
+        <NewToken
+          onClose={end}
+          onMade={(made) => {
+            setDoing({ kind: 'show', made })
+            reload()
+          }}
+        />
+      )}
       {doing?.kind === 'show' && (
-        <SecretDialog title={`The token ${doing.made.name}`} label='Secret' secret={doing.made.token} onClose={end}>
-          <p class='muted'>Clients send it as <code>Authorization: Bearer …</code>, as the Redis password, or in <code>GOKEYDB_TOKEN</code>.</p>
+        <SecretDialog title={`The token ${doing.made.name}`} label="Secret" secret={doing.made.token} onClose={end}>
+          <p class="muted">
+            Clients send it as <code>Authorization: Bearer …</code>, as the Redis password, or in{' '}
+            <code>GOKEYDB_TOKEN</code>.
+          </p>
         </SecretDialog>
       )}
       {doing?.kind === 'revoke' && (
-        <Confirm title={`Revoke the token ${doing.name}?`} action='Revoke' onClose={end} onConfirm={() => revoke(doing.name)}>
+        <Confirm
+          title={`Revoke the token ${doing.name}?`}
+          action="Revoke"
+          onClose={end}
+          onConfirm={() => revoke(doing.name)}
+        >
           <p>Clients that use it are refused from now on, and their watches end. This cannot be undone.</p>
-          {doing.name === ownName && <Notice tone='warning'><p>You are signed in with this token, and will need another.</p></Notice>}
+          {doing.name === ownName && (
+            <Notice tone="warning">
+              <p>You are signed in with this token, and will need another.</p>
+            </Notice>
+          )}
         </Confirm>
       )}
     </Card>
   )
 }
 
-function Patterns ({ right, patterns }: { readonly right: string, readonly patterns: readonly string[] }): JSX.Element | null {
-  return patterns.length === 0 ? null : <div class='admin-patterns'><span class='muted'>{right}</span> {patterns.map((pattern) => <><bdi class='mono'>{pattern}</bdi> </>)}</div>
+function Patterns({
+  right,
+  patterns
+}: {
+  readonly right: string
+  readonly patterns: readonly string[]
+}): JSX.Element | null {
+  return patterns.length === 0 ? null : (
+    <div class="admin-patterns">
+      <span class="muted">{right}</span>{' '}
+      {patterns.map((pattern) => (
+        <>
+          <bdi class="mono">{pattern}</bdi>{' '}
+        </>
+      ))}
+    </div>
+  )
 }
 
-function NewToken ({ onMade, onClose }: { readonly onMade: (made: Made) => void, readonly onClose: () => void }): JSX.Element {
+function NewToken({
+  onMade,
+  onClose
+}: {
+  readonly onMade: (made: Made) => void
+  readonly onClose: () => void
+}): JSX.Element {
   const [form, setForm] = useState<TokenForm>({ name: '', isAdmin: false, read: '', write: '', databases: '' })
   const [expiry, setExpiry] = useState('')
   const typed = (field: Exclude<keyof TokenForm, 'isAdmin'>): object => ({
-    value: form[field], autocomplete: 'off', autocapitalize: 'off', spellcheck: false,
-    onInput: ({ currentTarget: { value } }: { currentTarget: { value: string } }) => { setForm((before) => ({ ...before, [field]: value })) }
+    value: form[field],
+    autocomplete: 'off',
+    autocapitalize: 'off',
+    spellcheck: false,
+    onInput: ({ currentTarget: { value } }: { currentTarget: { value: string } }) => {
+      setForm((before) => ({ ...before, [field]: value }))
+    }
   })
-  const create = async (): Promise<void> => { onMade(await requestJson<Made>('/v1/tokens', { method: 'POST', json: tokenRequest(form, parseDuration(expiry)) })) }
+  const create = async (): Promise<void> => {
+    onMade(await requestJson<Made>('/v1/tokens', { method: 'POST', json: tokenRequest(form, parseDuration(expiry)) }))
+  }
   return (
-    <FormDialog title='New token' action='Create' onSubmit={create} onClose={onClose}>
-      <Field label='Name' hint='Letters, digits, ".", "_" and "-".'>{(control) => <input {...control} {...typed('name')} required pattern='[A-Za-z0-9][\w.\-]*' />}</Field>
-      <label class='row'><input type='checkbox' checked={form.isAdmin} onChange={() => { setForm({ ...form, isAdmin: !form.isAdmin }) }} /> Administrator: may do everything</label>
+    <FormDialog title="New token" action="Create" onSubmit={create} onClose={onClose}>
+      <Field label="Name" hint='Letters, digits, ".", "_" and "-".'>
+        {(control) => <input {...control} {...typed('name')} required pattern="[A-Za-z0-9][\w.\-]*" />}
+      </Field>
+      <label class="row">
+        <input
+          type="checkbox"
+          checked={form.isAdmin}
+          onChange={() => {
+            setForm({ ...form, isAdmin: !form.isAdmin })
+          }}
+        />{' '}
+        Administrator: may do everything
+      </label>
       {!form.isAdmin && (
         <>
-          <Field label='May write and read' hint='One in each line: a key, a prefix with * at its end, or * for all keys.'>
-            {(control) => <textarea {...control} {...typed('write')} class='admin-secret' rows={3} placeholder='session:*' required={form.read.trim() === ''} />}
+          <Field
+            label="May write and read"
+            hint="One in each line: a key, a prefix with * at its end, or * for all keys."
+          >
+            {(control) => (
+              <textarea
+                {...control}
+                {...typed('write')}
+                class="admin-secret"
+                rows={3}
+                placeholder="session:*"
+                required={form.read.trim() === ''}
+              />
+            )}
           </Field>
-          <Field label='May only read'>{(control) => <textarea {...control} {...typed('read')} class='admin-secret' rows={2} />}</Field>
-          <Field label='Databases' hint='Such as 0, 1. Leave it empty for all.'>{(control) => <input {...control} {...typed('databases')} />}</Field>
+          <Field label="May only read">
+            {(control) => <textarea {...control} {...typed('read')} class="admin-secret" rows={2} />}
+          </Field>
+          <Field label="Databases" hint="Such as 0, 1. Leave it empty for all.">
+            {(control) => <input {...control} {...typed('databases')} />}
+          </Field>
         </>
       )}
-      <DurationField label='Expires after' hint='Leave it empty for never.' value={expiry} onChange={setExpiry} />
+      <DurationField label="Expires after" hint="Leave it empty for never." value={expiry} onChange={setExpiry} />
     </FormDialog>
   )
 }

@@ -6,9 +6,11 @@ import { requestJson } from './requests.js'
 let aheadMs = 0
 
 /** The time by which keys and tokens expire, in ms since 1970. The component is rendered again each second. The browser's own clock may be far off. */
-export function useClusterTime (): number {
+export function useClusterTime(): number {
   const [nowMs, setNowMs] = useState(Date.now() + aheadMs)
-  const tick = (): void => { setNowMs(Date.now() + aheadMs) }
+  const tick = (): void => {
+    setNowMs(Date.now() + aheadMs)
+  }
   useWhileVisible(async (signal) => {
     const status = await requestJson<{ time: { estimateMs: number } }>('/status', { signal }).catch(() => undefined) // the shell says if the node is gone
     if (status !== undefined) aheadMs = status.time.estimateMs - Date.now()
@@ -16,7 +18,9 @@ export function useClusterTime (): number {
   }, [])
   useEffect(() => {
     const timer = setInterval(tick, 1000)
-    return () => { clearInterval(timer) }
+    return () => {
+      clearInterval(timer)
+    }
   }, [])
   return nowMs
 }

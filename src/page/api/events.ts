@@ -12,12 +12,18 @@ export interface ServerEvent {
  * @param onEvents called for each piece that arrives, also if it has no whole event, such as a comment that keeps the connection alive
  * @throws {ApiError} if the stream is refused or breaks, or `signal` aborts
  */
-export async function readEvents (path: string, options: RequestOptions, onEvents: (events: ServerEvent[]) => void): Promise<void> {
+export async function readEvents(
+  path: string,
+  options: RequestOptions,
+  onEvents: (events: ServerEvent[]) => void
+): Promise<void> {
   const { body } = await request(path, { ...options, headers: { ...options.headers, Accept: 'text/event-stream' } })
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
   while (reader !== undefined) {
-    const { done, value } = await reader.read().catch(() => { throw unreachable('GET') })
+    const { done, value } = await reader.read().catch(() => {
+      throw unreachable('GET')
+    })
     if (done) return
     const blocks = (rest + value).split('\n\n')
     rest = blocks.pop() ?? ''
@@ -25,9 +31,12 @@ export async function readEvents (path: string, options: RequestOptions, onEvent
   }
 }
 
-function eventIn (block: string): ServerEvent[] {
+function eventIn(block: string): ServerEvent[] {
   const lines = block.split('\n')
-  const field = (name: string): string[] => lines.filter((line) => line.startsWith(`${name}:`)).map((line) => line.slice(name.length + 1).replace(/^ /, ''))
+  const field = (name: string): string[] =>
+    lines.filter((line) => line.startsWith(`${name}:`)).map((line) => line.slice(name.length + 1).replace(/^ /, ''))
   const data = field('data')
-  return data.length === 0 ? [] : [{ name: field('event').at(-1) ?? 'message', id: field('id').at(-1), data: data.join('\n') }]
+  return data.length === 0
+    ? []
+    : [{ name: field('event').at(-1) ?? 'message', id: field('id').at(-1), data: data.join('\n') }]
 }

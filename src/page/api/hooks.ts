@@ -4,19 +4,25 @@ import { type ApiError, asApiError, requestJson } from './requests.js'
 import { Store, useStore } from './store.js'
 
 export const isVisible = new Store(!document.hidden)
-document.addEventListener('visibilitychange', () => { isVisible.set(!document.hidden) })
+document.addEventListener('visibilitychange', () => {
+  isVisible.set(!document.hidden)
+})
 
 /**
  * Runs `work`, such as a loop that reads a stream, while the tab is visible. A browser has only 6 connections to a node for all its tabs, so `signal`
  * aborts when the tab is hidden, and `work` starts again when it is shown or `inputs` change.
  */
-export function useWhileVisible (work: (signal: AbortSignal) => Promise<void>, inputs: readonly unknown[]): void {
+export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, inputs: readonly unknown[]): void {
   const isShown = useStore(isVisible)
   useEffect(() => {
     if (!isShown) return undefined
     const abort = new AbortController()
-    work(abort.signal).catch((thrown: unknown) => { if (!abort.signal.aborted) reportError(thrown) })
-    return () => { abort.abort() }
+    work(abort.signal).catch((thrown: unknown) => {
+      if (!abort.signal.aborted) reportError(thrown)
+    })
+    return () => {
+      abort.abort()
+    }
   }, [isShown, ...inputs])
 }
 
@@ -28,25 +34,34 @@ export interface Loaded<Answer> {
 }
 
 /** Gets JSON, and again `everyMs` after each answer. An undefined `path` gets nothing. A refusal for lack of rights is not repeated. */
-export function useJson<Answer> (path: string | undefined, everyMs = Infinity): Loaded<Answer> {
-  const [state, setState] = useState<{ path?: string, data?: Answer | undefined, error?: ApiError }>({})
+export function useJson<Answer>(path: string | undefined, everyMs = Infinity): Loaded<Answer> {
+  const [state, setState] = useState<{ path?: string; data?: Answer | undefined; error?: ApiError }>({})
   const [round, setRound] = useState(0)
-  useWhileVisible(async (signal) => {
-    while (path !== undefined && !signal.aborted) {
-      try {
-        setState({ path, data: await requestJson<Answer>(path, { signal }) })
-      } catch (thrown) {
-        if (signal.aborted) return
-        const error = asApiError(thrown)
-        setState((before) => ({ path, data: before.path === path ? before.data : undefined, error }))
-        if (error.status === 401 || error.status === 403) return
+  useWhileVisible(
+    async (signal) => {
+      while (path !== undefined && !signal.aborted) {
+        try {
+          setState({ path, data: await requestJson<Answer>(path, { signal }) })
+        } catch (thrown) {
+          if (signal.aborted) return
+          const error = asApiError(thrown)
+          setState((before) => ({ path, data: before.path === path ? before.data : undefined, error }))
+          if (error.status === 401 || error.status === 403) return
+        }
+        if (everyMs === Infinity) return
+        await pause(everyMs, signal)
       }
-      if (everyMs === Infinity) return
-      await pause(everyMs, signal)
-    }
-  }, [path, everyMs, round])
+    },
+    [path, everyMs, round]
+  )
   const { data, error } = state.path === path ? state : {}
-  return { data, error, reload: () => { setRound((before) => before + 1) } }
+  return {
+    data,
+    error,
+    reload: () => {
+      setRound((before) => before + 1)
+    }
+  }
 }
 
 export interface Action {
@@ -58,17 +73,19 @@ export interface Action {
 }
 
 /** The state of what a button or a form does. */
-export function useAction (): Action {
-  const [state, setState] = useState<{ isBusy: boolean, error?: ApiError }>({ isBusy: false })
+export function useAction(): Action {
+  const [state, setState] = useState<{ isBusy: boolean; error?: ApiError }>({ isBusy: false })
   const isRunning = useRef(false)
   const run = (work: () => Promise<void>): void => {
     if (isRunning.current) return
     isRunning.current = true
     setState({ isBusy: true })
-    void work().then(() => undefined, asApiError).then((error) => {
-      isRunning.current = false
-      setState({ isBusy: false, ...error !== undefined && { error } })
-    })
+    void work()
+      .then(() => undefined, asApiError)
+      .then((error) => {
+        isRunning.current = false
+        setState({ isBusy: false, ...(error !== undefined && { error }) })
+      })
   }
   return { isBusy: state.isBusy, error: state.error, run }
 }

@@ -28,32 +28,45 @@ const GLANCE_EVERY_MS = 10_000
 
 let heardAtMs = 0
 
-export function useLiveOverview (secret: string | undefined): void {
-  useWhileVisible(async (signal) => {
-    while (!signal.aborted) {
-      const error = await follow(signal)
-      if (signal.aborted) return
-      failed(error)
-      if (error.status === 401) return
-      await pause(RETRY_MS, signal)
-    }
-  }, [secret])
+export function useLiveOverview(secret: string | undefined): void {
+  useWhileVisible(
+    async (signal) => {
+      while (!signal.aborted) {
+        const error = await follow(signal)
+        if (signal.aborted) return
+        failed(error)
+        if (error.status === 401) return
+        await pause(RETRY_MS, signal)
+      }
+    },
+    [secret]
+  )
   const isShown = useStore(isVisible)
   useEffect(() => {
     const abort = new AbortController()
     if (!isShown) void glance(abort.signal)
-    return () => { abort.abort() }
+    return () => {
+      abort.abort()
+    }
   }, [isShown, secret])
 }
 
-function failed (error: ApiError): void {
+function failed(error: ApiError): void {
   live.set({ overview: error.status === 401 ? undefined : live.value.overview, error, heardAtMs })
 }
 
-async function glance (signal: AbortSignal): Promise<void> {
-  for (await pause(GLANCE_EVERY_MS, signal); !signal.aborted && live.value.error?.status !== 401; await pause(GLANCE_EVERY_MS, signal)) {
+async function glance(signal: AbortSignal): Promise<void> {
+  for (
+    await pause(GLANCE_EVERY_MS, signal);
+    !signal.aborted && live.value.error?.status !== 401;
+    await pause(GLANCE_EVERY_MS, signal)
+  ) {
     try {
-      live.set({ overview: await requestJson<Json<Overview>>('/v1/overview', { signal }), error: undefined, isAfterGap: true })
+      live.set({
+        overview: await requestJson<Json<Overview>>('/v1/overview', { signal }),
+        error: undefined,
+        isAfterGap: true
+      })
       heardAtMs = Date.now()
     } catch (thrown) {
       if (!signal.aborted) failed(asApiError(thrown))
@@ -62,9 +75,11 @@ async function glance (signal: AbortSignal): Promise<void> {
 }
 
 /** Feeds `live` from one stream. @returns why the stream has ended */
-async function follow (signal: AbortSignal): Promise<ApiError> {
+async function follow(signal: AbortSignal): Promise<ApiError> {
   const stream = new AbortController()
-  const end = (): void => { stream.abort() }
+  const end = (): void => {
+    stream.abort()
+  }
   let silence = setTimeout(end, SILENCE_MS_MAX)
   let isAfterGap = true
   const take = (events: readonly ServerEvent[]): void => {
@@ -83,7 +98,9 @@ async function follow (signal: AbortSignal): Promise<ApiError> {
     await readEvents('/v1/overview', { signal: stream.signal }, take)
     return unreachable('GET')
   } catch (thrown) {
-    return stream.signal.aborted ? new ApiError(0, 'silent', 'This node is silent: it is frozen, overloaded, or cut off from this browser.') : asApiError(thrown)
+    return stream.signal.aborted
+      ? new ApiError(0, 'silent', 'This node is silent: it is frozen, overloaded, or cut off from this browser.')
+      : asApiError(thrown)
   } finally {
     clearTimeout(silence)
     signal.removeEventListener('abort', end)
@@ -91,7 +108,7 @@ async function follow (signal: AbortSignal): Promise<ApiError> {
   }
 }
 
-function endedBy (data: string): ApiError {
-  const { error } = JSON.parse(data) as { error: { code: string, message: string } }
+function endedBy(data: string): ApiError {
+  const { error } = JSON.parse(data) as { error: { code: string; message: string } }
   return new ApiError(0, error.code, error.message, error)
 }

@@ -1,5 +1,5 @@
 /** Resolves after `ms`, or as soon as `signal` aborts. */
-export function pause (ms: number, signal: AbortSignal): Promise<void> {
+export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer)

@@ -7,7 +7,7 @@ export class ApiError extends Error {
   /** All fields of the node's `error` object, such as `outcome`. */
   readonly detail: Readonly<Record<string, unknown>>
 
-  constructor (status: number, code: string, message: string, detail: Readonly<Record<string, unknown>> = {}) {
+  constructor(status: number, code: string, message: string, detail: Readonly<Record<string, unknown>> = {}) {
     super(message)
     this.status = status
     this.code = code
@@ -39,17 +39,28 @@ const HEAD_WITHIN_MS = 20_000
  * @returns the answer if its status is 2xx
  * @throws {ApiError} otherwise, also if `signal` has aborted
  */
-export async function request (path: string, { method = 'GET', query = {}, headers, body, json, signal, waitMs = 0, isRead = false }: RequestOptions = {}): Promise<Response> {
-  const parameters = Object.entries(query).flatMap(([name, value]) => value === undefined ? [] : `${name}=${encodeURIComponent(value)}`).join('&')
+export async function request(
+  path: string,
+  { method = 'GET', query = {}, headers, body, json, signal, waitMs = 0, isRead = false }: RequestOptions = {}
+): Promise<Response> {
+  const parameters = Object.entries(query)
+    .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
+    .join('&')
   const secret = token.value
   const abort = new AbortController()
-  const timer = setTimeout(() => { abort.abort() }, waitMs + HEAD_WITHIN_MS)
+  const timer = setTimeout(() => {
+    abort.abort()
+  }, waitMs + HEAD_WITHIN_MS)
   let response: Response
   try {
     response = await fetch(`.${path}${parameters === '' ? '' : path.includes('?') ? '&' : '?'}${parameters}`, {
       method,
-      headers: { ...secret !== undefined && { Authorization: `Bearer ${secret}` }, ...json !== undefined && { 'Content-Type': 'application/json' }, ...headers },
-      body: json === undefined ? body ?? null : JSON.stringify(json),
+      headers: {
+        ...(secret !== undefined && { Authorization: `Bearer ${secret}` }),
+        ...(json !== undefined && { 'Content-Type': 'application/json' }),
+        ...headers
+      },
+      body: json === undefined ? (body ?? null) : JSON.stringify(json),
       signal: signal === undefined ? abort.signal : AbortSignal.any([signal, abort.signal]),
       cache: 'no-store' // otherwise the browser makes a request wait for another one to the same address
     })
@@ -60,31 +71,42 @@ export async function request (path: string, { method = 'GET', query = {}, heade
   }
   if (response.ok) return response
   const error = await errorIn(response)
-  if (error.status === 401 && secret === token.value && headers?.['Authorization'] === undefined) refusal.set(error.message)
+  if (error.status === 401 && secret === token.value && headers?.['Authorization'] === undefined)
+    refusal.set(error.message)
   throw error
 }
 
 /** `request`, for an answer in JSON. */
-export async function requestJson<Answer> (path: string, options: RequestOptions = {}): Promise<Answer> {
+export async function requestJson<Answer>(path: string, options: RequestOptions = {}): Promise<Answer> {
   const response = await request(path, { ...options, headers: { Accept: 'application/json', ...options.headers } })
   try {
-    return await response.json() as Answer
+    return (await response.json()) as Answer
   } catch {
-    throw unreachable(options.isRead === true ? 'GET' : options.method ?? 'GET')
+    throw unreachable(options.isRead === true ? 'GET' : (options.method ?? 'GET'))
   }
 }
 
-export const unreachable = (method: string): ApiError => method === 'GET' || method === 'HEAD'
-  ? new ApiError(0, 'unreachable', 'This node does not answer.', { outcome: 'unchanged' })
-  : new ApiError(0, 'unreachable', 'This node did not answer, so it is not known whether the change was made.', { outcome: 'unknown' })
+export const unreachable = (method: string): ApiError =>
+  method === 'GET' || method === 'HEAD'
+    ? new ApiError(0, 'unreachable', 'This node does not answer.', { outcome: 'unchanged' })
+    : new ApiError(0, 'unreachable', 'This node did not answer, so it is not known whether the change was made.', {
+        outcome: 'unknown'
+      })
 
-async function errorIn (response: Response): Promise<ApiError> {
-  const body = await response.json().catch(() => undefined) as { error?: Record<string, unknown> } | undefined
+async function errorIn(response: Response): Promise<ApiError> {
+  const body = (await response.json().catch(() => undefined)) as { error?: Record<string, unknown> } | undefined
   const { code, message } = body?.error ?? {}
-  if (typeof code === 'string' && typeof message === 'string') return new ApiError(response.status, code, message, body?.error)
-  return new ApiError(response.status, 'unexpected', `The answer was ${response.status} ${response.statusText}, perhaps from a proxy in front of the node.`)
+  if (typeof code === 'string' && typeof message === 'string')
+    return new ApiError(response.status, code, message, body?.error)
+  return new ApiError(
+    response.status,
+    'unexpected',
+    `The answer was ${response.status} ${response.statusText}, perhaps from a proxy in front of the node.`
+  )
 }
 
 /** Anything that was thrown, as an `ApiError`. */
 export const asApiError = (thrown: unknown): ApiError =>
-  thrown instanceof ApiError ? thrown : new ApiError(0, 'page', thrown instanceof Error ? thrown.message : String(thrown))
+  thrown instanceof ApiError
+    ? thrown
+    : new ApiError(0, 'page', thrown instanceof Error ? thrown.message : String(thrown))

@@ -1,11 +1,14 @@
 import { Store } from './store.js'
 
 /** A value in the browser's storage. If the user has blocked that, the value lasts until the next reload. */
-export function storedText (area: 'sessionStorage' | 'localStorage', name: string): Store<string | undefined> {
+export function storedText(area: 'sessionStorage' | 'localStorage', name: string): Store<string | undefined> {
   try {
     const storage = window[area]
     const store = new Store(storage.getItem(name) ?? undefined)
-    store.subscribe(() => { if (store.value === undefined) storage.removeItem(name); else storage.setItem(name, store.value) })
+    store.subscribe(() => {
+      if (store.value === undefined) storage.removeItem(name)
+      else storage.setItem(name, store.value)
+    })
     return store
   } catch {
     return new Store<string | undefined>(undefined)
@@ -22,7 +25,7 @@ export const refusal = new Store<string | undefined>(undefined)
 export const isSigningIn = new Store(false)
 
 /** Undefined signs out. Either way the view is built anew, so nothing stays that the former token has read. */
-export function changeToken (secret: string | undefined): void {
+export function changeToken(secret: string | undefined): void {
   token.set(secret)
   refusal.set(undefined)
   isSigningIn.set(false)

@@ -5,31 +5,35 @@ export class Store<Value> {
   #value: Value
   readonly #listeners = new Set<() => void>()
 
-  constructor (value: Value) {
+  constructor(value: Value) {
     this.#value = value
   }
 
-  get value (): Value {
+  get value(): Value {
     return this.#value
   }
 
-  set (value: Value): void {
+  set(value: Value): void {
     if (value === this.#value) return
     this.#value = value
     for (const listener of [...this.#listeners]) listener()
   }
 
   /** @returns the function that unsubscribes */
-  subscribe (listener: () => void): () => void {
+  subscribe(listener: () => void): () => void {
     this.#listeners.add(listener)
-    return () => { this.#listeners.delete(listener) }
+    return () => {
+      this.#listeners.delete(listener)
+    }
   }
 }
 
-export function useStore<Value> (store: Store<Value>): Value {
+export function useStore<Value>(store: Store<Value>): Value {
   const [, setSeen] = useState({ value: store.value })
   useLayoutEffect(() => {
-    const update = (): void => { setSeen((seen) => seen.value === store.value ? seen : { value: store.value }) }
+    const update = (): void => {
+      setSeen((seen) => (seen.value === store.value ? seen : { value: store.value }))
+    }
     update()
     return store.subscribe(update)
   }, [store])

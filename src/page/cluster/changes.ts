@@ -17,24 +17,38 @@ export interface Change {
 const LINES_PER_KIND_MAX = 3
 
 /** What has happened from one overview to the next, causes before their effects. */
-export function changesBetween (before: Seen, after: Seen): Change[] {
+export function changesBetween(before: Seen, after: Seen): Change[] {
   if (before.partitions.length === 0 || after.partitions.length === 0) return [] // a node that knows no cluster yet
   const plan = planChanges(before.plan, after.plan)
   const isBeginning = isUnderWay(after.plan)
-  return [...isBeginning ? plan : [], ...memberChanges(before.members, after.members), ...partitionChanges(before, after), ...isBeginning ? [] : plan]
+  return [
+    ...(isBeginning ? plan : []),
+    ...memberChanges(before.members, after.members),
+    ...partitionChanges(before, after),
+    ...(isBeginning ? [] : plan)
+  ]
 }
 
-export const isUnderWay = (plan: Seen['plan'] | undefined): boolean => plan?.state === 'running' || plan?.state === 'cancelling'
+export const isUnderWay = (plan: Seen['plan'] | undefined): boolean =>
+  plan?.state === 'running' || plan?.state === 'cancelling'
 
-function planChanges (before: Seen['plan'], after: Seen['plan']): Change[] {
+function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
   if (after === null || JSON.stringify(before) === JSON.stringify(after)) return []
-  const name = after.from === after.to ? 'The plan to move replicas' : `Scaling from ${after.from} to ${counted(after.to, 'partition')}`
+  const name =
+    after.from === after.to
+      ? 'The plan to move replicas'
+      : `Scaling from ${after.from} to ${counted(after.to, 'partition')}`
   switch (after.state) {
-    case 'running': return [{ tone: 'info', text: `${name} has begun`, places: [] }]
-    case 'done': return [{ tone: 'ok', text: `${name} is done`, places: [] }]
-    case 'cancelling': return [{ tone: 'warning', text: `${name} is being reverted`, places: [] }]
-    case 'cancelled': return [{ tone: 'info', text: `${name} was cancelled`, places: [] }]
-    default: return []
+    case 'running':
+      return [{ tone: 'info', text: `${name} has begun`, places: [] }]
+    case 'done':
+      return [{ tone: 'ok', text: `${name} is done`, places: [] }]
+    case 'cancelling':
+      return [{ tone: 'warning', text: `${name} is being reverted`, places: [] }]
+    case 'cancelled':
+      return [{ tone: 'info', text: `${name} was cancelled`, places: [] }]
+    default:
+      return []
   }
 }
 
@@ -52,7 +66,7 @@ const MEMBER_NEWS = {
 } as const
 type News = keyof typeof MEMBER_NEWS
 
-function newsOf (before: Member | undefined, after: Member | undefined): News | undefined {
+function newsOf(before: Member | undefined, after: Member | undefined): News | undefined {
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
@@ -63,9 +77,10 @@ function newsOf (before: Member | undefined, after: Member | undefined): News | 
   return after.leaving === before.leaving ? undefined : after.leaving ? 'leaving' : 'staying'
 }
 
-function memberChanges (before: readonly Member[], after: readonly Member[]): Change[] {
+function memberChanges(before: readonly Member[], after: readonly Member[]): Change[] {
   // A new node may wait under the name of a lost one. The holder of the name comes first.
-  const byName = (members: readonly Member[]): Map<string, Member> => new Map(members.toReversed().map((member) => [member.name, member]))
+  const byName = (members: readonly Member[]): Map<string, Member> =>
+    new Map(members.toReversed().map((member) => [member.name, member]))
   const [was, is] = [byName(before), byName(after)]
   const names = [...new Set([...after, ...before].map(({ name }) => name))]
   return [...grouped(names, (name) => newsOf(was.get(name), is.get(name)))].map(([news, group]) => {
@@ -81,16 +96,17 @@ interface Pair {
 }
 
 const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
-const holdersOf = ({ master, slaves }: Partition): readonly string[] => master === null ? slaves : [master, ...slaves]
+const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master === null ? slaves : [master, ...slaves])
 /** Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be. */
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
-const without = (names: readonly string[], others: readonly string[]): string | undefined => listed(names.filter((name) => !others.includes(name))) || undefined
+const without = (names: readonly string[], others: readonly string[]): string | undefined =>
+  listed(names.filter((name) => !others.includes(name))) || undefined
 
 /** A hand-over also leaves a partition without a master for a moment. That is a fault only if one of these members has failed, or if keys cannot be used. */
 const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
 
-function partitionChanges (before: Seen, after: Seen): Change[] {
+function partitionChanges(before: Seen, after: Seen): Change[] {
   // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and adds to the other.
   let at = 0
   const pairs = after.partitions.map((is): Pair => {
@@ -100,23 +116,76 @@ function partitionChanges (before: Seen, after: Seen): Change[] {
   const total = after.partitions.length
   const kept = pairs.filter(({ was, is }) => sizeOf(was) === sizeOf(is))
   /** One line for each node that `nodeOf` finds. */
-  const tell = (tone: Change['tone'], nodeOf: (pair: Pair) => string | undefined, words: (node: string, partitions: string) => string): Change[] => {
+  const tell = (
+    tone: Change['tone'],
+    nodeOf: (pair: Pair) => string | undefined,
+    words: (node: string, partitions: string) => string
+  ): Change[] => {
     const groups = grouped(kept, nodeOf)
-    const lines: Array<[string, Pair[]]> = groups.size > LINES_PER_KIND_MAX ? [[`${groups.size} nodes`, [...groups.values()].flat()]] : [...groups]
-    return lines.map(([node, group]) => ({ tone, text: words(node, partitionsText(group.map(({ is }) => is.partition).sort((a, b) => a - b), total)), places: group.map(({ is }) => is.buckets) }))
+    const lines: Array<[string, Pair[]]> =
+      groups.size > LINES_PER_KIND_MAX ? [[`${groups.size} nodes`, [...groups.values()].flat()]] : [...groups]
+    return lines.map(([node, group]) => ({
+      tone,
+      text: words(
+        node,
+        partitionsText(
+          group.map(({ is }) => is.partition).sort((a, b) => a - b),
+          total
+        )
+      ),
+      places: group.map(({ is }) => is.buckets)
+    }))
   }
   return [
-    ...reshaped(pairs.filter(({ was, is }) => sizeOf(is) < sizeOf(was)), (group) => {
-      const parents = [...new Set(group.map(({ was }) => was.partition))]
-      return `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`
-    }),
-    ...reshaped(pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)), (group) => `Merged into ${partitionsText(group.map(({ is }) => is.partition), total)}: there ${total === 1 ? 'is' : 'are'} now ${total}`),
-    ...tell('warning', ({ was, is }) => is.master === null && was.master !== null && isFault(after, [was.master]) ? was.master : undefined, (node, partitions) => `No master for ${partitions} (before: ${node})`),
-    ...tell('warning', ({ was, is }) => is.master === null && was.master === null && !isFault(before, was.slaves) && isFault(after, is.slaves) ? '' : undefined, (_node, partitions) => `No master for ${partitions}`),
-    ...tell('info', ({ was, is }) => without(is.arriving, was.arriving), (node, partitions) => `Copying ${partitions} to ${node}`),
-    ...tell('info', ({ was, is }) => isReported(was, is) ? without(holdersOf(is), holdersOf(was)) : undefined, (node, partitions) => `Copied ${partitions} to ${node}`),
-    ...tell('ok', ({ was, is }) => is.master === was.master ? undefined : is.master ?? undefined, (node, partitions) => `${node} became master of ${partitions}`),
-    ...tell('info', ({ was, is }) => isReported(was, is) ? without(holdersOf(was), [...holdersOf(is), ...is.arriving]) : undefined, (node, partitions) => `${node} gave up ${partitions}`)
+    ...reshaped(
+      pairs.filter(({ was, is }) => sizeOf(is) < sizeOf(was)),
+      (group) => {
+        const parents = [...new Set(group.map(({ was }) => was.partition))]
+        return `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`
+      }
+    ),
+    ...reshaped(
+      pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)),
+      (group) =>
+        `Merged into ${partitionsText(
+          group.map(({ is }) => is.partition),
+          total
+        )}: there ${total === 1 ? 'is' : 'are'} now ${total}`
+    ),
+    ...tell(
+      'warning',
+      ({ was, is }) =>
+        is.master === null && was.master !== null && isFault(after, [was.master]) ? was.master : undefined,
+      (node, partitions) => `No master for ${partitions} (before: ${node})`
+    ),
+    ...tell(
+      'warning',
+      ({ was, is }) =>
+        is.master === null && was.master === null && !isFault(before, was.slaves) && isFault(after, is.slaves)
+          ? ''
+          : undefined,
+      (_node, partitions) => `No master for ${partitions}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => without(is.arriving, was.arriving),
+      (node, partitions) => `Copying ${partitions} to ${node}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => (isReported(was, is) ? without(holdersOf(is), holdersOf(was)) : undefined),
+      (node, partitions) => `Copied ${partitions} to ${node}`
+    ),
+    ...tell(
+      'ok',
+      ({ was, is }) => (is.master === was.master ? undefined : (is.master ?? undefined)),
+      (node, partitions) => `${node} became master of ${partitions}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => (isReported(was, is) ? without(holdersOf(was), [...holdersOf(is), ...is.arriving]) : undefined),
+      (node, partitions) => `${node} gave up ${partitions}`
+    )
   ]
 }
 
@@ -124,7 +193,7 @@ const reshaped = (group: readonly Pair[], words: (group: readonly Pair[]) => str
   group.length === 0 ? [] : [{ tone: 'info', text: words(group), places: group.map(({ is }) => is.buckets) }]
 
 /** Leaves out the items without a key. */
-function grouped<Item, Key> (items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
+function grouped<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>()
   for (const item of items) {
     const key = keyOf(item)

@@ -7,11 +7,11 @@ const NAME_COUNT_MAX = 10_000
 const colours = new Map<string, string>()
 
 /** A node keeps its colour while the page is open, whichever nodes come and go. */
-export function colourOf (name: string): string {
+export function colourOf(name: string): string {
   let colour = colours.get(name)
   if (colour === undefined) {
     if (colours.size >= NAME_COUNT_MAX) colours.clear()
-    colour = `oklch(var(--node-shade) ${HUES[colours.size] ?? Math.round(colours.size * GOLDEN_ANGLE % 360)})`
+    colour = `oklch(var(--node-shade) ${HUES[colours.size] ?? Math.round((colours.size * GOLDEN_ANGLE) % 360)})`
     colours.set(name, colour)
   }
   return colour

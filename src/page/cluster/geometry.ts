@@ -21,22 +21,24 @@ export const CENTRE_RADIUS = 106
 const SLAVE_WIDTH_MAX = 15
 
 /** The band of the slave at `index`, counted inwards, if no partition has more than `count`. */
-export function slaveBand (index: number, count: number): Band {
+export function slaveBand(index: number, count: number): Band {
   const width = Math.min(SLAVE_WIDTH_MAX, (MASTER_BAND.inner - CENTRE_RADIUS) / count)
   const outer = MASTER_BAND.inner - index * width
   return { inner: outer - width, outer: outer - width / 5 }
 }
 
 /** In radians. */
-export const angleOf = (bucket: number): number => bucket / BUCKET_COUNT * 2 * Math.PI
+export const angleOf = (bucket: number): number => (bucket / BUCKET_COUNT) * 2 * Math.PI
 export const middleOf = ({ first, last }: Buckets): number => angleOf((first + last + 1) / 2)
 
-export const bucketAt = (x: number, y: number): number => Math.floor((Math.atan2(x, -y) / (2 * Math.PI) + 1) % 1 * BUCKET_COUNT)
+export const bucketAt = (x: number, y: number): number =>
+  Math.floor(((Math.atan2(x, -y) / (2 * Math.PI) + 1) % 1) * BUCKET_COUNT)
 
-export const pointAt = (radius: number, angle: number): string => `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
+export const pointAt = (radius: number, angle: number): string =>
+  `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
 
 /** The path of a piece of a band. Pieces that are wide enough leave a gap to their neighbours. */
-export function sector ({ first, last }: Buckets, { inner, outer }: Band, hasGaps = true): string {
+export function sector({ first, last }: Buckets, { inner, outer }: Band, hasGaps = true): string {
   const size = last - first + 1
   const gap = !hasGaps || size < 8 ? 0.05 : size < 32 ? 0.6 : 1.5 // never 0: an arc cannot end where it begins
   const from = (radius: number): string => pointAt(radius, angleOf(first) + gap / radius)

@@ -6,7 +6,11 @@ import { byName, colourOf } from './colours.js'
 type Member = Json<OverviewMember>
 
 const STATES: Readonly<Record<Member['health'], readonly [Tone, string]>> = {
-  alive: ['ok', 'alive'], suspect: ['warning', 'suspect'], dead: ['critical', 'dead'], left: ['warning', 'shut down'], unknown: ['info', 'not seen']
+  alive: ['ok', 'alive'],
+  suspect: ['warning', 'suspect'],
+  dead: ['critical', 'dead'],
+  left: ['warning', 'shut down'],
+  unknown: ['info', 'not seen']
 }
 /** A longer table scrolls, so it begins with the nodes that are in trouble. */
 const UNSCROLLED_COUNT_MAX = 8
@@ -17,15 +21,24 @@ interface NodesProps {
   readonly onChoose: (name: string | undefined) => void
 }
 
-export function Nodes ({ members, chosenNode, onChoose }: NodesProps): JSX.Element {
+export function Nodes({ members, chosenNode, onChoose }: NodesProps): JSX.Element {
   const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
   const rows = members.toSorted((a, b) => rankOf(a) - rankOf(b) || byName(a.name, b.name))
   const columns: Array<Column<Member>> = [
     {
       title: 'Node',
       cell: ({ name }) => (
-        <button type='button' class='cluster-node' aria-pressed={name === chosenNode} title='Show its replicas on the ring' onClick={() => { onChoose(name === chosenNode ? undefined : name) }}>
-          <i style={{ color: colourOf(name) }} />{name}
+        <button
+          type="button"
+          class="cluster-node"
+          aria-pressed={name === chosenNode}
+          title="Show its replicas on the ring"
+          onClick={() => {
+            onChoose(name === chosenNode ? undefined : name)
+          }}
+        >
+          <i style={{ color: colourOf(name) }} />
+          {name}
         </button>
       )
     },
@@ -36,19 +49,42 @@ export function Nodes ({ members, chosenNode, onChoose }: NodesProps): JSX.Eleme
   ]
   const aliveCount = members.filter(({ health }) => health === 'alive').length
   return (
-    <Card title='Nodes' class='cluster-nodes' actions={<small class='muted'>{aliveCount} of {members.length} alive</small>}>
-      <Table label='Nodes with their state' columns={columns} rows={rows} keyOf={({ name, http }) => `${name} ${http}`} />
+    <Card
+      title="Nodes"
+      class="cluster-nodes"
+      actions={
+        <small class="muted">
+          {aliveCount} of {members.length} alive
+        </small>
+      }
+    >
+      <Table
+        label="Nodes with their state"
+        columns={columns}
+        rows={rows}
+        keyOf={({ name, http }) => `${name} ${http}`}
+      />
     </Card>
   )
 }
 
-function stateOf ({ health, revoked, leaving }: Member): JSX.Element {
-  const [tone, word] = revoked ? ['critical', 'revoked'] as const : STATES[health]
-  return <><Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}</>
+function stateOf({ health, revoked, leaving }: Member): JSX.Element {
+  const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
+  return (
+    <>
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}
+    </>
+  )
 }
 
 /** A member announces its own address, so only a web address becomes a link. */
-function addressOf ({ http, self }: Member): JSX.Element {
+function addressOf({ http, self }: Member): JSX.Element {
   const [, host] = /^https?:\/\/(.+)$/.exec(http) ?? []
-  return self || host === undefined ? <small class='muted'>{self ? 'this node' : '–'}</small> : <small><a href={`${http}/`}>{host}</a></small>
+  return self || host === undefined ? (
+    <small class="muted">{self ? 'this node' : '–'}</small>
+  ) : (
+    <small>
+      <a href={`${http}/`}>{host}</a>
+    </small>
+  )
 }

@@ -3,7 +3,20 @@ import { useState } from 'preact/hooks'
 import type { Json, Overview } from '../../overview/index.js'
 import type { PlanReport, PlanStep } from '../../ports/index.js'
 import { request, useJson } from '../api/index.js'
-import { announce, Badge, Button, Card, type Column, Confirm, counted, formatBytes, formatDuration, Notice, Problem, Table } from '../parts/index.js'
+import {
+  announce,
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Confirm,
+  counted,
+  formatBytes,
+  formatDuration,
+  Notice,
+  Problem,
+  Table
+} from '../parts/index.js'
 
 const POLL_MS = 500
 const STEP_COUNT_MAX = 3
@@ -13,32 +26,69 @@ const STAGE_TONES = { waiting: 'info', running: 'warning', done: 'ok' } as const
 const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'Next steps', cell: ({ kind, partition }) => `${STAGES[kind]} partition ${partition}` },
   { title: 'Then held by', cell: ({ to }) => to.join(', ') },
-  { title: 'To copy', cell: ({ bytes }) => bytes === 0 ? '–' : formatBytes(bytes), isNumber: true }
+  { title: 'To copy', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
 /** A plan that is under way. The overview tells at once that there is one; only its progress is polled. */
-export function RunningPlan ({ plan: { state, from, to } }: { readonly plan: NonNullable<Json<Overview>['plan']> }): JSX.Element {
+export function RunningPlan({
+  plan: { state, from, to }
+}: {
+  readonly plan: NonNullable<Json<Overview>['plan']>
+}): JSX.Element {
   const { data, error } = useJson<Json<PlanReport>>('/v1/cluster/plan', POLL_MS)
   const [isAsking, setIsAsking] = useState(false)
-  const title = state === 'cancelling' ? `Going back to ${counted(from, 'partition')}` : from === to ? 'Moving replicas' : `Scaling from ${from} to ${counted(to, 'partition')}`
+  const title =
+    state === 'cancelling'
+      ? `Going back to ${counted(from, 'partition')}`
+      : from === to
+        ? 'Moving replicas'
+        : `Scaling from ${from} to ${counted(to, 'partition')}`
   const cancel = async (): Promise<void> => {
     await request('/v1/cluster/cancel', { method: 'POST' })
     announce('The plan is being reverted.')
   }
   return (
-    <Card title={title} class='cluster-plan' actions={state === 'running' && <Button onClick={() => { setIsAsking(true) }}>Cancel the plan</Button>}>
-      {data === undefined ? <progress aria-label='Progress of the plan' /> : <Progress plan={data} />}
+    <Card
+      title={title}
+      class="cluster-plan"
+      actions={
+        state === 'running' && (
+          <Button
+            onClick={() => {
+              setIsAsking(true)
+            }}
+          >
+            Cancel the plan
+          </Button>
+        )
+      }
+    >
+      {data === undefined ? <progress aria-label="Progress of the plan" /> : <Progress plan={data} />}
       <Problem error={error} />
       {isAsking && (
-        <Confirm title='Cancel the plan?' action='Cancel and revert' onConfirm={cancel} onClose={() => { setIsAsking(false) }}>
-          <p>The steps that are done are reverted, until the cluster has {counted(from, 'partition')} as before. Keys can be read and written all the while.</p>
+        <Confirm
+          title="Cancel the plan?"
+          action="Cancel and revert"
+          onConfirm={cancel}
+          onClose={() => {
+            setIsAsking(false)
+          }}
+        >
+          <p>
+            The steps that are done are reverted, until the cluster has {counted(from, 'partition')} as before. Keys can
+            be read and written all the while.
+          </p>
         </Confirm>
       )}
     </Card>
   )
 }
 
-function Progress ({ plan: { steps, bytes, stages, left, waitingFor, reason } }: { readonly plan: Json<PlanReport> }): JSX.Element {
+function Progress({
+  plan: { steps, bytes, stages, left, waitingFor, reason }
+}: {
+  readonly plan: Json<PlanReport>
+}): JSX.Element {
   // The mean of both, as in `gokeydb scale`: splits copy nothing, and one move may copy most of the bytes.
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
@@ -47,15 +97,48 @@ function Progress ({ plan: { steps, bytes, stages, left, waitingFor, reason } }:
   const next = (isWhole ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
   return (
     <>
-      <progress aria-label='Progress of the plan' value={share} />
-      <div class='card-head'>
-        <p><strong>{Math.floor(share * 100)} %</strong> <span class='muted'>{steps.done} of {counted(steps.total, 'step')}{bytes.total > 0 && `, ${formatBytes(bytes.done)} of ${formatBytes(bytes.total)}`}</span></p>
-        <p class='row'>{stages.map(({ kind, state }) => <Badge tone={STAGE_TONES[state]}>{STAGES[kind]}: {state}</Badge>)}</p>
+      <progress aria-label="Progress of the plan" value={share} />
+      <div class="card-head">
+        <p>
+          <strong>{Math.floor(share * 100)} %</strong>{' '}
+          <span class="muted">
+            {steps.done} of {counted(steps.total, 'step')}
+            {bytes.total > 0 && `, ${formatBytes(bytes.done)} of ${formatBytes(bytes.total)}`}
+          </span>
+        </p>
+        <p class="row">
+          {stages.map(({ kind, state }) => (
+            <Badge tone={STAGE_TONES[state]}>
+              {STAGES[kind]}: {state}
+            </Badge>
+          ))}
+        </p>
       </div>
-      {reason !== '' && <p class='muted'>Cancelled: {reason}.</p>}
-      {waitingFor !== '' && <Notice tone='warning'>Waiting: {waitingFor}.{deadlineMs !== undefined && ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can go on.`}</Notice>}
-      {next.length > 0 && <Table<PlanStep & { at: number }> label='Next steps of the plan' columns={COLUMNS} rows={next} keyOf={({ at }) => at} />}
-      {left.length > STEP_COUNT_MAX && <Button kind='quiet' onClick={() => { setIsWhole(!isWhole) }}>{isWhole ? 'Show only the next steps' : `Show all ${counted(left.length, 'remaining step')}`}</Button>}
+      {reason !== '' && <p class="muted">Cancelled: {reason}.</p>}
+      {waitingFor !== '' && (
+        <Notice tone="warning">
+          Waiting: {waitingFor}.
+          {deadlineMs !== undefined && ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can go on.`}
+        </Notice>
+      )}
+      {next.length > 0 && (
+        <Table<PlanStep & { at: number }>
+          label="Next steps of the plan"
+          columns={COLUMNS}
+          rows={next}
+          keyOf={({ at }) => at}
+        />
+      )}
+      {left.length > STEP_COUNT_MAX && (
+        <Button
+          kind="quiet"
+          onClick={() => {
+            setIsWhole(!isWhole)
+          }}
+        >
+          {isWhole ? 'Show only the next steps' : `Show all ${counted(left.length, 'remaining step')}`}
+        </Button>
+      )}
     </>
   )
 }

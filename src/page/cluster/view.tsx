@@ -12,10 +12,10 @@ import { RunningPlan } from './plan.js'
 import { RecentChanges } from './recent.js'
 import { Verdict } from './verdict.js'
 
-export function ClusterView (): JSX.Element | null {
+export function ClusterView(): JSX.Element | null {
   const { overview, error } = useStore(live)
   const [wantedNode, setWantedNode] = useState<string>()
-  if (overview === undefined) return error === undefined ? <p class='empty'>Connecting…</p> : null
+  if (overview === undefined) return error === undefined ? <p class="empty">Connecting…</p> : null
   const isStale = error !== undefined
   const names = overview.members.map(({ name }) => name).sort(byName)
   for (const name of names) colourOf(name) // in this order, so that the pages of all nodes have the same colours
@@ -26,7 +26,7 @@ export function ClusterView (): JSX.Element | null {
       {overview.partitions.length > 0 && (
         <div class={isStale ? 'stack cluster-stale' : 'stack'}>
           <CurrentTraffic />
-          <div class='cluster-columns'>
+          <div class="cluster-columns">
             <Partitions overview={overview} chosenNode={chosenNode} />
             <Cards>
               {overview.plan !== null && isUnderWay(overview.plan) && !isStale && <RunningPlan plan={overview.plan} />}
@@ -41,11 +41,15 @@ export function ClusterView (): JSX.Element | null {
 }
 
 /** The plan's card and its button go away while they may have the focus. */
-function Cards ({ children }: { readonly children: ComponentChildren }): JSX.Element {
-  return <div ref={useKeptFocus()} class='stack'>{children}</div>
+function Cards({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  return (
+    <div ref={useKeptFocus()} class="stack">
+      {children}
+    </div>
+  )
 }
 
 /** A component of its own, so that new rates do not render the rest again. */
-function CurrentTraffic (): JSX.Element {
+function CurrentTraffic(): JSX.Element {
   return <Traffic activity={useActivity()} />
 }

@@ -13,22 +13,24 @@ const ASCII = /^[^\u0080-\uffff]*$/
 /** By default a decoder drops a byte order mark, which would change the value. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-export function fromArray (array: Uint8Array): Bytes {
+export function fromArray(array: Uint8Array): Bytes {
   let bytes = ''
-  for (let at = 0; at < array.length; at += CHUNK_BYTES) bytes += String.fromCharCode(...array.subarray(at, at + CHUNK_BYTES))
+  for (let at = 0; at < array.length; at += CHUNK_BYTES)
+    bytes += String.fromCharCode(...array.subarray(at, at + CHUNK_BYTES))
   return bytes as Bytes
 }
 
-export function toArray (bytes: Bytes): Uint8Array<ArrayBuffer> {
+export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
   const array = new Uint8Array(bytes.length)
   for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at)
   return array
 }
 
-export const fromText = (text: string): Bytes => ASCII.test(text) ? text as Bytes : fromArray(new TextEncoder().encode(text))
+export const fromText = (text: string): Bytes =>
+  ASCII.test(text) ? (text as Bytes) : fromArray(new TextEncoder().encode(text))
 
 /** Undefined if the bytes are not UTF-8. */
-export function toText (bytes: Bytes): string | undefined {
+export function toText(bytes: Bytes): string | undefined {
   if (ASCII.test(bytes)) return bytes
   try {
     return decoder.decode(toArray(bytes))
@@ -38,7 +40,8 @@ export function toText (bytes: Bytes): string | undefined {
 }
 
 /** A key or a value as the API's JSON has it. */
-export const fromJson = (text: string, encoding: string | undefined): Bytes => encoding === 'base64' ? atob(text) as Bytes : fromText(text)
+export const fromJson = (text: string, encoding: string | undefined): Bytes =>
+  encoding === 'base64' ? (atob(text) as Bytes) : fromText(text)
 
 export const slice = (bytes: Bytes, from: number, to?: number): Bytes => bytes.slice(from, to) as Bytes
 
@@ -48,9 +51,11 @@ export const hexOf = (byte: string): string => byte.charCodeAt(0).toString(16).p
 export const percentEncoded = (bytes: Bytes): string => bytes.replace(/[^\w.~-]/g, (byte) => `%${hexOf(byte)}`)
 
 /** The first key after all those that begin with `prefix`. Undefined if there is none. */
-export function afterPrefix (prefix: Bytes): Bytes | undefined {
+export function afterPrefix(prefix: Bytes): Bytes | undefined {
   const kept = prefix.replace(/\xff+$/, '')
-  return kept === '' ? undefined : kept.slice(0, -1) + String.fromCharCode(kept.charCodeAt(kept.length - 1) + 1) as Bytes
+  return kept === ''
+    ? undefined
+    : ((kept.slice(0, -1) + String.fromCharCode(kept.charCodeAt(kept.length - 1) + 1)) as Bytes)
 }
 
 /** What may be one character in UTF-8, or else one byte. */
@@ -60,15 +65,20 @@ const HIDDEN = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u
 const ESCAPE = /\\x([0-9a-fA-F]{2})/
 
 /** A key for people, in which each byte that is no visible character is `\xNN`. `parseKey` is the inverse, so different keys never get the same text. */
-export function keyText (key: Bytes): string {
+export function keyText(key: Bytes): string {
   return key.replace(CHARACTER, (bytes, at: number) => {
     const character = toText(bytes as Bytes)
     if (character === ' ' && at > 0 && at < key.length - 1) return character
     const looksLikeEscape = character === '\\' && ESCAPE.test(key.slice(at, at + 4))
-    return character === undefined || looksLikeEscape || HIDDEN.test(character) ? bytes.replace(/[^]/g, (byte) => `\\x${hexOf(byte)}`) : character
+    return character === undefined || looksLikeEscape || HIDDEN.test(character)
+      ? bytes.replace(/[^]/g, (byte) => `\\x${hexOf(byte)}`)
+      : character
   })
 }
 
 /** The key that a person has typed. `\xNN` is one byte, and any other backslash stands for itself. */
 export const parseKey = (text: string): Bytes =>
-  text.split(ESCAPE).map((part, index) => index % 2 === 0 ? fromText(part) : String.fromCharCode(parseInt(part, 16))).join('') as Bytes
+  text
+    .split(ESCAPE)
+    .map((part, index) => (index % 2 === 0 ? fromText(part) : String.fromCharCode(parseInt(part, 16))))
+    .join('') as Bytes

@@ -24,20 +24,26 @@ interface Page {
   readonly cursor?: string
 }
 
-type Result = { readonly missing: true } | { readonly value: string, readonly encoding?: string, readonly revision: number, readonly expiresAt?: number }
+type Result =
+  | { readonly missing: true }
+  | { readonly value: string; readonly encoding?: string; readonly revision: number; readonly expiresAt?: number }
 
 const PAGE_KEY_COUNT_MAX = 10_000
 /** The longest deadline that a node accepts. */
 const TIMEOUT_MS_MAX = 60_000
 
-const listed = ({ key, keyEncoding, revision, expiresAt }: KeyJson): Omit<Change, 'kind'> => ({ key: fromJson(key, keyEncoding), revision, expiresAt })
+const listed = ({ key, keyEncoding, revision, expiresAt }: KeyJson): Omit<Change, 'kind'> => ({
+  key: fromJson(key, keyEncoding),
+  revision,
+  expiresAt
+})
 const named = (key: Bytes): object => ({ key: btoa(key), keyEncoding: 'base64' })
 
 /** Every method throws an `ApiError`. A change that is given a revision throws `condition_failed` if the key has another; 0 stands for a missing key. */
 export class Database {
   readonly number: number
 
-  constructor (number: number) {
+  constructor(number: number) {
     this.number = number
   }
 
@@ -45,64 +51,84 @@ export class Database {
     const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncoded(prefix)}&from=${percentEncoded(from)}`
     let page = await requestJson<Page>(path, { signal })
     // A page that runs out of time, as among very many expired keys, can be empty.
-    while (page.keys.length === 0 && page.cursor !== undefined) page = await requestJson<Page>(path, { query: { cursor: page.cursor }, signal })
+    while (page.keys.length === 0 && page.cursor !== undefined)
+      page = await requestJson<Page>(path, { query: { cursor: page.cursor }, signal })
     return { keys: page.keys.map(listed), hasMore: page.cursor !== undefined }
   }
 
   /** Undefined if the key is missing. A batch says so with 200, whereas browsers log a 404 as an error. */
-  async read (key: Bytes): Promise<Stored | undefined> {
-    const { results: [result] } = await requestJson<{ results: [Result] }>('/v1/batch', { method: 'POST', isRead: true, json: { db: this.number, operations: [{ op: 'get', ...named(key) }] } })
-    return 'missing' in result ? undefined : { value: fromJson(result.value, result.encoding), revision: result.revision, expiresAt: result.expiresAt }
+  async read(key: Bytes): Promise<Stored | undefined> {
+    const {
+      results: [result]
+    } = await requestJson<{ results: [Result] }>('/v1/batch', {
+      method: 'POST',
+      isRead: true,
+      json: { db: this.number, operations: [{ op: 'get', ...named(key) }] }
+    })
+    return 'missing' in result
+      ? undefined
+      : { value: fromJson(result.value, result.encoding), revision: result.revision, expiresAt: result.expiresAt }
   }
 
   /** Without `ttlSeconds`, the key keeps its expiry. */
-  set (key: Bytes, revision: number, value: Bytes, ttlSeconds: number | undefined): Promise<void> {
+  set(key: Bytes, revision: number, value: Bytes, ttlSeconds: number | undefined): Promise<void> {
     return this.#change(key, revision, { op: 'set', value: btoa(value), encoding: 'base64', ttl: ttlSeconds ?? 'keep' })
   }
 
   /** Without `ttlSeconds`, the key no longer expires. */
-  setExpiry (key: Bytes, revision: number | 'any', ttlSeconds: number | undefined): Promise<void> {
+  setExpiry(key: Bytes, revision: number | 'any', ttlSeconds: number | undefined): Promise<void> {
     return this.#change(key, revision, ttlSeconds === undefined ? { op: 'persist' } : { op: 'expire', ttl: ttlSeconds })
   }
 
-  delete (key: Bytes, revision: number | 'any'): Promise<void> {
+  delete(key: Bytes, revision: number | 'any'): Promise<void> {
     return this.#change(key, revision, { op: 'delete' })
   }
 
   /** Counts by listing, and reports after each page. */
-  async count (prefix: Bytes, onCount: (count: number, isComplete: boolean) => void, signal: AbortSignal): Promise<void> {
+  async count(
+    prefix: Bytes,
+    onCount: (count: number, isComplete: boolean) => void,
+    signal: AbortSignal
+  ): Promise<void> {
     const path = `/v1/kv?db=${this.number}&values=false&order=any&limit=${PAGE_KEY_COUNT_MAX}&prefix=${percentEncoded(prefix)}`
     let count = 0
     let cursor: string | undefined
     do {
       const page = await requestJson<Page>(path, { query: { cursor }, signal })
       cursor = page.cursor
-      onCount(count += page.keys.length, cursor === undefined)
+      onCount((count += page.keys.length), cursor === undefined)
     } while (cursor !== undefined)
   }
 
   /** Returns how many keys were deleted. */
-  async deletePrefix (prefix: Bytes): Promise<number> {
+  async deletePrefix(prefix: Bytes): Promise<number> {
     const path = `/v1/kv?db=${this.number}&timeout=${TIMEOUT_MS_MAX}&prefix=${percentEncoded(prefix)}`
     return (await requestJson<{ deleted: number }>(path, { method: 'DELETE', waitMs: TIMEOUT_MS_MAX })).deleted
   }
 
-  watch (scopes: readonly Scope[]): Watch {
+  watch(scopes: readonly Scope[]): Watch {
     const path = `/v1/watch?db=${this.number}&latest=1${scopes.map(({ kind, bytes }) => `&${kind}=${percentEncoded(bytes)}`).join('')}`
-    return (onChanges, signal) => readEvents(path, { signal }, (events) => {
-      for (const { name, data } of events) {
-        if (name === 'mark') onChanges([], 0)
-        // After a reset the node would send all keys with their values. A new watch does without them.
-        if (name === 'reset') throw new Error('the watch has lost its position')
-        if (name !== 'message') continue
-        const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }
-        onChanges(changes.map((change) => ({ ...listed(change), kind: change.kind })), data.length)
-      }
-    })
+    return (onChanges, signal) =>
+      readEvents(path, { signal }, (events) => {
+        for (const { name, data } of events) {
+          if (name === 'mark') onChanges([], 0)
+          // After a reset the node would send all keys with their values. A new watch does without them.
+          if (name === 'reset') throw new Error('the watch has lost its position')
+          if (name !== 'message') continue
+          const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }
+          onChanges(
+            changes.map((change) => ({ ...listed(change), kind: change.kind })),
+            data.length
+          )
+        }
+      })
   }
 
-  async #change (key: Bytes, revision: number | 'any', operation: object): Promise<void> {
-    const check = { ...named(key), ...revision === 'any' ? { present: true } : { revision } }
-    await requestJson('/v1/batch', { method: 'POST', json: { db: this.number, checks: [check], operations: [{ ...named(key), ...operation }] } })
+  async #change(key: Bytes, revision: number | 'any', operation: object): Promise<void> {
+    const check = { ...named(key), ...(revision === 'any' ? { present: true } : { revision }) }
+    await requestJson('/v1/batch', {
+      method: 'POST',
+      json: { db: this.number, checks: [check], operations: [{ ...named(key), ...operation }] }
+    })
   }
 }

@@ -19,46 +19,111 @@ interface Props {
 }
 
 /** Counts the keys with a prefix, and only then offers to delete them. */
-export function DeletePrefix ({ database, prefix: proposed, mayWrite, onChanged, onClose }: Props): JSX.Element {
+export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, onClose }: Props): JSX.Element {
   const [text, setText] = useState(keyText(proposed))
   const [round, setRound] = useState(0)
-  const [counting, setCounting] = useState<{ prefix: Bytes, count?: number, isComplete?: boolean, error?: ApiError }>()
+  const [counting, setCounting] = useState<{ prefix: Bytes; count?: number; isComplete?: boolean; error?: ApiError }>()
   const { isBusy, error, run } = useAction()
   const prefix = parseKey(text)
-  const problem = prefix.length > KEY_BYTES_MAX ? `No key has more than ${KEY_BYTES_MAX} bytes.` : prefix === '' || mayWrite(prefix) ? undefined : 'Your token may not write all keys with this prefix.'
+  const problem =
+    prefix.length > KEY_BYTES_MAX
+      ? `No key has more than ${KEY_BYTES_MAX} bytes.`
+      : prefix === '' || mayWrite(prefix)
+        ? undefined
+        : 'Your token may not write all keys with this prefix.'
   useEffect(() => {
     if (prefix === '' || problem !== undefined || isBusy) return undefined
     const abort = new AbortController()
     const { signal } = abort
     setCounting(undefined)
     pause(TYPING_MS, signal)
-      .then(() => database.count(prefix, (count, isComplete) => { setCounting({ prefix, count, isComplete }) }, signal))
-      .catch((thrown: unknown) => { if (!signal.aborted) setCounting({ prefix, error: asApiError(thrown) }) })
-    return () => { abort.abort() }
+      .then(() =>
+        database.count(
+          prefix,
+          (count, isComplete) => {
+            setCounting({ prefix, count, isComplete })
+          },
+          signal
+        )
+      )
+      .catch((thrown: unknown) => {
+        if (!signal.aborted) setCounting({ prefix, error: asApiError(thrown) })
+      })
+    return () => {
+      abort.abort()
+    }
   }, [prefix, isBusy, round])
   const { count, isComplete = false, error: countError } = counting?.prefix === prefix ? counting : {}
-  const amount = count !== undefined && count > 0 && (isComplete || count >= ENOUGH_KEY_COUNT) ? `${isComplete ? '' : 'at least '}${counted(count, 'key')}` : undefined
+  const amount =
+    count !== undefined && count > 0 && (isComplete || count >= ENOUGH_KEY_COUNT)
+      ? `${isComplete ? '' : 'at least '}${counted(count, 'key')}`
+      : undefined
   const remove = async (): Promise<void> => {
     announce(`Deleted ${counted(await database.deletePrefix(prefix).finally(onChanged), 'key')}.`)
     onClose()
   }
   return (
     <Dialog title={`Delete by prefix in database ${database.number}`} onClose={onClose}>
-      <Field label='Prefix' hint='Every key that begins with exactly these characters; * is no wildcard.' problem={problem}>
-        {(control) => <input {...control} class='mono' readOnly={isBusy} autocomplete='off' autocapitalize='off' spellcheck={false} value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
+      <Field
+        label="Prefix"
+        hint="Every key that begins with exactly these characters; * is no wildcard."
+        problem={problem}
+      >
+        {(control) => (
+          <input
+            {...control}
+            class="mono"
+            readOnly={isBusy}
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            value={text}
+            onInput={(event) => {
+              setText(event.currentTarget.value)
+            }}
+          />
+        )}
       </Field>
-      <div role='status'>
+      <div role="status">
         {prefix !== '' && problem === undefined && countError === undefined && (
           <Notice tone={amount === undefined ? 'info' : 'warning'}>
-            {isBusy ? <p>Deleting… This goes on if you close the dialog.</p> : !isComplete ? <p>Counting… <span aria-hidden='true'>{counted(count ?? 0, 'key')} so far</span></p> : count === 0 ? <p>No key has this prefix.</p> : <p><b>{amount}</b> will be deleted for good, and so may any that get this prefix meanwhile.</p>}
+            {isBusy ? (
+              <p>Deleting… This goes on if you close the dialog.</p>
+            ) : !isComplete ? (
+              <p>
+                Counting… <span aria-hidden="true">{counted(count ?? 0, 'key')} so far</span>
+              </p>
+            ) : count === 0 ? (
+              <p>No key has this prefix.</p>
+            ) : (
+              <p>
+                <b>{amount}</b> will be deleted for good, and so may any that get this prefix meanwhile.
+              </p>
+            )}
           </Notice>
         )}
       </div>
       <Problem error={countError ?? error} />
-      <div class='row end'>
-        {countError !== undefined && <Button onClick={() => { setRound(round + 1) }}>Count again</Button>}
+      <div class="row end">
+        {countError !== undefined && (
+          <Button
+            onClick={() => {
+              setRound(round + 1)
+            }}
+          >
+            Count again
+          </Button>
+        )}
         <Button onClick={onClose}>Go back</Button>
-        <Button kind='danger' isBusy={isBusy || amount === undefined} onClick={() => { run(remove) }}>Delete {amount}</Button>
+        <Button
+          kind="danger"
+          isBusy={isBusy || amount === undefined}
+          onClick={() => {
+            run(remove)
+          }}
+        >
+          Delete {amount}
+        </Button>
       </div>
     </Dialog>
   )

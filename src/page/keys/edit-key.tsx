@@ -11,10 +11,14 @@ import { ValueView } from './value.js'
 import type { Format } from './values.js'
 
 /** Resolves to false if the key has another revision than the change expected. */
-export const unlessConflict = (change: Promise<void>): Promise<boolean> => change.then(() => true, (thrown: unknown) => {
-  if (asApiError(thrown).code === 'condition_failed') return false
-  throw thrown
-})
+export const unlessConflict = (change: Promise<void>): Promise<boolean> =>
+  change.then(
+    () => true,
+    (thrown: unknown) => {
+      if (asApiError(thrown).code === 'condition_failed') return false
+      throw thrown
+    }
+  )
 
 interface FormProps {
   readonly value: Bytes
@@ -27,14 +31,16 @@ interface FormProps {
   readonly onCancel: () => void
 }
 
-function ValueForm ({ value, format, expiryHint, head, isBlocked, onSave, onCancel }: FormProps): JSX.Element {
+function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCancel }: FormProps): JSX.Element {
   const [original] = useState(value)
   const [content, setContent] = useState(() => contentOf(value, format))
   const [expiry, setExpiry] = useState('')
   const read = useMemo(() => readContent(content), [content])
   const { isBusy, error, run } = useAction()
   const form = useRef<HTMLFormElement>(null)
-  useLayoutEffect(() => { form.current?.querySelector<HTMLElement>('.field > :is(input, textarea)')?.focus() }, [])
+  useLayoutEffect(() => {
+    form.current?.querySelector<HTMLElement>('.field > :is(input, textarea)')?.focus()
+  }, [])
   useUnsaved(read.value !== original)
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -43,14 +49,29 @@ function ValueForm ({ value, format, expiryHint, head, isBlocked, onSave, onCanc
     else if (!isBlocked) run(() => onSave(value, parseDuration(expiry)))
   }
   return (
-    <form ref={form} class='stack keys-form' onSubmit={submit} onKeyDown={(event) => { if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit() }}>
+    <form
+      ref={form}
+      class="stack keys-form"
+      onSubmit={submit}
+      onKeyDown={(event) => {
+        if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit()
+      }}
+    >
       {head(isBusy)}
       <ValueEditor content={content} read={read} onChange={setContent} />
-      <DurationField label='Expires after' hint={expiryHint} value={expiry} onChange={setExpiry} />
+      <DurationField label="Expires after" hint={expiryHint} value={expiry} onChange={setExpiry} />
       <Problem error={error} />
-      <div class='row end'>
-        <Button onClick={() => { if (mayLeave()) onCancel() }}>Cancel</Button>
-        <Button kind='primary' type='submit' isBusy={isBusy || isBlocked}>Save</Button>
+      <div class="row end">
+        <Button
+          onClick={() => {
+            if (mayLeave()) onCancel()
+          }}
+        >
+          Cancel
+        </Button>
+        <Button kind="primary" type="submit" isBusy={isBusy || isBlocked}>
+          Save
+        </Button>
       </div>
     </form>
   )
@@ -67,7 +88,7 @@ interface EditProps {
   readonly onEnd: () => void
 }
 
-export function EditKey ({ database, name, began, stored, format, refresh, onEnd }: EditProps): JSX.Element {
+export function EditKey({ database, name, began, stored, format, refresh, onEnd }: EditProps): JSX.Element {
   const [revision, setRevision] = useState(began.revision)
   const isConflict = (stored?.revision ?? 0) !== revision
   const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
@@ -77,24 +98,47 @@ export function EditKey ({ database, name, began, stored, format, refresh, onEnd
     if (isSaved) onEnd()
   }
   const keepMine = (event: MouseEvent): void => {
-    setRevision(stored?.revision ?? 0);
-    (event.target as Element).closest('form')?.querySelector<HTMLElement>('[type=submit]')?.focus()
+    setRevision(stored?.revision ?? 0)
+    ;(event.target as Element).closest('form')?.querySelector<HTMLElement>('[type=submit]')?.focus()
   }
   const conflict = (
     <>
-      <Notice tone='critical'>
-        <p>{stored === undefined ? 'The key was deleted or has expired' : 'The key was changed'} while you were editing it. Your edit is not saved.</p>
-        <div class='row'>
+      <Notice tone="critical">
+        <p>
+          {stored === undefined ? 'The key was deleted or has expired' : 'The key was changed'} while you were editing
+          it. Your edit is not saved.
+        </p>
+        <div class="row">
           <Button onClick={onEnd}>Discard my edit</Button>
-          <Button onClick={keepMine}>{stored === undefined ? 'Keep my edit as a new key' : 'Keep my edit in its place'}</Button>
+          <Button onClick={keepMine}>
+            {stored === undefined ? 'Keep my edit as a new key' : 'Keep my edit in its place'}
+          </Button>
         </div>
       </Notice>
-      {stored !== undefined && <details class='keys-theirs'><summary>What is stored now</summary><div class='stack'><ValueView value={stored.value} label='Stored value' /></div></details>}
+      {stored !== undefined && (
+        <details class="keys-theirs">
+          <summary>What is stored now</summary>
+          <div class="stack">
+            <ValueView value={stored.value} label="Stored value" />
+          </div>
+        </details>
+      )}
     </>
   )
-  const expiryHint = stored?.expiresAt === undefined ? 'Leave it empty for never.' : 'Leave it empty to keep the present expiry.'
+  const expiryHint =
+    stored?.expiresAt === undefined ? 'Leave it empty for never.' : 'Leave it empty to keep the present expiry.'
   // While the user's own change is being saved, it can already have come back through the watch.
-  return <ValueForm value={began.value} format={format} expiryHint={expiryHint} head={(isSaving) => isConflict && !isSaving && conflict} isBlocked={isConflict} onSave={save} onCancel={onEnd} />
+  return (
+    <ValueForm
+      value={began.value}
+      format={format}
+      expiryHint={expiryHint}
+      head={(isSaving) => isConflict && !isSaving && conflict}
+      isBlocked={isConflict}
+      onSave={save}
+      onCancel={onEnd}
+    />
+  )
 }
 
 interface NewProps {
@@ -107,25 +151,63 @@ interface NewProps {
   readonly onCancel: () => void
 }
 
-export function NewKey ({ database, prefix, mayWrite, onSaved, onOpen, onCancel }: NewProps): JSX.Element {
+export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }: NewProps): JSX.Element {
   const [text, setText] = useState(keyText(prefix))
-  const [refused, setRefused] = useState<{ key: Bytes, why: string, exists?: boolean }>()
+  const [refused, setRefused] = useState<{ key: Bytes; why: string; exists?: boolean }>()
   const key = parseKey(text)
   const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
-    if (key.length > KEY_BYTES_MAX) return setRefused({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
+    if (key.length > KEY_BYTES_MAX)
+      return setRefused({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
     if (!mayWrite(key)) return setRefused({ key, why: 'Your token may not write this key.' })
-    const isSaved = await database.read(key) === undefined && await unlessConflict(database.set(key, 0, value, ttlSeconds))
+    const isSaved =
+      (await database.read(key)) === undefined && (await unlessConflict(database.set(key, 0, value, ttlSeconds)))
     if (!isSaved) return setRefused({ key, why: 'This key exists already, and was left as it is.', exists: true })
     announce(`Saved ${keyText(key)}.`)
     onSaved(key)
   }
   const head = (
     <>
-      <Field label='Key' hint='Write \xNN for a byte that you cannot type.'>
-        {(control) => <input {...control} class='mono' required autocomplete='off' autocapitalize='off' spellcheck={false} value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
+      <Field label="Key" hint="Write \xNN for a byte that you cannot type.">
+        {(control) => (
+          <input
+            {...control}
+            class="mono"
+            required
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            value={text}
+            onInput={(event) => {
+              setText(event.currentTarget.value)
+            }}
+          />
+        )}
       </Field>
-      {refused?.key === key && <Notice tone='critical'><p>{refused.why}</p>{refused.exists === true && <Button onClick={() => { onOpen(key) }}>Open it</Button>}</Notice>}
+      {refused?.key === key && (
+        <Notice tone="critical">
+          <p>{refused.why}</p>
+          {refused.exists === true && (
+            <Button
+              onClick={() => {
+                onOpen(key)
+              }}
+            >
+              Open it
+            </Button>
+          )}
+        </Notice>
+      )}
     </>
   )
-  return <ValueForm value={NO_BYTES} format='text' expiryHint='Leave it empty for never.' head={() => head} isBlocked={false} onSave={save} onCancel={onCancel} />
+  return (
+    <ValueForm
+      value={NO_BYTES}
+      format="text"
+      expiryHint="Leave it empty for never."
+      head={() => head}
+      isBlocked={false}
+      onSave={save}
+      onCancel={onCancel}
+    />
+  )
 }

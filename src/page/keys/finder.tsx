@@ -17,14 +17,25 @@ export interface Place {
 const DATABASE_MAX = 65_535
 const TYPING_MS = 250
 const DEFAULT_SEPARATORS = '/:'
-const SEPARATORS = new Map([[DEFAULT_SEPARATORS, '/ and :'], ['/', '/'], [':', ':'], ['.', '.'], ['/:.-_', '/ : . - _'], ['', 'nothing']])
+const SEPARATORS = new Map([
+  [DEFAULT_SEPARATORS, '/ and :'],
+  ['/', '/'],
+  [':', ':'],
+  ['.', '.'],
+  ['/:.-_', '/ : . - _'],
+  ['', 'nothing']
+])
 
-const databaseIn = (text: string): number | undefined => /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
+const databaseIn = (text: string): number | undefined =>
+  /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
 
 /** What the address leaves out is the first that the token may read. */
-export function placeIn (parameters: URLSearchParams, rights: Rights): Place {
-  const bytesIn = (name: string): Bytes | undefined => parameters.has(name) ? parseKey(parameters.get(name) ?? '').slice(0, KEY_BYTES_MAX) as Bytes : undefined
-  const [widest = NO_BYTES] = scopesOf(rights, 'read').flatMap(({ kind, bytes }) => kind === 'prefix' ? bytes : []).sort((a, b) => a.length - b.length)
+export function placeIn(parameters: URLSearchParams, rights: Rights): Place {
+  const bytesIn = (name: string): Bytes | undefined =>
+    parameters.has(name) ? (parseKey(parameters.get(name) ?? '').slice(0, KEY_BYTES_MAX) as Bytes) : undefined
+  const [widest = NO_BYTES] = scopesOf(rights, 'read')
+    .flatMap(({ kind, bytes }) => (kind === 'prefix' ? bytes : []))
+    .sort((a, b) => a.length - b.length)
   const separators = parameters.get('folders') ?? DEFAULT_SEPARATORS
   const key = bytesIn('key')
   return {
@@ -36,23 +47,27 @@ export function placeIn (parameters: URLSearchParams, rights: Rights): Place {
 }
 
 /** The reverse of `placeIn`, without what goes without saying. */
-export function parametersFor ({ db, prefix, separators, key }: Place, rights: Rights): Record<string, string> {
+export function parametersFor({ db, prefix, separators, key }: Place, rights: Rights): Record<string, string> {
   const usual = placeIn(new URLSearchParams(), rights)
   return {
-    ...(db !== 0 || usual.db !== 0) && { db: String(db) },
-    ...prefix !== usual.prefix && { prefix: keyText(prefix) },
-    ...separators !== usual.separators && { folders: separators },
-    ...key !== undefined && { key: keyText(key) }
+    ...((db !== 0 || usual.db !== 0) && { db: String(db) }),
+    ...(prefix !== usual.prefix && { prefix: keyText(prefix) }),
+    ...(separators !== usual.separators && { folders: separators }),
+    ...(key !== undefined && { key: keyText(key) })
   }
 }
 
 /** The text of an input whose value is taken a moment after the last keystroke, and which follows `shown` if that changes otherwise. */
-function useTyped (shown: string, means: (text: string) => string, take: (text: string) => void): { value: string, onInput: (event: { currentTarget: HTMLInputElement }) => void } {
+function useTyped(
+  shown: string,
+  means: (text: string) => string,
+  take: (text: string) => void
+): { value: string; onInput: (event: { currentTarget: HTMLInputElement }) => void } {
   const [text, setText] = useState(shown)
   const latest = useRef({ take, taken: shown })
   latest.current.take = take
   useEffect(() => {
-    if (shown !== latest.current.taken) setText(latest.current.taken = shown)
+    if (shown !== latest.current.taken) setText((latest.current.taken = shown))
   }, [shown])
   useEffect(() => {
     if (means(text) === shown) return undefined
@@ -60,39 +75,110 @@ function useTyped (shown: string, means: (text: string) => string, take: (text: 
       latest.current.taken = means(text)
       latest.current.take(text)
     }, TYPING_MS)
-    return () => { clearTimeout(timer) }
+    return () => {
+      clearTimeout(timer)
+    }
   }, [text])
-  return { value: text, onInput: (event) => { setText(event.currentTarget.value) } }
+  return {
+    value: text,
+    onInput: (event) => {
+      setText(event.currentTarget.value)
+    }
+  }
 }
 
-export function Finder ({ place, rights, go }: { readonly place: Place, readonly rights: Rights, readonly go: (to: Partial<Place>) => void }): JSX.Element {
-  const db = useTyped(String(place.db), (text) => String(databaseIn(text) ?? place.db), (text) => { go({ db: databaseIn(text) ?? place.db, key: undefined }) })
-  const prefix = useTyped(keyText(place.prefix), (text) => keyText(parseKey(text)), (text) => { go({ prefix: parseKey(text) }) })
+export function Finder({
+  place,
+  rights,
+  go
+}: {
+  readonly place: Place
+  readonly rights: Rights
+  readonly go: (to: Partial<Place>) => void
+}): JSX.Element {
+  const db = useTyped(
+    String(place.db),
+    (text) => String(databaseIn(text) ?? place.db),
+    (text) => {
+      go({ db: databaseIn(text) ?? place.db, key: undefined })
+    }
+  )
+  const prefix = useTyped(
+    keyText(place.prefix),
+    (text) => keyText(parseKey(text)),
+    (text) => {
+      go({ prefix: parseKey(text) })
+    }
+  )
   const scopes = scopesOf(rights, 'read')
   const databases = [...new Set([...rights.db, place.db])]
   return (
-    <div class='card keys-finder' role='search'>
-      <div class='keys-finder-fields'>
-        <Field label='Find by prefix'>
-          {(control) => <input {...control} {...prefix} type='search' class='mono' maxLength={KEY_BYTES_MAX} autocomplete='off' autocapitalize='off' spellcheck={false} />}
-        </Field>
-        <Field label='Database' problem={databaseIn(db.value) === undefined ? '0 to 65,535' : undefined}>
-          {(control) => rights.db.length === 0
-            ? <input {...control} {...db} type='number' min={0} max={DATABASE_MAX} />
-            : <select {...control} value={place.db} onChange={(event) => { go({ db: Number(event.currentTarget.value), key: undefined }) }}>{databases.map((each) => <option value={each}>{each}</option>)}</select>}
-        </Field>
-        <Field label='Folders end at'>
+    <div class="card keys-finder" role="search">
+      <div class="keys-finder-fields">
+        <Field label="Find by prefix">
           {(control) => (
-            <select {...control} value={place.separators} onChange={(event) => { go({ separators: event.currentTarget.value }) }}>
-              {[...SEPARATORS].map(([separators, name]) => <option value={separators}>{name}</option>)}
+            <input
+              {...control}
+              {...prefix}
+              type="search"
+              class="mono"
+              maxLength={KEY_BYTES_MAX}
+              autocomplete="off"
+              autocapitalize="off"
+              spellcheck={false}
+            />
+          )}
+        </Field>
+        <Field label="Database" problem={databaseIn(db.value) === undefined ? '0 to 65,535' : undefined}>
+          {(control) =>
+            rights.db.length === 0 ? (
+              <input {...control} {...db} type="number" min={0} max={DATABASE_MAX} />
+            ) : (
+              <select
+                {...control}
+                value={place.db}
+                onChange={(event) => {
+                  go({ db: Number(event.currentTarget.value), key: undefined })
+                }}
+              >
+                {databases.map((each) => (
+                  <option value={each}>{each}</option>
+                ))}
+              </select>
+            )
+          }
+        </Field>
+        <Field label="Folders end at">
+          {(control) => (
+            <select
+              {...control}
+              value={place.separators}
+              onChange={(event) => {
+                go({ separators: event.currentTarget.value })
+              }}
+            >
+              {[...SEPARATORS].map(([separators, name]) => (
+                <option value={separators}>{name}</option>
+              ))}
             </select>
           )}
         </Field>
       </div>
       {!scopes.some(({ kind, bytes }) => kind === 'prefix' && bytes === '') && (
-        <div class='row keys-scopes'>
-          <span class='muted'>The token {rights.name} may read</span>
-          {scopes.map(({ kind, bytes }) => <Button onClick={() => { go({ [kind]: bytes }) }}><bdi class='mono'>{keyText(bytes)}{kind === 'prefix' && '*'}</bdi></Button>)}
+        <div class="row keys-scopes">
+          <span class="muted">The token {rights.name} may read</span>
+          {scopes.map(({ kind, bytes }) => (
+            <Button
+              onClick={() => {
+                go({ [kind]: bytes })
+              }}
+            >
+              <bdi class="mono">
+                {keyText(bytes)}
+                {kind === 'prefix' && '*'}
+              </bdi>
+            </Button>
+          ))}
         </div>
       )}
     </div>

@@ -14,7 +14,10 @@ export interface Change extends ListedKey {
 }
 
 /** Reads keys in byte order, beginning with `from`. It returns no keys only if there are none. */
-export type Scan = (range: { prefix: Bytes, from: Bytes, limit: number }, signal: AbortSignal) => Promise<{ keys: readonly ListedKey[], hasMore: boolean }>
+export type Scan = (
+  range: { prefix: Bytes; from: Bytes; limit: number },
+  signal: AbortSignal
+) => Promise<{ keys: readonly ListedKey[]; hasMore: boolean }>
 
 /** A key, or a folder, whose `key` is its prefix with the separator. */
 export interface Entry extends ListedKey {
@@ -24,10 +27,10 @@ export interface Entry extends ListedKey {
 }
 
 /** One line of the tree. `folder` is the prefix of the folder that it is in. */
-export type Row = { readonly id: string, readonly depth: number, readonly folder: Bytes } & (
-  | { readonly kind: 'key' | 'folder', readonly entry: Entry, readonly name: Bytes, readonly isOpen: boolean }
+export type Row = { readonly id: string; readonly depth: number; readonly folder: Bytes } & (
+  | { readonly kind: 'key' | 'folder'; readonly entry: Entry; readonly name: Bytes; readonly isOpen: boolean }
   | { readonly kind: 'previous' | 'next' | 'loading' }
-  | { readonly kind: 'failed', readonly error: unknown }
+  | { readonly kind: 'failed'; readonly error: unknown }
 )
 
 /** Keys and folders in a page. */
@@ -53,40 +56,40 @@ class Folder {
   error: unknown
   reading = new AbortController()
 
-  constructor (prefix: Bytes) {
+  constructor(prefix: Bytes) {
     this.prefix = this.next = prefix
     this.starts = [prefix]
   }
 
-  get start (): Bytes {
+  get start(): Bytes {
     return this.starts.at(-1) ?? this.prefix
   }
 
-  has (key: Bytes): boolean {
+  has(key: Bytes): boolean {
     return key >= this.start && (this.next === undefined || key < this.next)
   }
 
-  lists (key: Bytes): boolean {
+  lists(key: Bytes): boolean {
     return this.entries[this.indexOf(key)]?.key === key
   }
 
   /** Where the entry is, or would be. */
-  indexOf (key: Bytes): number {
+  indexOf(key: Bytes): number {
     const index = this.entries.findIndex((entry) => entry.key >= key)
     return index === -1 ? this.entries.length : index
   }
 
-  put (entry: Entry): void {
+  put(entry: Entry): void {
     const index = this.indexOf(entry.key)
     this.entries.splice(index, this.entries[index]?.key === entry.key ? 1 : 0, entry)
     this.trim()
   }
 
-  remove (key: Bytes): void {
+  remove(key: Bytes): void {
     this.entries = this.entries.filter((entry) => entry.key !== key)
   }
 
-  trim (): void {
+  trim(): void {
     this.next = this.entries.splice(PAGE_ENTRY_COUNT)[0]?.key ?? this.next
   }
 }
@@ -105,25 +108,39 @@ export class KeyTree {
   #isStopped = false
 
   /** @param separators each of these characters ends a folder's name @param onChange is called when a scan or the user has changed the rows */
-  constructor ({ scan, prefix, separators, onChange }: { scan: Scan, prefix: Bytes, separators: string, onChange: () => void }) {
+  constructor({
+    scan,
+    prefix,
+    separators,
+    onChange
+  }: {
+    scan: Scan
+    prefix: Bytes
+    separators: string
+    onChange: () => void
+  }) {
     this.#scan = scan
     this.#separators = separators
     this.#onChange = onChange
     this.#root = new Folder(prefix)
   }
 
-  rows (): Row[] {
+  rows(): Row[] {
     return this.#rowsOf(this.#root, 0)
   }
 
   /** Reads all open folders again. An error becomes a row. */
   readonly refresh = coalesced(async () => {
-    for (const folder of [this.#root, ...this.#open.values()]) if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
+    for (const folder of [this.#root, ...this.#open.values()])
+      if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
   })
 
   /** Opens the folders that have this key, as far as they are on the pages that are shown. */
-  async reveal (key: Bytes): Promise<void> {
-    for (let folder: Folder | undefined = this.#root; folder !== undefined && key.startsWith(folder.prefix) && !this.#isStopped;) {
+  async reveal(key: Bytes): Promise<void> {
+    for (
+      let folder: Folder | undefined = this.#root;
+      folder !== undefined && key.startsWith(folder.prefix) && !this.#isStopped;
+    ) {
       const entry = this.#entryOf(folder, { key, revision: 0 })
       if (!entry.isFolder || !folder.lists(entry.key)) return
       await this.open(entry.key)
@@ -131,7 +148,7 @@ export class KeyTree {
     }
   }
 
-  async open (prefix: Bytes): Promise<void> {
+  async open(prefix: Bytes): Promise<void> {
     if (this.#folderAt(prefix) !== undefined) return
     const oldest = [...this.#open.keys()].find((other) => !prefix.startsWith(other))
     if (this.#open.size >= OPEN_FOLDER_COUNT_MAX && oldest !== undefined) this.close(oldest)
@@ -142,13 +159,13 @@ export class KeyTree {
   }
 
   /** Closes the folder and those in it. */
-  close (prefix: Bytes): void {
+  close(prefix: Bytes): void {
     this.#closeWhere((other) => other.startsWith(prefix))
     this.#onChange()
   }
 
   /** Shows another page of an open folder, or reads the same one again. */
-  async turn (prefix: Bytes, to: 'previous' | 'next' | 'same'): Promise<void> {
+  async turn(prefix: Bytes, to: 'previous' | 'next' | 'same'): Promise<void> {
     const folder = this.#folderAt(prefix)
     if (folder === undefined) return
     if (to === 'next' && folder.next !== undefined) folder.starts.push(folder.next)
@@ -160,7 +177,7 @@ export class KeyTree {
   }
 
   /** Takes changes from a watch, without any request. After a `cleared`, which names no keys, the caller has to `refresh`. */
-  apply (changes: readonly Change[]): void {
+  apply(changes: readonly Change[]): void {
     for (const change of changes) {
       for (const journal of this.#journals) journal.push(change)
       this.#applyOne(change)
@@ -168,35 +185,38 @@ export class KeyTree {
   }
 
   /** Finds out whether folders that have lost keys are empty now, for a few of them. @throws what the scan throws */
-  async dropEmptyFolders (): Promise<void> {
+  async dropEmptyFolders(): Promise<void> {
     for (const [prefix, parent] of [...this.#doubtful].slice(0, PROBE_COUNT_MAX)) {
       this.#doubtful.delete(prefix)
-      await this.#scanAndUse({ prefix, from: prefix, limit: 1 }, parent.reading.signal, ({ keys }) => { if (keys.length === 0) parent.remove(prefix) })
+      await this.#scanAndUse({ prefix, from: prefix, limit: 1 }, parent.reading.signal, ({ keys }) => {
+        if (keys.length === 0) parent.remove(prefix)
+      })
     }
   }
 
   /** Ends all scans, for good. */
-  stop (): void {
+  stop(): void {
     this.#isStopped = true
     this.#closeWhere(() => true)
     this.#root.reading.abort()
   }
 
-  #folderAt (prefix: Bytes): Folder | undefined {
+  #folderAt(prefix: Bytes): Folder | undefined {
     return prefix === this.#root.prefix ? this.#root : this.#open.get(prefix)
   }
 
-  #closeWhere (isClosed: (prefix: Bytes) => boolean): void {
+  #closeWhere(isClosed: (prefix: Bytes) => boolean): void {
     for (const [prefix, folder] of this.#open) {
       if (!isClosed(prefix)) continue
       folder.reading.abort()
       this.#open.delete(prefix)
     }
-    for (const [prefix, parent] of this.#doubtful) if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#doubtful.delete(prefix)
+    for (const [prefix, parent] of this.#doubtful)
+      if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#doubtful.delete(prefix)
   }
 
   /** The entry of the folder that is this key, or has it. */
-  #entryOf (folder: Folder, { key, revision, expiresAt }: ListedKey): Entry {
+  #entryOf(folder: Folder, { key, revision, expiresAt }: ListedKey): Entry {
     for (let at = folder.prefix.length; at < key.length; at++) {
       if (this.#separators.includes(key.charAt(at))) return { key: slice(key, 0, at + 1), revision, isFolder: true }
     }
@@ -204,16 +224,18 @@ export class KeyTree {
   }
 
   /** Fills the page. When a scan ends within a folder, the next one begins after that folder, so a folder costs at most one scan however large it is. */
-  async #read (folder: Folder): Promise<void> {
+  async #read(folder: Folder): Promise<void> {
     folder.reading.abort()
-    const { signal } = folder.reading = new AbortController()
+    const { signal } = (folder.reading = new AbortController())
     let from: Bytes | undefined = folder.start
     let limit = SCAN_LIMIT
     try {
       while (from !== undefined && folder.indexOf(from) < PAGE_ENTRY_COUNT && !signal.aborted) {
         const start: Bytes = from
         await this.#scanAndUse({ prefix: folder.prefix, from, limit }, signal, ({ keys, hasMore }) => {
-          const found = keys.map((listed) => this.#entryOf(folder, listed)).filter((entry, index, all) => entry.key !== all[index - 1]?.key)
+          const found = keys
+            .map((listed) => this.#entryOf(folder, listed))
+            .filter((entry, index, all) => entry.key !== all[index - 1]?.key)
           limit = found.length === 1 ? SKIPPING_SCAN_LIMIT : SCAN_LIMIT
           from = this.#merge(folder, start, found, hasMore)
         })
@@ -227,19 +249,28 @@ export class KeyTree {
     this.#onChange()
   }
 
-  async #scanAndUse (range: Parameters<Scan>[0], signal: AbortSignal, use: (page: Awaited<ReturnType<Scan>>) => void): Promise<void> {
+  async #scanAndUse(
+    range: Parameters<Scan>[0],
+    signal: AbortSignal,
+    use: (page: Awaited<ReturnType<Scan>>) => void
+  ): Promise<void> {
     const journal: Change[] = []
     this.#journals.add(journal)
-    const page = await withOwnSignal(signal, (own) => this.#scan(range, own.signal)).finally(() => { this.#journals.delete(journal) })
+    const page = await withOwnSignal(signal, (own) => this.#scan(range, own.signal)).finally(() => {
+      this.#journals.delete(journal)
+    })
     if (signal.aborted) return
     use(page)
     for (const change of journal) this.#applyOne(change)
-    this.#closeWhere((prefix) => ![this.#root, ...this.#open.values()].some((folder) => folder.prefix !== prefix && folder.lists(prefix)))
+    this.#closeWhere(
+      (prefix) =>
+        ![this.#root, ...this.#open.values()].some((folder) => folder.prefix !== prefix && folder.lists(prefix))
+    )
     this.#onChange()
   }
 
   /** Replaces the entries that a scan covers. Returns where the next scan begins, or undefined if none is needed. */
-  #merge (folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
+  #merge(folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
     const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
     // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled the page.
@@ -251,7 +282,7 @@ export class KeyTree {
     return end
   }
 
-  #applyOne (change: Change): void {
+  #applyOne(change: Change): void {
     if (change.kind === 'cleared' || !change.key.startsWith(this.#root.prefix)) return
     for (let folder: Folder | undefined = this.#root; folder !== undefined;) {
       const entry = this.#entryOf(folder, change)
@@ -263,8 +294,12 @@ export class KeyTree {
     }
   }
 
-  #rowsOf (folder: Folder, depth: number): Row[] {
-    const place = (kind: Row['kind'], key = folder.prefix): Pick<Row, 'id' | 'depth' | 'folder'> => ({ id: rowId(kind, key), depth, folder: folder.prefix })
+  #rowsOf(folder: Folder, depth: number): Row[] {
+    const place = (kind: Row['kind'], key = folder.prefix): Pick<Row, 'id' | 'depth' | 'folder'> => ({
+      id: rowId(kind, key),
+      depth,
+      folder: folder.prefix
+    })
     const rows: Row[] = folder.starts.length > 1 ? [{ kind: 'previous', ...place('previous') }] : []
     for (const entry of folder.entries) {
       const kind = entry.isFolder ? 'folder' : 'key'
@@ -284,4 +319,4 @@ export class KeyTree {
 export const rowId = (kind: Row['kind'], key: Bytes): string => `${kind} ${key}`
 
 /** The first possible key after this one. */
-const after = (key: Bytes): Bytes | undefined => key.length < KEY_BYTES_MAX ? `${key}\0` as Bytes : afterPrefix(key)
+const after = (key: Bytes): Bytes | undefined => (key.length < KEY_BYTES_MAX ? (`${key}\0` as Bytes) : afterPrefix(key))

@@ -7,7 +7,10 @@ import { withOwnSignal } from './tasks.js'
 export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
 
 /** Runs one watch until it ends. `onChanges` is first called without changes, as soon as the watch misses nothing. `sizeBytes` includes the values. */
-export type Watch = (onChanges: (changes: readonly Change[], sizeBytes: number) => void, signal: AbortSignal) => Promise<void>
+export type Watch = (
+  onChanges: (changes: readonly Change[], sizeBytes: number) => void,
+  signal: AbortSignal
+) => Promise<void>
 
 export interface Follower {
   /** Is called for each event, so it must be quick. */
@@ -32,7 +35,12 @@ const DEFAULTS: LiveOptions = { changeCountMax: 2000, sizeBytesMax: 8 * 1024 * 1
 const PAUSE_FACTOR = 4
 
 /** Runs until `signal` is aborted. A new watch is followed by a new reading, so it needs no position, and no change is missed. */
-export async function followChanges (watch: Watch, follower: Follower, signal: AbortSignal, options = DEFAULTS): Promise<void> {
+export async function followChanges(
+  watch: Watch,
+  follower: Follower,
+  signal: AbortSignal,
+  options = DEFAULTS
+): Promise<void> {
   follower.onLiveness('connecting')
   while (!signal.aborted) {
     const liveness = await withOwnSignal(signal, (own) => watchOnce(watch, follower, own, options))
@@ -47,14 +55,20 @@ export async function followChanges (watch: Watch, follower: Follower, signal: A
   }
 }
 
-async function watchOnce (watch: Watch, follower: Follower, abort: AbortController, options: LiveOptions): Promise<'flooded' | 'broken'> {
+async function watchOnce(
+  watch: Watch,
+  follower: Follower,
+  abort: AbortController,
+  options: LiveOptions
+): Promise<'flooded' | 'broken'> {
   const { signal } = abort
-  let second: { readonly endMs: number, changeCount: number, sizeBytes: number } | undefined
+  let second: { readonly endMs: number; changeCount: number; sizeBytes: number } | undefined
   const onChanges = (changes: readonly Change[], sizeBytes: number): void => {
     if (signal.aborted) return
     if (second === undefined) follower.onLiveness('live')
     if (second === undefined || changes.some(({ kind }) => kind === 'cleared')) void follower.refresh()
-    if (second === undefined || performance.now() > second.endMs) second = { endMs: performance.now() + 1000, changeCount: 0, sizeBytes: 0 }
+    if (second === undefined || performance.now() > second.endMs)
+      second = { endMs: performance.now() + 1000, changeCount: 0, sizeBytes: 0 }
     second.changeCount += changes.length
     second.sizeBytes += sizeBytes
     if (second.changeCount > options.changeCountMax || second.sizeBytes > options.sizeBytesMax) abort.abort()

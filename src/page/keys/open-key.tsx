@@ -1,7 +1,20 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useClusterTime, useStore } from '../api/index.js'
-import { announce, Badge, Button, Confirm, download, DurationField, formatBytes, formatDate, formatDuration, FormDialog, parseDuration, Problem } from '../parts/index.js'
+import {
+  announce,
+  Badge,
+  Button,
+  Confirm,
+  download,
+  DurationField,
+  formatBytes,
+  formatDate,
+  formatDuration,
+  FormDialog,
+  parseDuration,
+  Problem
+} from '../parts/index.js'
 import { type Bytes, keyText, toArray } from './bytes.js'
 import type { Database, Stored } from './database.js'
 import { EditKey, unlessConflict } from './edit-key.js'
@@ -20,42 +33,116 @@ interface Props {
 }
 
 /** A key for reading. Each change begins with a button, and holds only for the revision that was shown then. */
-export function OpenKeyView ({ database, open, mayWrite, refresh, onDeleted, onEdited }: Props): JSX.Element {
+export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEdited }: Props): JSX.Element {
   const { isRead, stored, error } = useStore(open.state)
-  const [doing, setDoing] = useState<{ kind: 'edit' | 'expiry' | 'delete', began: Stored, format: Format, isOutdated?: true }>()
+  const [doing, setDoing] = useState<{
+    kind: 'edit' | 'expiry' | 'delete'
+    began: Stored
+    format: Format
+    isOutdated?: true
+  }>()
   const name = keyText(open.key)
-  const end = (): void => { setDoing(undefined) }
+  const end = (): void => {
+    setDoing(undefined)
+  }
   // A key that changes all the time would never meet the condition, so the second attempt has none.
   const anyway = doing?.isOutdated === true ? ' anyway' : ''
   const change = async (send: (revision: number | 'any') => Promise<void>, done: string): Promise<void> => {
-    const isDone = await unlessConflict(send(anyway === '' ? doing?.began.revision ?? 0 : 'any'))
+    const isDone = await unlessConflict(send(anyway === '' ? (doing?.began.revision ?? 0) : 'any'))
     await refresh()
     if (isDone) return announce(done)
     setDoing((before) => before && { ...before, isOutdated: true })
-    throw new Error(open.state.value.stored === undefined ? 'The key is gone already.' : 'The key was changed meanwhile, so nothing was done.')
+    throw new Error(
+      open.state.value.stored === undefined
+        ? 'The key is gone already.'
+        : 'The key was changed meanwhile, so nothing was done.'
+    )
   }
   const expire = (seconds: number | undefined): Promise<void> =>
-    change((revision) => database.setExpiry(open.key, revision, seconds), `${name} ${seconds === undefined ? 'does not expire' : `expires in ${formatDuration(1000 * seconds)}`}.`)
-  const actions = (began: Stored) => (format: Format): JSX.Element => (
-    <div class='row keys-actions'>
-      <Button kind='quiet' onClick={() => { downloadValue(open.key, began.value) }}>Download</Button>
-      {mayWrite && <Button onClick={() => { setDoing({ kind: 'expiry', began, format }) }}>Expiry</Button>}
-      {mayWrite && <Button onClick={() => { setDoing({ kind: 'delete', began, format }) }}>Delete</Button>}
-      {mayWrite && <Button kind='primary' onClick={() => { setDoing({ kind: 'edit', began, format }) }}>Edit</Button>}
-    </div>
-  )
+    change(
+      (revision) => database.setExpiry(open.key, revision, seconds),
+      `${name} ${seconds === undefined ? 'does not expire' : `expires in ${formatDuration(1000 * seconds)}`}.`
+    )
+  const actions =
+    (began: Stored) =>
+    (format: Format): JSX.Element => (
+      <div class="row keys-actions">
+        <Button
+          kind="quiet"
+          onClick={() => {
+            downloadValue(open.key, began.value)
+          }}
+        >
+          Download
+        </Button>
+        {mayWrite && (
+          <Button
+            onClick={() => {
+              setDoing({ kind: 'expiry', began, format })
+            }}
+          >
+            Expiry
+          </Button>
+        )}
+        {mayWrite && (
+          <Button
+            onClick={() => {
+              setDoing({ kind: 'delete', began, format })
+            }}
+          >
+            Delete
+          </Button>
+        )}
+        {mayWrite && (
+          <Button
+            kind="primary"
+            onClick={() => {
+              setDoing({ kind: 'edit', began, format })
+            }}
+          >
+            Edit
+          </Button>
+        )}
+      </div>
+    )
   return (
     <>
       <Problem error={error} />
       {stored !== undefined && <Facts stored={stored} mayWrite={mayWrite} onExpired={open.reread} />}
-      {doing?.kind === 'edit'
-        ? <EditKey database={database} name={open.key} began={doing.began} stored={stored} format={doing.format} refresh={refresh} onEnd={() => { end(); onEdited() }} />
-        : stored !== undefined
-          ? <ValueView value={stored.value} label='Value' actions={actions(stored)} />
-          : (isRead || error === undefined) && <p class='empty' role='status'>{isRead ? 'There is no such key. It may have been deleted, or have expired.' : 'Reading…'}</p>}
+      {doing?.kind === 'edit' ? (
+        <EditKey
+          database={database}
+          name={open.key}
+          began={doing.began}
+          stored={stored}
+          format={doing.format}
+          refresh={refresh}
+          onEnd={() => {
+            end()
+            onEdited()
+          }}
+        />
+      ) : stored !== undefined ? (
+        <ValueView value={stored.value} label="Value" actions={actions(stored)} />
+      ) : (
+        (isRead || error === undefined) && (
+          <p class="empty" role="status">
+            {isRead ? 'There is no such key. It may have been deleted, or have expired.' : 'Reading…'}
+          </p>
+        )
+      )}
       {doing?.kind === 'delete' && (
-        <Confirm title='Delete this key?' action={`Delete${anyway}`} onClose={end} onConfirm={() => change((revision) => database.delete(open.key, revision), `Deleted ${name}.`).then(onDeleted)}>
-          <p><bdi class='mono'>{name}</bdi> and its value cannot be brought back.</p>
+        <Confirm
+          title="Delete this key?"
+          action={`Delete${anyway}`}
+          onClose={end}
+          onConfirm={() =>
+            change((revision) => database.delete(open.key, revision), `Deleted ${name}.`).then(onDeleted)
+          }
+        >
+          <p>
+            <bdi class="mono">{name}</bdi> and its value cannot be brought back.
+          </p>
         </Confirm>
       )}
       {doing?.kind === 'expiry' && <ExpiryDialog anyway={anyway} onClose={end} onSet={expire} />}
@@ -63,34 +150,84 @@ export function OpenKeyView ({ database, open, mayWrite, refresh, onDeleted, onE
   )
 }
 
-function Facts ({ stored: { value, revision, expiresAt }, mayWrite, onExpired }: { stored: Stored, mayWrite: boolean, onExpired: () => Promise<void> }): JSX.Element {
+function Facts({
+  stored: { value, revision, expiresAt },
+  mayWrite,
+  onExpired
+}: {
+  stored: Stored
+  mayWrite: boolean
+  onExpired: () => Promise<void>
+}): JSX.Element {
   return (
-    <dl class='keys-facts'>
-      <div><dt>Size</dt><dd>{formatBytes(value.length)}</dd></div>
-      <div><dt>Revision</dt><dd>{revision}</dd></div>
-      <div><dt>Expires</dt><dd>{expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={onExpired} />}</dd></div>
-      {!mayWrite && <div><dt>Your token</dt><dd><Badge>may only read</Badge></dd></div>}
+    <dl class="keys-facts">
+      <div>
+        <dt>Size</dt>
+        <dd>{formatBytes(value.length)}</dd>
+      </div>
+      <div>
+        <dt>Revision</dt>
+        <dd>{revision}</dd>
+      </div>
+      <div>
+        <dt>Expires</dt>
+        <dd>{expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={onExpired} />}</dd>
+      </div>
+      {!mayWrite && (
+        <div>
+          <dt>Your token</dt>
+          <dd>
+            <Badge>may only read</Badge>
+          </dd>
+        </div>
+      )}
     </dl>
   )
 }
 
 /** `onEnd` is called each second from then on: the key is gone by then, or else has been renewed. */
-function Countdown ({ atMs, onEnd }: { readonly atMs: number, readonly onEnd: () => Promise<void> }): JSX.Element {
+function Countdown({ atMs, onEnd }: { readonly atMs: number; readonly onEnd: () => Promise<void> }): JSX.Element {
   const nowMs = useClusterTime()
-  useEffect(() => { if (nowMs >= atMs) void onEnd() }, [nowMs])
-  return <><span role='timer'>in {formatDuration(Math.max(0, atMs - nowMs))}</span> <small class='muted'>{formatDate(atMs)}</small></>
+  useEffect(() => {
+    if (nowMs >= atMs) void onEnd()
+  }, [nowMs])
+  return (
+    <>
+      <span role="timer">in {formatDuration(Math.max(0, atMs - nowMs))}</span>{' '}
+      <small class="muted">{formatDate(atMs)}</small>
+    </>
+  )
 }
 
-function ExpiryDialog ({ anyway, onSet, onClose }: { anyway: string, onSet: (seconds: number | undefined) => Promise<void>, onClose: () => void }): JSX.Element {
+function ExpiryDialog({
+  anyway,
+  onSet,
+  onClose
+}: {
+  anyway: string
+  onSet: (seconds: number | undefined) => Promise<void>
+  onClose: () => void
+}): JSX.Element {
   const [text, setText] = useState('')
   const seconds = parseDuration(text)
   return (
-    <FormDialog title='When shall this key expire?' action={(text.trim() === '' ? 'Never expire' : 'Set the expiry') + anyway} onClose={onClose} onSubmit={() => onSet(seconds).then(onClose)}>
-      <DurationField label='Expires after' hint='Leave it empty for never.' value={text} onChange={setText} />
+    <FormDialog
+      title="When shall this key expire?"
+      action={(text.trim() === '' ? 'Never expire' : 'Set the expiry') + anyway}
+      onClose={onClose}
+      onSubmit={() => onSet(seconds).then(onClose)}
+    >
+      <DurationField label="Expires after" hint="Leave it empty for never." value={text} onChange={setText} />
     </FormDialog>
   )
 }
 
-function downloadValue (key: Bytes, value: Bytes): void {
-  download(key.replace(/[^\w.-]+/g, '_').slice(-100).replace(/^\.+/, '_'), new Blob([toArray(value)], { type: 'application/octet-stream' }))
+function downloadValue(key: Bytes, value: Bytes): void {
+  download(
+    key
+      .replace(/[^\w.-]+/g, '_')
+      .slice(-100)
+      .replace(/^\.+/, '_'),
+    new Blob([toArray(value)], { type: 'application/octet-stream' })
+  )
 }

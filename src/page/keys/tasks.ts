@@ -2,20 +2,30 @@
  * Runs `work`, which must not reject, one at a time. Any number of calls during a run cause one more run.
  * The promise of a call is resolved by a run that began after the call.
  */
-export function coalesced (work: () => Promise<void>): () => Promise<void> {
+export function coalesced(work: () => Promise<void>): () => Promise<void> {
   let last = Promise.resolve()
   let waiting: Promise<void> | undefined
-  return () => waiting ??= last = last.then(() => {
-    waiting = undefined
-    return work()
-  })
+  return () =>
+    (waiting ??= last = last.then(() => {
+      waiting = undefined
+      return work()
+    }))
 }
 
 /** Gives `work` a controller that is aborted with `outer`, and in any case afterwards. So a lasting `outer` collects no listeners, and no stream stays open. */
-export async function withOwnSignal<Result> (outer: AbortSignal, work: (own: AbortController) => Promise<Result>): Promise<Result> {
+export async function withOwnSignal<Result>(
+  outer: AbortSignal,
+  work: (own: AbortController) => Promise<Result>
+): Promise<Result> {
   const own = new AbortController()
   if (outer.aborted) own.abort()
-  outer.addEventListener('abort', () => { own.abort() }, { signal: own.signal })
+  outer.addEventListener(
+    'abort',
+    () => {
+      own.abort()
+    },
+    { signal: own.signal }
+  )
   try {
     return await work(own)
   } finally {

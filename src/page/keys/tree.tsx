@@ -17,14 +17,26 @@ interface TreeProps {
   readonly onFolder: (prefix: Bytes) => void
 }
 
-const LABELS = { previous: `Previous ${PAGE_ENTRY_COUNT}`, next: `Next ${PAGE_ENTRY_COUNT}`, loading: 'Reading…', failed: 'Not read. Try again' }
+const LABELS = {
+  previous: `Previous ${PAGE_ENTRY_COUNT}`,
+  next: `Next ${PAGE_ENTRY_COUNT}`,
+  loading: 'Reading…',
+  failed: 'Not read. Try again'
+}
 const PAGE_UP_ROW_COUNT = 10
 
 /**
  * The "tree view" of the ARIA Authoring Practices. The focus stays on the tree, and `aria-activedescendant` names the row, because a row can be deleted at
  * any time, and would take the focus with it.
  */
-export function Tree ({ listing: { tree, rows: store }, openKey, empty, treeRef, onOpenKey, onFolder }: TreeProps): JSX.Element {
+export function Tree({
+  listing: { tree, rows: store },
+  openKey,
+  empty,
+  treeRef,
+  onOpenKey,
+  onFolder
+}: TreeProps): JSX.Element {
   const rows = useStore(store)
   const id = useId()
   const [active, setActive] = useState({ id: openKey === undefined ? '' : rowId('key', openKey), index: 0 })
@@ -33,7 +45,9 @@ export function Tree ({ listing: { tree, rows: store }, openKey, empty, treeRef,
   // Its id changes with the row and not with the position, so a screen reader stays quiet while other rows come and go.
   const elementId = (row: Row | undefined): string | undefined => row && `${id}-${btoa(row.id)}`
   const isMoved = useRef(false)
-  useEffect(() => { if (isMoved.current) document.getElementById(elementId(rows[index]) ?? '')?.scrollIntoView({ block: 'nearest' }) }, [active])
+  useEffect(() => {
+    if (isMoved.current) document.getElementById(elementId(rows[index]) ?? '')?.scrollIntoView({ block: 'nearest' })
+  }, [active])
 
   const moveTo = (to: number): void => {
     const row = rows[Math.max(0, Math.min(rows.length - 1, to))]
@@ -54,7 +68,8 @@ export function Tree ({ listing: { tree, rows: store }, openKey, empty, treeRef,
   }
   const onKeyDown = (event: KeyboardEvent): void => {
     const row = rows[index]
-    const wanted = row === undefined || event.ctrlKey || event.metaKey || event.altKey ? undefined : answerTo(event.key, rows, row)
+    const wanted =
+      row === undefined || event.ctrlKey || event.metaKey || event.altKey ? undefined : answerTo(event.key, rows, row)
     if (row === undefined || wanted === undefined) return
     event.preventDefault()
     if (wanted === 'use') use(row, event.key === 'Enter')
@@ -64,45 +79,112 @@ export function Tree ({ listing: { tree, rows: store }, openKey, empty, treeRef,
   return (
     <>
       {failed?.kind === 'failed' && <Problem error={asApiError(failed.error)} />}
-      {rows.length === 0 && <p class='empty'>{empty}</p>}
-      <ul ref={treeRef} class='keys-tree' role='tree' aria-label='Keys' tabIndex={0} hidden={rows.length === 0} aria-activedescendant={elementId(rows[index])} onKeyDown={onKeyDown}>
-        {rows.map((row, at) => <TreeRow key={row.id} id={elementId(row)} row={row} isActive={at === index} openKey={openKey} onClick={() => { use(row, false) }} />)}
+      {rows.length === 0 && <p class="empty">{empty}</p>}
+      <ul
+        ref={treeRef}
+        class="keys-tree"
+        role="tree"
+        aria-label="Keys"
+        tabIndex={0}
+        hidden={rows.length === 0}
+        aria-activedescendant={elementId(rows[index])}
+        onKeyDown={onKeyDown}
+      >
+        {rows.map((row, at) => (
+          <TreeRow
+            key={row.id}
+            id={elementId(row)}
+            row={row}
+            isActive={at === index}
+            openKey={openKey}
+            onClick={() => {
+              use(row, false)
+            }}
+          />
+        ))}
       </ul>
     </>
   )
 }
 
 /** What a key of the keyboard does: use the row, move to the row with this index, or nothing. */
-function answerTo (key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
+function answerTo(key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
   const index = rows.indexOf(row)
   const isOpen = row.kind === 'folder' && row.isOpen
   switch (key) {
-    case 'Enter': case ' ': return 'use'
-    case 'ArrowDown': return index + 1
-    case 'ArrowUp': return index - 1
-    case 'PageDown': return index + PAGE_UP_ROW_COUNT
-    case 'PageUp': return index - PAGE_UP_ROW_COUNT
-    case 'Home': return 0
-    case 'End': return rows.length - 1
-    case 'ArrowRight': return isOpen ? index + 1 : row.kind === 'folder' ? 'use' : index
-    case 'ArrowLeft': return isOpen ? 'use' : row.depth === 0 ? index : rows.findIndex(({ id }) => id === rowId('folder', row.folder))
+    case 'Enter':
+    case ' ':
+      return 'use'
+    case 'ArrowDown':
+      return index + 1
+    case 'ArrowUp':
+      return index - 1
+    case 'PageDown':
+      return index + PAGE_UP_ROW_COUNT
+    case 'PageUp':
+      return index - PAGE_UP_ROW_COUNT
+    case 'Home':
+      return 0
+    case 'End':
+      return rows.length - 1
+    case 'ArrowRight':
+      return isOpen ? index + 1 : row.kind === 'folder' ? 'use' : index
+    case 'ArrowLeft':
+      return isOpen ? 'use' : row.depth === 0 ? index : rows.findIndex(({ id }) => id === rowId('folder', row.folder))
     default: {
-      const match = key.length === 1 ? [...rows.slice(index + 1), ...rows].find((other) => 'name' in other && keyText(other.name).toLowerCase().startsWith(key.toLowerCase())) : undefined
+      const match =
+        key.length === 1
+          ? [...rows.slice(index + 1), ...rows].find(
+              (other) => 'name' in other && keyText(other.name).toLowerCase().startsWith(key.toLowerCase())
+            )
+          : undefined
       return match && rows.indexOf(match)
     }
   }
 }
 
-function TreeRow ({ id, row, isActive, openKey, onClick }: { id: string | undefined, row: Row, isActive: boolean, openKey: Bytes | undefined, onClick: () => void }): JSX.Element {
-  const common = { id, role: 'treeitem', 'aria-level': row.depth + 1, 'data-active': isActive, style: { '--depth': Math.min(row.depth, 8) }, onClick } as const
-  if (!('entry' in row)) return <li {...common} class={`keys-${row.kind}`} aria-selected={false}>{LABELS[row.kind]}</li>
+function TreeRow({
+  id,
+  row,
+  isActive,
+  openKey,
+  onClick
+}: {
+  id: string | undefined
+  row: Row
+  isActive: boolean
+  openKey: Bytes | undefined
+  onClick: () => void
+}): JSX.Element {
+  const common = {
+    id,
+    role: 'treeitem',
+    'aria-level': row.depth + 1,
+    'data-active': isActive,
+    style: { '--depth': Math.min(row.depth, 8) },
+    onClick
+  } as const
+  if (!('entry' in row))
+    return (
+      <li {...common} class={`keys-${row.kind}`} aria-selected={false}>
+        {LABELS[row.kind]}
+      </li>
+    )
   const { key, isFolder, isChanged, revision, expiresAt } = row.entry
   return (
     <li {...common} aria-expanded={isFolder ? row.isOpen : undefined} aria-selected={!isFolder && key === openKey}>
-      <svg class='icon' viewBox='0 0 20 20' aria-hidden='true'>{isFolder ? <path d='M8 6l4 4-4 4' /> : <circle cx='10' cy='10' r='1.2' />}</svg>
-      <bdi class='mono'>{keyText(row.name)}</bdi>
-      {isChanged === true && <span key={revision} class='keys-pulse' />}
-      {expiresAt !== undefined && <svg class='icon' viewBox='0 0 20 20' role='img'><title>expires</title><circle cx='10' cy='10' r='5.5' /><path d='M10 7.5V10l1.8 1.2' /></svg>}
+      <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
+        {isFolder ? <path d="M8 6l4 4-4 4" /> : <circle cx="10" cy="10" r="1.2" />}
+      </svg>
+      <bdi class="mono">{keyText(row.name)}</bdi>
+      {isChanged === true && <span key={revision} class="keys-pulse" />}
+      {expiresAt !== undefined && (
+        <svg class="icon" viewBox="0 0 20 20" role="img">
+          <title>expires</title>
+          <circle cx="10" cy="10" r="5.5" />
+          <path d="M10 7.5V10l1.8 1.2" />
+        </svg>
+      )}
     </li>
   )
 }

@@ -6,14 +6,26 @@ let hasUnsaved = false
 export const mayLeave = (): boolean => !hasUnsaved || confirm('Discard your edit? It is not saved.')
 
 /** While `isUnsaved`, the user is asked before following a link, reloading or closing the tab. */
-export function useUnsaved (isUnsaved: boolean): void {
+export function useUnsaved(isUnsaved: boolean): void {
   useLayoutEffect(() => {
     if (!isUnsaved) return undefined
     const abort = new AbortController()
     const { signal } = abort
     hasUnsaved = true
-    addEventListener('beforeunload', (event) => { event.preventDefault() }, { signal })
-    addEventListener('click', (event) => { if ((event.target as Element).closest('a[href^="#"]') !== null && !mayLeave()) event.preventDefault() }, { signal })
+    addEventListener(
+      'beforeunload',
+      (event) => {
+        event.preventDefault()
+      },
+      { signal }
+    )
+    addEventListener(
+      'click',
+      (event) => {
+        if ((event.target as Element).closest('a[href^="#"]') !== null && !mayLeave()) event.preventDefault()
+      },
+      { signal }
+    )
     return () => {
       hasUnsaved = false
       abort.abort()

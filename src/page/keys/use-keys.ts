@@ -22,7 +22,7 @@ export interface Listing {
 export interface OpenKey {
   readonly key: Bytes
   /** `stored` is undefined if the key is missing, and stays as it was after an error. */
-  readonly state: Store<{ readonly isRead: boolean, readonly stored?: Stored | undefined, readonly error?: ApiError }>
+  readonly state: Store<{ readonly isRead: boolean; readonly stored?: Stored | undefined; readonly error?: ApiError }>
   readonly reread: () => Promise<void>
 }
 
@@ -35,14 +35,21 @@ interface Shown {
   readonly isPaused: boolean
 }
 
-function listingOf (database: Database, prefix: Bytes, separators: string): Listing {
+function listingOf(database: Database, prefix: Bytes, separators: string): Listing {
   const rows = new Store<readonly Row[]>([])
-  const tree: KeyTree = new KeyTree({ scan: database.scan, prefix, separators, onChange: () => { rows.set(tree.rows()) } })
+  const tree: KeyTree = new KeyTree({
+    scan: database.scan,
+    prefix,
+    separators,
+    onChange: () => {
+      rows.set(tree.rows())
+    }
+  })
   rows.set(tree.rows())
   return { tree, rows }
 }
 
-function openKeyOf (database: Database, key: Bytes): OpenKey {
+function openKeyOf(database: Database, key: Bytes): OpenKey {
   const state: OpenKey['state'] = new Store<OpenKey['state']['value']>({ isRead: false })
   const reread = coalesced(async () => {
     try {
@@ -54,40 +61,64 @@ function openKeyOf (database: Database, key: Bytes): OpenKey {
   return { key, state, reread }
 }
 
-export function useKeys ({ database, prefix, separators, key, isPaused }: Shown): { listing: Listing | undefined, open: OpenKey | undefined, liveness: Liveness, refresh: () => Promise<void> } {
-  const listing = useMemo(() => prefix === undefined ? undefined : listingOf(database, prefix, separators), [database, prefix, separators])
-  const open = useMemo(() => key === undefined ? undefined : openKeyOf(database, key), [database, key])
+export function useKeys({ database, prefix, separators, key, isPaused }: Shown): {
+  listing: Listing | undefined
+  open: OpenKey | undefined
+  liveness: Liveness
+  refresh: () => Promise<void>
+} {
+  const listing = useMemo(
+    () => (prefix === undefined ? undefined : listingOf(database, prefix, separators)),
+    [database, prefix, separators]
+  )
+  const open = useMemo(() => (key === undefined ? undefined : openKeyOf(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')
   // The watch outlives a change of the open key, so its callbacks look here.
   const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])
   Object.assign(now, { listing, open })
-  const refresh = async (): Promise<void> => { await Promise.all([now.listing?.tree.refresh(), now.open?.reread()]) }
+  const refresh = async (): Promise<void> => {
+    await Promise.all([now.listing?.tree.refresh(), now.open?.reread()])
+  }
   useEffect(() => {
-    void listing?.tree.refresh().then(async () => { if (now.open !== undefined) await listing.tree.reveal(now.open.key) })
-    return () => { listing?.tree.stop() }
+    void listing?.tree.refresh().then(async () => {
+      if (now.open !== undefined) await listing.tree.reveal(now.open.key)
+    })
+    return () => {
+      listing?.tree.stop()
+    }
   }, [listing])
-  useEffect(() => { void open?.reread() }, [open])
+  useEffect(() => {
+    void open?.reread()
+  }, [open])
 
   const isKeyApart = key !== undefined && (prefix === undefined || !key.startsWith(prefix))
-  const scopes: Scope[] = [...prefix === undefined ? [] : [{ kind: 'prefix', bytes: prefix } as const], ...isKeyApart ? [{ kind: 'key', bytes: key } as const] : []]
-  useWhileVisible(async (signal) => {
-    if (isPaused || scopes.length === 0) return
-    const apply = (changes: readonly Change[]): void => {
-      now.listing?.tree.apply(changes)
-      now.isTreeStale ||= changes.length > 0
-      now.isKeyStale ||= changes.some((change) => change.key === now.open?.key)
-    }
-    const every = async (ms: number, work: () => void | Promise<void>): Promise<void> => {
-      for (await pause(ms, signal); !signal.aborted; await pause(ms, signal)) await work()
-    }
-    const takes = (flag: 'isTreeStale' | 'isKeyStale'): boolean => now[flag] && !(now[flag] = false)
-    await Promise.all([
-      followChanges(database.watch(scopes), { apply, refresh, onLiveness }, signal),
-      every(DRAW_MS, () => { if (takes('isTreeStale')) now.listing?.rows.set(now.listing.tree.rows()) }),
-      every(DRAW_MS, () => takes('isKeyStale') ? now.open?.reread() : undefined),
-      every(REREAD_MS, () => now.open?.reread()),
-      every(EMPTY_FOLDERS_MS, () => now.listing?.tree.dropEmptyFolders().catch(refresh))
-    ])
-  }, [database, prefix, isKeyApart && key, isPaused])
+  const scopes: Scope[] = [
+    ...(prefix === undefined ? [] : [{ kind: 'prefix', bytes: prefix } as const]),
+    ...(isKeyApart ? [{ kind: 'key', bytes: key } as const] : [])
+  ]
+  useWhileVisible(
+    async (signal) => {
+      if (isPaused || scopes.length === 0) return
+      const apply = (changes: readonly Change[]): void => {
+        now.listing?.tree.apply(changes)
+        now.isTreeStale ||= changes.length > 0
+        now.isKeyStale ||= changes.some((change) => change.key === now.open?.key)
+      }
+      const every = async (ms: number, work: () => void | Promise<void>): Promise<void> => {
+        for (await pause(ms, signal); !signal.aborted; await pause(ms, signal)) await work()
+      }
+      const takes = (flag: 'isTreeStale' | 'isKeyStale'): boolean => now[flag] && !(now[flag] = false)
+      await Promise.all([
+        followChanges(database.watch(scopes), { apply, refresh, onLiveness }, signal),
+        every(DRAW_MS, () => {
+          if (takes('isTreeStale')) now.listing?.rows.set(now.listing.tree.rows())
+        }),
+        every(DRAW_MS, () => (takes('isKeyStale') ? now.open?.reread() : undefined)),
+        every(REREAD_MS, () => now.open?.reread()),
+        every(EMPTY_FOLDERS_MS, () => now.listing?.tree.dropEmptyFolders().catch(refresh))
+      ])
+    },
+    [database, prefix, isKeyApart && key, isPaused]
+  )
   return { listing, open, liveness, refresh }
 }

@@ -3,14 +3,26 @@ import { useMemo, useRef, useState } from 'preact/hooks'
 import { Button, Field, formatBytes } from '../parts/index.js'
 import { type Bytes, fromArray } from './bytes.js'
 import { FormatChoice } from './value.js'
-import { type Draft, type Format, HEX_EDIT_BYTES_MAX, compactJson, draftOf, formatsOf, indentedJson, readDraft, sizeProblem } from './values.js'
+import {
+  type Draft,
+  type Format,
+  HEX_EDIT_BYTES_MAX,
+  compactJson,
+  draftOf,
+  formatsOf,
+  indentedJson,
+  readDraft,
+  sizeProblem
+} from './values.js'
 
 /** What the editor holds: a draft, or bytes that fit into no draft. */
-export type Content = Draft | { readonly format?: undefined, readonly value: Bytes }
+export type Content = Draft | { readonly format?: undefined; readonly value: Bytes }
 
-export const contentOf = (value: Bytes, format: Format): Content => draftOf(value, format) ?? draftOf(value, 'hex') ?? { value }
+export const contentOf = (value: Bytes, format: Format): Content =>
+  draftOf(value, format) ?? draftOf(value, 'hex') ?? { value }
 
-export const readContent = (content: Content): ReturnType<typeof readDraft> => content.format === undefined ? content : readDraft(content)
+export const readContent = (content: Content): ReturnType<typeof readDraft> =>
+  content.format === undefined ? content : readDraft(content)
 
 interface EditorProps {
   readonly content: Content
@@ -19,12 +31,15 @@ interface EditorProps {
   readonly onChange: (content: Content) => void
 }
 
-export function ValueEditor ({ content, read: { value, problem }, onChange }: EditorProps): JSX.Element {
+export function ValueEditor({ content, read: { value, problem }, onChange }: EditorProps): JSX.Element {
   const fileInput = useRef<HTMLInputElement>(null)
   const [refusal, setRefusal] = useState<string>()
   const possible = useMemo((): Format[] => {
     if (value === undefined) return ['hex']
-    return [...draftOf(value, 'text') === undefined ? [] : ['text', 'json'] as const, ...value.length > HEX_EDIT_BYTES_MAX ? [] : ['hex'] as const]
+    return [
+      ...(draftOf(value, 'text') === undefined ? [] : (['text', 'json'] as const)),
+      ...(value.length > HEX_EDIT_BYTES_MAX ? [] : (['hex'] as const))
+    ]
   }, [value])
   const change = (next: Content): void => {
     setRefusal(undefined)
@@ -34,7 +49,8 @@ export function ValueEditor ({ content, read: { value, problem }, onChange }: Ed
     const file = input.files?.[0]
     input.value = '' // so that the same file can be chosen again
     if (file === undefined) return
-    if (sizeProblem(file.size) !== undefined) return setRefusal(`${file.name} was not loaded. ${sizeProblem(file.size)}`)
+    if (sizeProblem(file.size) !== undefined)
+      return setRefusal(`${file.name} was not loaded. ${sizeProblem(file.size)}`)
     const bytes = fromArray(new Uint8Array(await file.arrayBuffer()))
     change(contentOf(bytes, formatsOf(bytes)[0]))
   }
@@ -46,23 +62,72 @@ export function ValueEditor ({ content, read: { value, problem }, onChange }: Ed
   }
   return (
     <>
-      <div class='row keys-between'>
-        <FormatChoice format={content.format} possible={possible} onChange={(format) => { if (value !== undefined) change(contentOf(value, format)) }} />
-        <div class='row'>
-          {content.format === 'json' && <Button kind='quiet' isBusy={problem !== undefined} onClick={rewrite(indentedJson)}>Indent</Button>}
-          {content.format === 'json' && <Button kind='quiet' isBusy={problem !== undefined} onClick={rewrite(compactJson)}>Compact</Button>}
-          <Button kind='quiet' onClick={() => { fileInput.current?.click() }}>Upload a file</Button>
-          <input ref={fileInput} type='file' hidden onChange={(event) => { upload(event.currentTarget).catch((thrown: unknown) => { setRefusal(`The file was not loaded: ${String(thrown)}`) }) }} />
+      <div class="row keys-between">
+        <FormatChoice
+          format={content.format}
+          possible={possible}
+          onChange={(format) => {
+            if (value !== undefined) change(contentOf(value, format))
+          }}
+        />
+        <div class="row">
+          {content.format === 'json' && (
+            <Button kind="quiet" isBusy={problem !== undefined} onClick={rewrite(indentedJson)}>
+              Indent
+            </Button>
+          )}
+          {content.format === 'json' && (
+            <Button kind="quiet" isBusy={problem !== undefined} onClick={rewrite(compactJson)}>
+              Compact
+            </Button>
+          )}
+          <Button
+            kind="quiet"
+            onClick={() => {
+              fileInput.current?.click()
+            }}
+          >
+            Upload a file
+          </Button>
+          <input
+            ref={fileInput}
+            type="file"
+            hidden
+            onChange={(event) => {
+              upload(event.currentTarget).catch((thrown: unknown) => {
+                setRefusal(`The file was not loaded: ${String(thrown)}`)
+              })
+            }}
+          />
         </div>
       </div>
-      {refusal !== undefined && <p class='field-problem' role='alert'>{refusal}</p>}
-      {content.format === undefined
-        ? <p class='keys-value muted'>{formatBytes(content.value.length)} that cannot be edited as text, and are too many to edit as hex. To change them, upload a file.</p>
-        : (
-          <Field label='Value' hint={value === undefined ? undefined : formatBytes(value.length)} problem={problem}>
-            {(control) => <textarea {...control} class='keys-editor' rows={12} spellcheck={false} autocapitalize='off' value={content.text} onInput={(event) => { change({ ...content, text: event.currentTarget.value }) }} />}
-          </Field>
+      {refusal !== undefined && (
+        <p class="field-problem" role="alert">
+          {refusal}
+        </p>
+      )}
+      {content.format === undefined ? (
+        <p class="keys-value muted">
+          {formatBytes(content.value.length)} that cannot be edited as text, and are too many to edit as hex. To change
+          them, upload a file.
+        </p>
+      ) : (
+        <Field label="Value" hint={value === undefined ? undefined : formatBytes(value.length)} problem={problem}>
+          {(control) => (
+            <textarea
+              {...control}
+              class="keys-editor"
+              rows={12}
+              spellcheck={false}
+              autocapitalize="off"
+              value={content.text}
+              onInput={(event) => {
+                change({ ...content, text: event.currentTarget.value })
+              }}
+            />
           )}
+        </Field>
+      )}
     </>
   )
 }

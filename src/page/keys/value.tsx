@@ -12,19 +12,46 @@ const SHOWN_MAX = 4 * 1024 * 1024
 const COLOURED_TOKEN_COUNT_MAX = 5000
 
 /** Radio buttons for the formats. Those that are not in `possible` are disabled. */
-export function FormatChoice ({ format, possible, onChange }: { format: Format | undefined, possible: readonly Format[], onChange: (format: Format) => void }): JSX.Element {
+export function FormatChoice({
+  format,
+  possible,
+  onChange
+}: {
+  format: Format | undefined
+  possible: readonly Format[]
+  onChange: (format: Format) => void
+}): JSX.Element {
   const name = useId()
   return (
-    <div class='keys-formats' role='radiogroup' aria-label='Format'>
+    <div class="keys-formats" role="radiogroup" aria-label="Format">
       {(['text', 'json', 'hex'] as const).map((each) => (
-        <label><input type='radio' name={name} checked={each === format} disabled={!possible.includes(each)} onChange={() => { onChange(each) }} />{FORMAT_NAMES[each]}</label>
+        <label>
+          <input
+            type="radio"
+            name={name}
+            checked={each === format}
+            disabled={!possible.includes(each)}
+            onChange={() => {
+              onChange(each)
+            }}
+          />
+          {FORMAT_NAMES[each]}
+        </label>
       ))}
     </div>
   )
 }
 
 /** A value for reading. It keeps the user's format for as long as the value allows it. */
-export function ValueView ({ value, label, actions }: { readonly value: Bytes, readonly label: string, readonly actions?: (format: Format) => JSX.Element }): JSX.Element {
+export function ValueView({
+  value,
+  label,
+  actions
+}: {
+  readonly value: Bytes
+  readonly label: string
+  readonly actions?: (format: Format) => JSX.Element
+}): JSX.Element {
   const possible = useMemo(() => formatsOf(value), [value])
   const [chosen, setChosen] = useState<Format>()
   const [factor, setFactor] = useState(1)
@@ -33,23 +60,45 @@ export function ValueView ({ value, label, actions }: { readonly value: Bytes, r
   const { content, isCut } = useMemo(() => contentOf(value, format, limit), [value, format, limit])
   return (
     <>
-      <div class='row keys-between'>
-        <FormatChoice format={format} possible={possible} onChange={(next) => { setChosen(next); setFactor(1) }} />
+      <div class="row keys-between">
+        <FormatChoice
+          format={format}
+          possible={possible}
+          onChange={(next) => {
+            setChosen(next)
+            setFactor(1)
+          }}
+        />
         {actions?.(format)}
       </div>
-      <pre class={`keys-value keys-as-${format}`} role='group' aria-label={label} tabIndex={0}>{value === '' ? <i class='muted'>empty</i> : content}</pre>
+      <pre class={`keys-value keys-as-${format}`} role="group" aria-label={label} tabIndex={0}>
+        {value === '' ? <i class="muted">empty</i> : content}
+      </pre>
       {isCut && (
-        <div class='row keys-between'>
-          <small class='muted'>This is only the beginning of {formatBytes(value.length)}.</small>
-          {limit < SHOWN_MAX && <Button onClick={() => { setFactor(4 * factor) }}>Show more</Button>}
+        <div class="row keys-between">
+          <small class="muted">This is only the beginning of {formatBytes(value.length)}.</small>
+          {limit < SHOWN_MAX && (
+            <Button
+              onClick={() => {
+                setFactor(4 * factor)
+              }}
+            >
+              Show more
+            </Button>
+          )}
         </div>
       )}
     </>
   )
 }
 
-function contentOf (value: Bytes, format: Format, limit: number): { content: Array<JSX.Element | string>, isCut: boolean } {
-  if (format === 'hex') return { content: [hexDump(slice(value, 0, limit), innerWidth < 640 ? 8 : 16)], isCut: value.length > limit }
+function contentOf(
+  value: Bytes,
+  format: Format,
+  limit: number
+): { content: Array<JSX.Element | string>; isCut: boolean } {
+  if (format === 'hex')
+    return { content: [hexDump(slice(value, 0, limit), innerWidth < 640 ? 8 : 16)], isCut: value.length > limit }
   const text = readableText(value) ?? ''
   if (format === 'text') return { content: [text.slice(0, limit)], isCut: text.length > limit }
   const tokens: string[] = []
@@ -59,7 +108,13 @@ function contentOf (value: Bytes, format: Format, limit: number): { content: Arr
     if ((length += token.length) > limit) break
   }
   const coloured = tokens.slice(0, COLOURED_TOKEN_COUNT_MAX).map((token, at) => {
-    const kind = token.startsWith('"') ? tokens[at + 1] === ':' ? 'name' : 'string' : /^[\w-]/.test(token) ? 'literal' : undefined
+    const kind = token.startsWith('"')
+      ? tokens[at + 1] === ':'
+        ? 'name'
+        : 'string'
+      : /^[\w-]/.test(token)
+        ? 'literal'
+        : undefined
     return kind === undefined ? token : <span class={`keys-json-${kind}`}>{token}</span>
   })
   return { content: [...coloured, tokens.slice(COLOURED_TOKEN_COUNT_MAX).join('')], isCut: length > limit }

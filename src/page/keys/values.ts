@@ -16,13 +16,13 @@ const ROW_BYTES = 16
 const CONTROL = /[^\P{Cc}\t\n\r]/u
 
 /** Undefined unless the value is UTF-8 without control characters other than tabs and line breaks. */
-export function readableText (value: Bytes): string | undefined {
+export function readableText(value: Bytes): string | undefined {
   const text = toText(value)
   return text === undefined || CONTROL.test(text) ? undefined : text
 }
 
 /** What is wrong and where, in the words of the browser's parser. Undefined for valid JSON. */
-export function jsonProblem (text: string): string | undefined {
+export function jsonProblem(text: string): string | undefined {
   try {
     JSON.parse(text)
     return undefined
@@ -32,7 +32,7 @@ export function jsonProblem (text: string): string | undefined {
 }
 
 /** The formats in which a value can be shown, the most likely first. */
-export function formatsOf (value: Bytes): [Format, ...Format[]] {
+export function formatsOf(value: Bytes): [Format, ...Format[]] {
   const text = readableText(value)
   if (text === undefined) return ['hex']
   if (jsonProblem(text) !== undefined) return ['text', 'hex']
@@ -40,11 +40,13 @@ export function formatsOf (value: Bytes): [Format, ...Format[]] {
 }
 
 /** The tokens of valid JSON, without the white space between them. */
-export function * jsonTokens (json: string): Generator<string> {
+export function* jsonTokens(json: string): Generator<string> {
   const next = /[[\]{}:,"]|[^\s[\]{}:,"]+/g
   for (let found = next.exec(json); found !== null; found = next.exec(json)) {
     // A regular expression for a whole string can overflow the stack.
-    if (found[0] === '"') while (next.lastIndex < json.length && json[next.lastIndex++] !== '"') if (json[next.lastIndex - 1] === '\\') next.lastIndex++
+    if (found[0] === '"')
+      while (next.lastIndex < json.length && json[next.lastIndex++] !== '"')
+        if (json[next.lastIndex - 1] === '\\') next.lastIndex++
     yield json.slice(found.index, next.lastIndex)
   }
 }
@@ -53,7 +55,7 @@ export function * jsonTokens (json: string): Generator<string> {
  * The tokens of valid JSON, with line breaks and indentation as tokens between them. Parsing and printing it would round large numbers, drop repeated
  * names, and reorder names that are numbers.
  */
-export function * indentedTokens (json: string): Generator<string> {
+export function* indentedTokens(json: string): Generator<string> {
   let depth = 0
   let previous = ''
   for (const token of jsonTokens(json)) {
@@ -62,12 +64,12 @@ export function * indentedTokens (json: string): Generator<string> {
     depth += Number(hasOpened) - Number(closes)
     if (previous === ',' || hasOpened !== closes) yield `\n${'  '.repeat(depth)}`
     else if (previous === ':') yield ' '
-    yield previous = token
+    yield (previous = token)
   }
 }
 
 /** Undefined if the result would be too large for a value. */
-export function indentedJson (json: string): string | undefined {
+export function indentedJson(json: string): string | undefined {
   let text = ''
   for (const token of indentedTokens(json)) if ((text += token).length > VALUE_BYTES_MAX) return undefined
   return text
@@ -79,25 +81,39 @@ const hexPairs = (bytes: string): string => bytes.replace(/[^]/g, (byte) => `${h
 const rowsOf = (value: Bytes, rowBytes: number): string[] => value.match(new RegExp(`[^]{1,${rowBytes}}`, 'g')) ?? []
 
 /** Lines as `hexdump -C` prints them. */
-export const hexDump = (value: Bytes, rowBytes = ROW_BYTES): string => rowsOf(value, rowBytes)
-  .map((row, index) => `${(index * rowBytes).toString(16).padStart(5, '0')}  ${hexPairs(row).padEnd(3 * rowBytes)} ${row.replace(/[^ -~]/g, '.')}`).join('\n')
+export const hexDump = (value: Bytes, rowBytes = ROW_BYTES): string =>
+  rowsOf(value, rowBytes)
+    .map(
+      (row, index) =>
+        `${(index * rowBytes).toString(16).padStart(5, '0')}  ${hexPairs(row).padEnd(3 * rowBytes)} ${row.replace(/[^ -~]/g, '.')}`
+    )
+    .join('\n')
 
 /** Undefined if the value cannot be edited in this format. It need not be valid JSON yet. */
-export function draftOf (value: Bytes, format: Format): Draft | undefined {
-  if (format === 'hex') return value.length > HEX_EDIT_BYTES_MAX ? undefined : { format, text: rowsOf(value, ROW_BYTES).map(hexPairs).join('\n'), lineBreak: '\n' }
+export function draftOf(value: Bytes, format: Format): Draft | undefined {
+  if (format === 'hex')
+    return value.length > HEX_EDIT_BYTES_MAX
+      ? undefined
+      : { format, text: rowsOf(value, ROW_BYTES).map(hexPairs).join('\n'), lineBreak: '\n' }
   const text = readableText(value)
   if (text === undefined) return undefined
   if (!text.includes('\r')) return { format, text, lineBreak: '\n' }
-  return /\r(?!\n)|(?<!\r)\n/.test(text) ? undefined : { format, text: text.replaceAll('\r\n', '\n'), lineBreak: '\r\n' }
+  return /\r(?!\n)|(?<!\r)\n/.test(text)
+    ? undefined
+    : { format, text: text.replaceAll('\r\n', '\n'), lineBreak: '\r\n' }
 }
 
 /** The bytes of a draft, and why they must not be saved, if so. There are none if the hex cannot be read. */
-export function readDraft ({ format, text, lineBreak }: Draft): { readonly value?: Bytes, readonly problem?: string } {
+export function readDraft({ format, text, lineBreak }: Draft): { readonly value?: Bytes; readonly problem?: string } {
   if (format === 'hex') {
     const wrong = /[^\s0-9a-f]/iu.exec(text)
-    if (wrong !== null) return { problem: `"${wrong[0]}" in line ${text.slice(0, wrong.index).split('\n').length} is not a hex digit.` }
-    if (text.split(/\s+/).some((digits) => digits.length % 2 === 1)) return { problem: 'Each byte needs two hex digits.' }
-    return withSizeProblem(text.replace(/\s+/g, '').replace(/../g, (pair) => String.fromCharCode(parseInt(pair, 16))) as Bytes)
+    if (wrong !== null)
+      return { problem: `"${wrong[0]}" in line ${text.slice(0, wrong.index).split('\n').length} is not a hex digit.` }
+    if (text.split(/\s+/).some((digits) => digits.length % 2 === 1))
+      return { problem: 'Each byte needs two hex digits.' }
+    return withSizeProblem(
+      text.replace(/\s+/g, '').replace(/../g, (pair) => String.fromCharCode(parseInt(pair, 16))) as Bytes
+    )
   }
   const value = fromText(text.replaceAll('\n', lineBreak))
   const problem = format === 'json' ? jsonProblem(text) : undefined
@@ -105,9 +121,11 @@ export function readDraft ({ format, text, lineBreak }: Draft): { readonly value
 }
 
 export const sizeProblem = (sizeBytes: number): string | undefined =>
-  sizeBytes > VALUE_BYTES_MAX ? `This has ${sizeBytes.toLocaleString('en')} bytes, and a value can have at most 1 MiB (1,048,576 bytes).` : undefined
+  sizeBytes > VALUE_BYTES_MAX
+    ? `This has ${sizeBytes.toLocaleString('en')} bytes, and a value can have at most 1 MiB (1,048,576 bytes).`
+    : undefined
 
-function withSizeProblem (value: Bytes): { readonly value: Bytes, readonly problem?: string } {
+function withSizeProblem(value: Bytes): { readonly value: Bytes; readonly problem?: string } {
   const problem = sizeProblem(value.length)
   return problem === undefined ? { value } : { value, problem }
 }

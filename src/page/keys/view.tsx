@@ -15,30 +15,51 @@ import { mayLeave } from './unsaved.js'
 import { useKeys } from './use-keys.js'
 
 const LIVENESS: Readonly<Record<Liveness | 'paused', readonly [Tone, string]>> = {
-  connecting: ['info', 'Connecting'], live: ['ok', 'Live'], flooded: ['warning', 'Busy: read every few seconds'], broken: ['warning', 'Reconnecting'], paused: ['info', 'Paused']
+  connecting: ['info', 'Connecting'],
+  live: ['ok', 'Live'],
+  flooded: ['warning', 'Busy: read every few seconds'],
+  broken: ['warning', 'Reconnecting'],
+  paused: ['info', 'Paused']
 }
 const TOTALS_MS = 5000
 
-export function KeysView (): JSX.Element {
+export function KeysView(): JSX.Element {
   const { data: rights, error } = useJson<Rights>('/v1/rights', 30_000)
   return rights === undefined ? <Problem error={error} /> : <Keys rights={rights} />
 }
 
-function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
+function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
   const place = placeIn(useLocation().parameters, rights)
   const { db, prefix, separators, key } = place
   const database = useMemo(() => new Database(db), [db])
-  const may = (right: 'read' | 'write', kind: Scope['kind']) => (bytes: Bytes): boolean => allows(rights, right, db, { kind, bytes })
+  const may =
+    (right: 'read' | 'write', kind: Scope['kind']) =>
+    (bytes: Bytes): boolean =>
+      allows(rights, right, db, { kind, bytes })
   const [isPaused, setPaused] = useState(false)
   const [doing, setDoing] = useState<'new' | 'delete'>()
-  useLayoutEffect(() => { setDoing(undefined) }, [db, key]) // also if the browser's history has changed them
-  const readable = { prefix: may('read', 'prefix')(prefix) ? prefix : undefined, key: key !== undefined && may('read', 'key')(key) ? key : undefined }
+  useLayoutEffect(() => {
+    setDoing(undefined)
+  }, [db, key]) // also if the browser's history has changed them
+  const readable = {
+    prefix: may('read', 'prefix')(prefix) ? prefix : undefined,
+    key: key !== undefined && may('read', 'key')(key) ? key : undefined
+  }
   const { listing, open, liveness, refresh: reread } = useKeys({ database, separators, isPaused, ...readable })
   const mayCount = may('read', 'prefix')(NO_BYTES)
-  const { data: totals, reload: recount } = useJson<{ keys: number, bytes: number }>(mayCount ? `/v1/databases/${db}` : undefined, isPaused ? Infinity : TOTALS_MS)
-  const refresh = (): Promise<void> => { recount(); return reread() }
+  const { data: totals, reload: recount } = useJson<{ keys: number; bytes: number }>(
+    mayCount ? `/v1/databases/${db}` : undefined,
+    isPaused ? Infinity : TOTALS_MS
+  )
+  const refresh = (): Promise<void> => {
+    recount()
+    return reread()
+  }
   /** After a change of the open key. It does not wait for the tree, which may take a hundred scans. */
-  const refreshKey = async (): Promise<void> => { void refresh(); await open?.reread() }
+  const refreshKey = async (): Promise<void> => {
+    void refresh()
+    await open?.reread()
+  }
   // Where the user is in the tree. It is only a proposal for the forms, so a change draws nothing.
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
@@ -49,8 +70,13 @@ function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
     setDoing(undefined)
     location.hash = hash
   }
-  const go = (to: Partial<Place>): void => { if (!('key' in to) || (to.key === key && to.db === undefined && doing !== 'new') || mayLeave()) show(to) }
-  const close = (): void => { focus('tree'); show({ key: undefined }) }
+  const go = (to: Partial<Place>): void => {
+    if (!('key' in to) || (to.key === key && to.db === undefined && doing !== 'new') || mayLeave()) show(to)
+  }
+  const close = (): void => {
+    focus('tree')
+    show({ key: undefined })
+  }
   const saved = (key: Bytes): void => {
     focus('heading')
     show({ key })
@@ -65,32 +91,126 @@ function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
   return (
     <div ref={useKeptFocus()} class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
       <Finder place={place} rights={rights} go={go} />
-      <Card title={`Database ${db}`} class='keys-list' actions={listing && <LiveSwitch state={isPaused ? 'paused' : liveness} onSwitch={() => { setPaused(!isPaused) }} />}>
-        {mayCount && <small class='muted keys-totals'>{totals !== undefined && `${counted(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}</small>}
-        {listing === undefined
-          ? <Notice><p>Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.</p></Notice>
-          : <Tree key={`${db} ${prefix}`} listing={listing} openKey={key} treeRef={treeRef} empty={empty} onFolder={(at) => { folder.prefix = at }} onOpenKey={openKey} />}
+      <Card
+        title={`Database ${db}`}
+        class="keys-list"
+        actions={
+          listing && (
+            <LiveSwitch
+              state={isPaused ? 'paused' : liveness}
+              onSwitch={() => {
+                setPaused(!isPaused)
+              }}
+            />
+          )
+        }
+      >
+        {mayCount && (
+          <small class="muted keys-totals">
+            {totals !== undefined && `${counted(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
+          </small>
+        )}
+        {listing === undefined ? (
+          <Notice>
+            <p>
+              Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.
+            </p>
+          </Notice>
+        ) : (
+          <Tree
+            key={`${db} ${prefix}`}
+            listing={listing}
+            openKey={key}
+            treeRef={treeRef}
+            empty={empty}
+            onFolder={(at) => {
+              folder.prefix = at
+            }}
+            onOpenKey={openKey}
+          />
+        )}
         {scopesOf(rights, 'write').length > 0 && (
-          <div class='row keys-between'>
-            <Button onClick={() => { if (doing !== 'new' && mayLeave()) setDoing('new') }}>New key</Button>
-            <Button kind='quiet' onClick={() => { if (doing !== 'new' || mayLeave()) setDoing('delete') }}>Delete by prefix</Button>
+          <div class="row keys-between">
+            <Button
+              onClick={() => {
+                if (doing !== 'new' && mayLeave()) setDoing('new')
+              }}
+            >
+              New key
+            </Button>
+            <Button
+              kind="quiet"
+              onClick={() => {
+                if (doing !== 'new' || mayLeave()) setDoing('delete')
+              }}
+            >
+              Delete by prefix
+            </Button>
           </div>
         )}
       </Card>
-      <Panel headingRef={headingRef} title={doing === 'new' ? 'New key' : key && <bdi class='mono'>{keyText(key)}</bdi>} onClose={() => { if (mayLeave()) close() }}>
-        {doing === 'new'
-          ? <NewKey database={database} prefix={folder.prefix} mayWrite={may('write', 'key')} onSaved={saved} onOpen={(key) => { openKey(key, true) }} onCancel={close} />
-          : open === undefined
-            ? <Notice><p>Your token may not read this key.</p></Notice>
-            : <OpenKeyView key={`${db} ${key}`} database={database} open={open} mayWrite={may('write', 'key')(open.key)} refresh={refreshKey} onDeleted={close} onEdited={() => { focus('heading') }} />}
+      <Panel
+        headingRef={headingRef}
+        title={doing === 'new' ? 'New key' : key && <bdi class="mono">{keyText(key)}</bdi>}
+        onClose={() => {
+          if (mayLeave()) close()
+        }}
+      >
+        {doing === 'new' ? (
+          <NewKey
+            database={database}
+            prefix={folder.prefix}
+            mayWrite={may('write', 'key')}
+            onSaved={saved}
+            onOpen={(key) => {
+              openKey(key, true)
+            }}
+            onCancel={close}
+          />
+        ) : open === undefined ? (
+          <Notice>
+            <p>Your token may not read this key.</p>
+          </Notice>
+        ) : (
+          <OpenKeyView
+            key={`${db} ${key}`}
+            database={database}
+            open={open}
+            mayWrite={may('write', 'key')(open.key)}
+            refresh={refreshKey}
+            onDeleted={close}
+            onEdited={() => {
+              focus('heading')
+            }}
+          />
+        )}
       </Panel>
-      {doing === 'delete' && <DeletePrefix database={database} prefix={folder.prefix} mayWrite={may('write', 'prefix')} onChanged={() => { void refresh() }} onClose={() => { setDoing(undefined) }} />}
+      {doing === 'delete' && (
+        <DeletePrefix
+          database={database}
+          prefix={folder.prefix}
+          mayWrite={may('write', 'prefix')}
+          onChanged={() => {
+            void refresh()
+          }}
+          onClose={() => {
+            setDoing(undefined)
+          }}
+        />
+      )}
     </div>
   )
 }
 
 /** Moves the focus once the view has been drawn again. On a phone the key hides the tree, so there it also moves by itself. */
-function useFocus (key: Bytes | undefined, isNew: boolean): { treeRef: RefObject<HTMLUListElement>, headingRef: RefObject<HTMLHeadingElement>, focus: (on: 'tree' | 'heading') => void } {
+function useFocus(
+  key: Bytes | undefined,
+  isNew: boolean
+): {
+  treeRef: RefObject<HTMLUListElement>
+  headingRef: RefObject<HTMLHeadingElement>
+  focus: (on: 'tree' | 'heading') => void
+} {
   const treeRef = useRef<HTMLUListElement>(null)
   const headingRef = useRef<HTMLHeadingElement>(null)
   const [wanted, setWanted] = useState<'tree' | 'heading'>()
@@ -98,28 +218,62 @@ function useFocus (key: Bytes | undefined, isNew: boolean): { treeRef: RefObject
     const target = wanted === 'tree' ? treeRef.current : headingRef.current
     if (wanted === 'tree' ? key !== undefined || isNew : key === undefined || isNew) return
     if (wanted === undefined && treeRef.current?.offsetParent !== null) return
-    (target?.hidden === false ? target : document.querySelector<HTMLElement>('.keys-finder input'))?.focus()
+    ;(target?.hidden === false ? target : document.querySelector<HTMLElement>('.keys-finder input'))?.focus()
     setWanted(undefined)
   }, [wanted, key, isNew])
   return { treeRef, headingRef, focus: setWanted }
 }
 
-function Panel ({ title, headingRef, onClose, children }: { title: ComponentChildren, headingRef: Ref<HTMLHeadingElement>, onClose: () => void, children: ComponentChildren }): JSX.Element {
+function Panel({
+  title,
+  headingRef,
+  onClose,
+  children
+}: {
+  title: ComponentChildren
+  headingRef: Ref<HTMLHeadingElement>
+  onClose: () => void
+  children: ComponentChildren
+}): JSX.Element {
   const id = useId()
-  if (title === undefined) return <div class='card keys-panel keys-no-key'><p class='empty'>Choose a key to read its value.</p></div>
-  const onKeyDown = (event: KeyboardEvent): void => { if (event.key === 'Escape' && (event.target as Element).closest('dialog') === null) onClose() }
+  if (title === undefined)
+    return (
+      <div class="card keys-panel keys-no-key">
+        <p class="empty">Choose a key to read its value.</p>
+      </div>
+    )
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key === 'Escape' && (event.target as Element).closest('dialog') === null) onClose()
+  }
   return (
-    <section class='card keys-panel' aria-labelledby={id} onKeyDown={onKeyDown}>
-      <div class='card-head'>
-        <h2 id={id} ref={headingRef} tabIndex={-1}>{title}</h2>
-        <Button kind='quiet' onClick={onClose}>Close</Button>
+    <section class="card keys-panel" aria-labelledby={id} onKeyDown={onKeyDown}>
+      <div class="card-head">
+        <h2 id={id} ref={headingRef} tabIndex={-1}>
+          {title}
+        </h2>
+        <Button kind="quiet" onClick={onClose}>
+          Close
+        </Button>
       </div>
       {children}
     </section>
   )
 }
 
-function LiveSwitch ({ state, onSwitch }: { readonly state: keyof typeof LIVENESS, readonly onSwitch: () => void }): JSX.Element {
+function LiveSwitch({
+  state,
+  onSwitch
+}: {
+  readonly state: keyof typeof LIVENESS
+  readonly onSwitch: () => void
+}): JSX.Element {
   const [tone, text] = LIVENESS[state]
-  return <><Badge tone={tone}>{text}</Badge><Button kind='quiet' onClick={onSwitch}>{state === 'paused' ? 'Resume' : 'Pause'}</Button></>
+  return (
+    <>
+      <Badge tone={tone}>{text}</Badge>
+      <Button kind="quiet" onClick={onSwitch}>
+        {state === 'paused' ? 'Resume' : 'Pause'}
+      </Button>
+    </>
+  )
 }

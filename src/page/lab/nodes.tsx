@@ -10,41 +10,71 @@ import { FAULTS, STATES } from './words.js'
 const KINDS = Object.keys(FAULTS) as FaultKind[]
 const SECONDS = [3, 10, 30]
 
-export function Nodes ({ error, ...props }: LabProps & { readonly error: ApiError | undefined }): JSX.Element {
-  const { report: { node, nodes, faults, ownFaultSeconds }, isAway, send } = props
+export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError | undefined }): JSX.Element {
+  const {
+    report: { node, nodes, faults, ownFaultSeconds },
+    isAway,
+    send
+  } = props
   const [seconds, setSeconds] = useState<number>()
   const actions = (
     <>
-      <label class='row muted'>
+      <label class="row muted">
         A fault lasts
-        <select class='lab-duration' value={seconds ?? ''} onChange={({ currentTarget: { value } }) => { setSeconds(value === '' ? undefined : Number(value)) }}>
-          <option value=''>until repaired</option>
-          {SECONDS.map((each) => <option value={each}>{each} seconds</option>)}
+        <select
+          class="lab-duration"
+          value={seconds ?? ''}
+          onChange={({ currentTarget: { value } }) => {
+            setSeconds(value === '' ? undefined : Number(value))
+          }}
+        >
+          <option value="">until repaired</option>
+          {SECONDS.map((each) => (
+            <option value={each}>{each} seconds</option>
+          ))}
         </select>
       </label>
-      <Button isBusy={isAway || faults.every(({ endedAtMs }) => endedAtMs !== null)} onClick={() => { send({ method: 'POST', path: 'repair', done: 'All faults have ended.' }) }}>Heal all</Button>
+      <Button
+        isBusy={isAway || faults.every(({ endedAtMs }) => endedAtMs !== null)}
+        onClick={() => {
+          send({ method: 'POST', path: 'repair', done: 'All faults have ended.' })
+        }}
+      >
+        Heal all
+      </Button>
     </>
   )
   return (
-    <Card title='Nodes' actions={actions}>
-      <ul class='lab-nodes'>{nodes.map((each) => <Node key={each.name} {...props} {...each} seconds={seconds} />)}</ul>
+    <Card title="Nodes" actions={actions}>
+      <ul class="lab-nodes">
+        {nodes.map((each) => (
+          <Node key={each.name} {...props} {...each} seconds={seconds} />
+        ))}
+      </ul>
       <Problem error={error} />
-      <small class='muted'>
-        A node that is cut off loses all traffic with the others, while clients still reach it. This page talks only to {node}, so a kill or a freeze of {node} ends
-        by itself after {ownFaultSeconds} seconds.
+      <small class="muted">
+        A node that is cut off loses all traffic with the others, while clients still reach it. This page talks only to{' '}
+        {node}, so a kill or a freeze of {node} ends by itself after {ownFaultSeconds} seconds.
       </small>
     </Card>
   )
 }
 
 /** The button of a fault turns into that of its repair, so the focus stays where it is. */
-function Node ({ report, isAway, send, name, state, seconds }: LabProps & LabReport['nodes'][number] & { readonly seconds: number | undefined }): JSX.Element {
+function Node({
+  report,
+  isAway,
+  send,
+  name,
+  state,
+  seconds
+}: LabProps & LabReport['nodes'][number] & { readonly seconds: number | undefined }): JSX.Element {
   const masters = useStore(live).overview?.members.find((member) => member.name === name)?.masters ?? 0
   const dueAtMs = report.faults.find(({ node, endedAtMs }) => node === name && endedAtMs === null)?.dueAtMs ?? null
   const notes = [
-    ...dueAtMs === null || isAway ? [] : [`${Math.max(1, Math.ceil((dueAtMs - report.nowMs) / 1000))} s more`],
-    ...state === 'running' && masters > 0 ? [`master of ${counted(masters, 'partition')}`] : [],
-    ...name === report.node ? ['serves this page'] : []
+    ...(dueAtMs === null || isAway ? [] : [`${Math.max(1, Math.ceil((dueAtMs - report.nowMs) / 1000))} s more`]),
+    ...(state === 'running' && masters > 0 ? [`master of ${counted(masters, 'partition')}`] : []),
+    ...(name === report.node ? ['serves this page'] : [])
   ]
   const buttonFor = (kind: FaultKind): JSX.Element => {
     const words = FAULTS[kind]
@@ -52,21 +82,31 @@ function Node ({ report, isAway, send, name, state, seconds }: LabProps & LabRep
     const isPossible = isRepair || state === 'running' || (state === 'starting' && kind === 'kill')
     const query = { kind, node: name, seconds: name === report.node && kind !== 'cut' ? undefined : seconds }
     const onClick = (): void => {
-      if (isRepair) send({ method: 'POST', path: 'repair', query: { node: name }, done: `${name} is ${words.repaired}.` })
+      if (isRepair)
+        send({ method: 'POST', path: 'repair', query: { node: name }, done: `${name} is ${words.repaired}.` })
       else send({ method: 'POST', path: 'faults', query, done: `${name} is ${STATES[words.state].word}.` })
     }
     const label = isRepair ? words.repair : words.cause
-    return <Button kind={isRepair ? 'primary' : 'plain'} isBusy={isAway || !isPossible} aria-label={`${label} ${name}`} onClick={onClick}>{label}</Button>
+    return (
+      <Button
+        kind={isRepair ? 'primary' : 'plain'}
+        isBusy={isAway || !isPossible}
+        aria-label={`${label} ${name}`}
+        onClick={onClick}
+      >
+        {label}
+      </Button>
+    )
   }
   return (
     <li data-node={name}>
-      <div class='lab-node'>
+      <div class="lab-node">
         <i style={{ color: colourOf(name) }} />
         <strong>{name}</strong>
         <Badge tone={STATES[state].tone}>{STATES[state].word}</Badge>
-        <small class='muted'>{notes.join(' · ')}</small>
+        <small class="muted">{notes.join(' · ')}</small>
       </div>
-      <div class='lab-buttons'>{KINDS.map(buttonFor)}</div>
+      <div class="lab-buttons">{KINDS.map(buttonFor)}</div>
     </li>
   )
 }

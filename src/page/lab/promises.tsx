@@ -16,12 +16,20 @@ const PROMISES: readonly PromiseRow[] = [
   { kind: 'stale', title: 'No read is stale', evidence: 'reads', what: 'checked' },
   { kind: 'phantom', title: 'A refused write never appears', evidence: 'stayedAbsent', what: 'still absent' }
 ]
-const OUTCOMES = [['acknowledged', 'Writes acknowledged'], ['refused', 'Refused, unchanged'], ['unknown', 'Outcome unknown']] as const
+const OUTCOMES = [
+  ['acknowledged', 'Writes acknowledged'],
+  ['refused', 'Refused, unchanged'],
+  ['unknown', 'Outcome unknown']
+] as const
 
-export function Promises ({ report: { check }, isAway, send }: LabProps): JSX.Element {
+export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Element {
   const state = check?.state ?? 'stopped'
   const toggle = (): void => {
-    send(state === 'stopped' ? { method: 'POST', path: 'check', done: 'The check has started.' } : { method: 'DELETE', path: 'check', done: 'The check is ending.' })
+    send(
+      state === 'stopped'
+        ? { method: 'POST', path: 'check', done: 'The check has started.' }
+        : { method: 'DELETE', path: 'check', done: 'The check is ending.' }
+    )
   }
   const button = (
     <Button kind={state === 'stopped' ? 'primary' : 'plain'} isBusy={isAway || state === 'finishing'} onClick={toggle}>
@@ -29,30 +37,54 @@ export function Promises ({ report: { check }, isAway, send }: LabProps): JSX.El
     </Button>
   )
   return (
-    <Card title='Promises' actions={button}>
-      <dl class='lab-counts'>
-        {OUTCOMES.map(([field, title]) => <div><dt class='muted'>{title}</dt><dd data-count={field}>{check === null ? '–' : formatCount(check[field])}</dd></div>)}
-      </dl>
-      <ul class='lab-promises'>{PROMISES.map((row) => <PromiseItem row={row} check={check} />)}</ul>
-      {check !== null && check.examples.length > 0 && (
-        <Notice tone='critical'>
+    <Card title="Promises" actions={button}>
+      <dl class="lab-counts">
+        {OUTCOMES.map(([field, title]) => (
           <div>
-            <p><strong>A promise was broken</strong>, unless another client has changed the keys of the check.</p>
-            <ul class='lab-examples'>{check.examples.map((example) => <li>{example}</li>)}</ul>
+            <dt class="muted">{title}</dt>
+            <dd data-count={field}>{check === null ? '–' : formatCount(check[field])}</dd>
+          </div>
+        ))}
+      </dl>
+      <ul class="lab-promises">
+        {PROMISES.map((row) => (
+          <PromiseItem row={row} check={check} />
+        ))}
+      </ul>
+      {check !== null && check.examples.length > 0 && (
+        <Notice tone="critical">
+          <div>
+            <p>
+              <strong>A promise was broken</strong>, unless another client has changed the keys of the check.
+            </p>
+            <ul class="lab-examples">
+              {check.examples.map((example) => (
+                <li>{example}</li>
+              ))}
+            </ul>
           </div>
         </Notice>
       )}
-      <small class='muted'>
-        {state === 'stopped' ? 'The check writes' : 'It is writing'} 40 keys a second through all nodes, under <code>{check?.prefix ?? 'gokeydb-lab:'}</code>, reads each one back and
-        deletes it. It stops 30 seconds after you leave this view.
-        {check !== null && check.unverified > 0 && ` ${counted(check.unverified, 'write')} could not be read back in time.`}
+      <small class="muted">
+        {state === 'stopped' ? 'The check writes' : 'It is writing'} 40 keys a second through all nodes, under{' '}
+        <code>{check?.prefix ?? 'gokeydb-lab:'}</code>, reads each one back and deletes it. It stops 30 seconds after
+        you leave this view.
+        {check !== null &&
+          check.unverified > 0 &&
+          ` ${counted(check.unverified, 'write')} could not be read back in time.`}
       </small>
     </Card>
   )
 }
 
 /** A promise counts as holding only once it has been put to the test. */
-function PromiseItem ({ row: { kind, title, evidence, what }, check }: { readonly row: PromiseRow, readonly check: CheckReport | null }): JSX.Element {
+function PromiseItem({
+  row: { kind, title, evidence, what },
+  check
+}: {
+  readonly row: PromiseRow
+  readonly check: CheckReport | null
+}): JSX.Element {
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
   const tone = brokenCount > 0 ? 'critical' : testedCount > 0 ? 'ok' : 'info'
   const word = { critical: `broken ${counted(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
@@ -61,7 +93,10 @@ function PromiseItem ({ row: { kind, title, evidence, what }, check }: { readonl
     <li>
       <StatusIcon tone={tone} />
       <div>
-        {title} <small class='muted'>{testedCount > 0 ? `${formatCount(testedCount)} ${what}` : isDeferred ? 'read back after the repair' : ''}</small>
+        {title}{' '}
+        <small class="muted">
+          {testedCount > 0 ? `${formatCount(testedCount)} ${what}` : isDeferred ? 'read back after the repair' : ''}
+        </small>
       </div>
       <Badge tone={tone}>{word}</Badge>
     </li>

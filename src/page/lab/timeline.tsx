@@ -12,44 +12,94 @@ const FILE_NAME = 'lab.yaml'
 const SPAN_MS_MIN = 20_000
 
 /** `1:05` */
-const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, '0')}`
+const minutesOf = (ms: number): string =>
+  `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, '0')}`
 
-export function Timeline ({ report: { faults, nowMs, scenarioProblem }, isAway, send }: LabProps): JSX.Element {
+export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, send }: LabProps): JSX.Element {
   const saving = useAction()
   const firstMs = faults[0]?.atMs ?? 0
   const endOf = ({ endedAtMs }: Fault): number => endedAtMs ?? nowMs
   const spanMs = Math.max(SPAN_MS_MIN, ...faults.map((fault) => endOf(fault) - firstMs))
-  const percentOf = (ms: number): string => `${100 * ms / spanMs}%`
+  const percentOf = (ms: number): string => `${(100 * ms) / spanMs}%`
   const columns: ReadonlyArray<Column<Fault>> = [
     { title: 'Fault', cell: ({ node, kind }) => `${node} ${STATES[FAULTS[kind].state].word}` },
     { title: 'At', isNumber: true, cell: ({ atMs }) => minutesOf(atMs - firstMs) },
-    { title: 'Course', cell: (fault) => <div class='lab-bar'><i style={{ color: colourOf(fault.node), left: percentOf(fault.atMs - firstMs), width: percentOf(endOf(fault) - fault.atMs) }} /></div> },
-    { title: 'Lasted', isNumber: true, cell: ({ atMs, endedAtMs }) => endedAtMs === null ? 'goes on' : formatMs(endedAtMs - atMs) },
-    { title: 'Longest pause', isNumber: true, cell: ({ pauseMs }) => pauseMs === null ? <span class='muted'>not measured</span> : formatMs(pauseMs) }
+    {
+      title: 'Course',
+      cell: (fault) => (
+        <div class="lab-bar">
+          <i
+            style={{
+              color: colourOf(fault.node),
+              left: percentOf(fault.atMs - firstMs),
+              width: percentOf(endOf(fault) - fault.atMs)
+            }}
+          />
+        </div>
+      )
+    },
+    {
+      title: 'Lasted',
+      isNumber: true,
+      cell: ({ atMs, endedAtMs }) => (endedAtMs === null ? 'goes on' : formatMs(endedAtMs - atMs))
+    },
+    {
+      title: 'Longest pause',
+      isNumber: true,
+      cell: ({ pauseMs }) => (pauseMs === null ? <span class="muted">not measured</span> : formatMs(pauseMs))
+    }
   ]
   const actions = (
     <>
-      <Button kind='quiet' isBusy={isAway || faults.every(({ endedAtMs }) => endedAtMs === null)} onClick={() => { send({ method: 'DELETE', path: 'faults', done: 'The timeline is cleared.' }) }}>Clear</Button>
-      <Button isBusy={isAway || saving.isBusy || scenarioProblem !== null} onClick={() => { saving.run(saveScenario) }}>Download the scenario</Button>
+      <Button
+        kind="quiet"
+        isBusy={isAway || faults.every(({ endedAtMs }) => endedAtMs === null)}
+        onClick={() => {
+          send({ method: 'DELETE', path: 'faults', done: 'The timeline is cleared.' })
+        }}
+      >
+        Clear
+      </Button>
+      <Button
+        isBusy={isAway || saving.isBusy || scenarioProblem !== null}
+        onClick={() => {
+          saving.run(saveScenario)
+        }}
+      >
+        Download the scenario
+      </Button>
     </>
   )
   return (
-    <Card title='Timeline' class='lab-timeline' actions={actions}>
-      <Table label='Faults, the newest first' columns={columns} rows={faults.toReversed()} keyOf={({ node, atMs }) => `${node} ${atMs}`} empty='Start the check, and then kill, freeze or cut off a node.' />
+    <Card title="Timeline" class="lab-timeline" actions={actions}>
+      <Table
+        label="Faults, the newest first"
+        columns={columns}
+        rows={faults.toReversed()}
+        keyOf={({ node, atMs }) => `${node} ${atMs}`}
+        empty="Start the check, and then kill, freeze or cut off a node."
+      />
       <Problem error={saving.error} />
       {faults.length > 0 && (
         <>
-          <small class='muted'>A pause is how long a write of the check took through the other nodes, with its retries.</small>
-          {scenarioProblem === null
-            ? <p>The simulator repeats these faults, and checks much more: <Command text={`npx gokeydb sim --scenario ${FILE_NAME} --seeds 10`} /></p>
-            : <p class='muted'>There is no scenario: {scenarioProblem}.</p>}
+          <small class="muted">
+            A pause is how long a write of the check took through the other nodes, with its retries.
+          </small>
+          {scenarioProblem === null ? (
+            <p>
+              The simulator repeats these faults, and checks much more:{' '}
+              <Command text={`npx gokeydb sim --scenario ${FILE_NAME} --seeds 10`} />
+            </p>
+          ) : (
+            <p class="muted">There is no scenario: {scenarioProblem}.</p>
+          )}
         </>
       )}
     </Card>
   )
 }
 
-async function saveScenario (): Promise<void> {
+async function saveScenario(): Promise<void> {
   download(FILE_NAME, await (await request('/v1/lab/scenario')).blob())
   announce(`The scenario is downloaded as ${FILE_NAME}.`)
 }

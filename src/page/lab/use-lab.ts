@@ -1,6 +1,14 @@
 import { useRef, useState } from 'preact/hooks'
 import type { LabReport, LabStatus } from '../../lab/index.js'
-import { type ApiError, asApiError, pause, requestJson, type RequestOptions, useAction, useWhileVisible } from '../api/index.js'
+import {
+  type ApiError,
+  asApiError,
+  pause,
+  requestJson,
+  type RequestOptions,
+  useAction,
+  useWhileVisible
+} from '../api/index.js'
 import { announce } from '../parts/index.js'
 
 const POLL_MS = 400
@@ -28,7 +36,7 @@ interface LabState {
 }
 
 /** Polls the lab, which also keeps its check running. The answer to a change shows at once, because it may be the last one for some seconds. */
-export function useLab (): LabState {
+export function useLab(): LabState {
   const [status, setStatus] = useState<LabStatus>()
   const [pollError, setPollError] = useState<ApiError>()
   const changeCount = useRef(0)

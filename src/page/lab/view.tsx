@@ -12,9 +12,10 @@ import { Promises } from './promises.js'
 import { Timeline } from './timeline.js'
 import { useLab } from './use-lab.js'
 
-export function LabView (): JSX.Element {
+export function LabView(): JSX.Element {
   const { status, pollError, sendError, send } = useLab()
-  if (status === undefined) return pollError === undefined ? <p class='empty'>Connecting…</p> : <Problem error={pollError} />
+  if (status === undefined)
+    return pollError === undefined ? <p class="empty">Connecting…</p> : <Problem error={pollError} />
   if (!status.available) return <NoLab needsAdmin={status.reason === 'needs_admin'} />
   for (const name of status.nodes.map((node) => node.name).sort(byName)) colourOf(name) // in the same order as the cluster view
   const ownState = status.nodes.find(({ name }) => name === status.node)?.state
@@ -22,7 +23,7 @@ export function LabView (): JSX.Element {
   const props = { report: status, isAway: isDown || pollError !== undefined, send }
   return (
     <>
-      <div class='lab-columns'>
+      <div class="lab-columns">
         <Nodes {...props} error={sendError ?? (pollError?.code === 'unreachable' ? undefined : pollError)} />
         <Cluster report={status} isDown={isDown} />
         <Promises {...props} />
@@ -33,26 +34,60 @@ export function LabView (): JSX.Element {
 }
 
 /** The verdict is below the ring, so that the ring does not jump when findings come and go. Their advice is left out: it is meant for real failures. */
-function Cluster ({ report: { node }, isDown }: { readonly report: LabReport, readonly isDown: boolean }): JSX.Element {
+function Cluster({ report: { node }, isDown }: { readonly report: LabReport; readonly isDown: boolean }): JSX.Element {
   const { overview, error } = useStore(live)
   const isStale = isDown || error !== undefined
   return (
-    <Card title={`As ${node} sees it`} class='lab-cluster'>
-      {overview !== undefined && overview.partitions.length > 0 && <div class={isStale ? 'cluster-stale' : undefined}><Ring overview={overview} chosenNode={undefined} /></div>}
-      {isDown
-        ? <p class='lab-away'>{node} serves this page, which stands still until the lab brings {node} back in a few seconds. A running check goes on meanwhile.</p>
-        : overview !== undefined && <Verdict health={{ ...overview.health, findings: overview.health.findings.map((finding) => ({ ...finding, next: '' })) }} isStale={isStale} />}
+    <Card title={`As ${node} sees it`} class="lab-cluster">
+      {overview !== undefined && overview.partitions.length > 0 && (
+        <div class={isStale ? 'cluster-stale' : undefined}>
+          <Ring overview={overview} chosenNode={undefined} />
+        </div>
+      )}
+      {isDown ? (
+        <p class="lab-away">
+          {node} serves this page, which stands still until the lab brings {node} back in a few seconds. A running check
+          goes on meanwhile.
+        </p>
+      ) : (
+        overview !== undefined && (
+          <Verdict
+            health={{
+              ...overview.health,
+              findings: overview.health.findings.map((finding) => ({ ...finding, next: '' }))
+            }}
+            isStale={isStale}
+          />
+        )
+      )}
     </Card>
   )
 }
 
-function NoLab ({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
+function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
   return (
-    <Card title={needsAdmin ? 'The fault lab is for administrators' : 'This cluster has no fault lab'} class='lab-absent'>
+    <Card
+      title={needsAdmin ? 'The fault lab is for administrators' : 'This cluster has no fault lab'}
+      class="lab-absent"
+    >
       <p>In the fault lab you kill, freeze and cut off nodes, and watch that no write is lost and no read is stale.</p>
-      {needsAdmin
-        ? <div class='row'><Button kind='primary' onClick={() => { isSigningIn.set(true) }}>Use another token</Button></div>
-        : <p>It exists only on a cluster that runs on one machine, for trying things out: <Command text='npx gokeydb local --config config.yaml' /></p>}
+      {needsAdmin ? (
+        <div class="row">
+          <Button
+            kind="primary"
+            onClick={() => {
+              isSigningIn.set(true)
+            }}
+          >
+            Use another token
+          </Button>
+        </div>
+      ) : (
+        <p>
+          It exists only on a cluster that runs on one machine, for trying things out:{' '}
+          <Command text="npx gokeydb local --config config.yaml" />
+        </p>
+      )}
     </Card>
   )
 }

@@ -6,9 +6,9 @@ export const FAULTS = {
   kill: { cause: 'Kill', repair: 'Restart', state: 'killed', repaired: 'starting' },
   freeze: { cause: 'Freeze', repair: 'Thaw', state: 'frozen', repaired: 'thawed' },
   cut: { cause: 'Cut off', repair: 'Reconnect', state: 'cut', repaired: 'reconnected' }
-} as const satisfies Record<FaultKind, { cause: string, repair: string, state: LabNodeState, repaired: string }>
+} as const satisfies Record<FaultKind, { cause: string; repair: string; state: LabNodeState; repaired: string }>
 
-export const STATES: Readonly<Record<LabNodeState, { readonly word: string, readonly tone: Tone }>> = {
+export const STATES: Readonly<Record<LabNodeState, { readonly word: string; readonly tone: Tone }>> = {
   running: { word: 'running', tone: 'ok' },
   starting: { word: 'starting', tone: 'info' },
   killed: { word: 'killed', tone: 'critical' },

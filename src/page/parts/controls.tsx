@@ -7,13 +7,13 @@ interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
   readonly isBusy?: boolean
 }
 
-export function Button ({ kind = 'plain', isBusy = false, onClick, ...rest }: ButtonProps): JSX.Element {
+export function Button({ kind = 'plain', isBusy = false, onClick, ...rest }: ButtonProps): JSX.Element {
   const click: ButtonProps['onClick'] = (event) => {
     // The second half of a double click must not answer a question that the first half has brought up, such as "Delete anyway".
     if (isBusy || (event.detail > 1 && (kind === 'danger' || kind === 'primary'))) event.preventDefault()
     else onClick?.(event)
   }
-  return <button type='button' class={`button ${kind}`} aria-disabled={isBusy} onClick={click} {...rest} />
+  return <button type="button" class={`button ${kind}`} aria-disabled={isBusy} onClick={click} {...rest} />
 }
 
 interface FieldProps {
@@ -22,17 +22,19 @@ interface FieldProps {
   /** What is wrong with the input. It replaces the hint. */
   readonly problem?: string | undefined
   /** Makes the control, which has to take these attributes: `{(control) => <input {...control} />}`. */
-  readonly children: (control: { id: string, 'aria-describedby': string, 'aria-invalid': boolean }) => JSX.Element
+  readonly children: (control: { id: string; 'aria-describedby': string; 'aria-invalid': boolean }) => JSX.Element
 }
 
 /** A label, an input, select or textarea, and a hint. */
-export function Field ({ label, hint, problem, children }: FieldProps): JSX.Element {
+export function Field({ label, hint, problem, children }: FieldProps): JSX.Element {
   const id = useId()
   return (
-    <div class='field'>
+    <div class="field">
       <label for={id}>{label}</label>
       {children({ id, 'aria-describedby': `${id}-hint`, 'aria-invalid': problem !== undefined })}
-      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-problem'}>{problem ?? hint}</small>
+      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-problem'}>
+        {problem ?? hint}
+      </small>
     </div>
   )
 }

@@ -12,17 +12,19 @@ interface DialogProps {
 }
 
 /** A modal dialog, open for as long as it is rendered. The browser keeps the focus inside, and gives it back afterwards. */
-export function Dialog ({ title, onClose, children }: DialogProps): JSX.Element {
+export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
     const dialog = element.current
     dialog?.showModal()
-    return () => { dialog?.close() }
+    return () => {
+      dialog?.close()
+    }
   }, [])
   return (
     <dialog ref={element} aria-labelledby={id} onCancel={onClose}>
-      <div class='stack'>
+      <div class="stack">
         <h2 id={id}>{title}</h2>
         {children}
       </div>
@@ -39,15 +41,23 @@ interface ConfirmProps extends DialogProps {
 }
 
 /** Asks before something that cannot be undone. The focus begins on the button that does nothing. */
-export function Confirm ({ title, action, kind = 'danger', onConfirm, onClose, children }: ConfirmProps): JSX.Element {
+export function Confirm({ title, action, kind = 'danger', onConfirm, onClose, children }: ConfirmProps): JSX.Element {
   const { isBusy, error, run } = useAction()
   return (
     <Dialog title={title} onClose={onClose}>
       {children}
       <Problem error={error} />
-      <div class='row end'>
+      <div class="row end">
         <Button onClick={onClose}>Go back</Button>
-        <Button kind={kind} isBusy={isBusy} onClick={() => { run(() => onConfirm().then(onClose)) }}>{action}</Button>
+        <Button
+          kind={kind}
+          isBusy={isBusy}
+          onClick={() => {
+            run(() => onConfirm().then(onClose))
+          }}
+        >
+          {action}
+        </Button>
       </div>
     </Dialog>
   )
@@ -61,16 +71,24 @@ interface FormDialogProps extends DialogProps {
 }
 
 /** A dialog with fields. The focus begins in the first, and Enter submits. */
-export function FormDialog ({ title, action, onSubmit, onClose, children }: FormDialogProps): JSX.Element {
+export function FormDialog({ title, action, onSubmit, onClose, children }: FormDialogProps): JSX.Element {
   const { isBusy, error, run } = useAction()
   return (
     <Dialog title={title} onClose={onClose}>
-      <form class='stack' onSubmit={(event) => { event.preventDefault(); run(onSubmit) }}>
+      <form
+        class="stack"
+        onSubmit={(event) => {
+          event.preventDefault()
+          run(onSubmit)
+        }}
+      >
         {children}
         <Problem error={error} />
-        <div class='row end'>
+        <div class="row end">
           <Button onClick={onClose}>Go back</Button>
-          <Button kind='primary' type='submit' isBusy={isBusy}>{action}</Button>
+          <Button kind="primary" type="submit" isBusy={isBusy}>
+            {action}
+          </Button>
         </div>
       </form>
     </Dialog>

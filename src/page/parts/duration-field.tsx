@@ -13,15 +13,28 @@ interface Props {
 }
 
 /** Its form cannot be submitted unless it is empty or `parseDuration` understands it. */
-export function DurationField ({ label, hint, value, onChange }: Props): JSX.Element {
+export function DurationField({ label, hint, value, onChange }: Props): JSX.Element {
   const seconds = parseDuration(value)
   const problem = seconds === undefined && value.trim() !== '' ? PROBLEM : undefined
   return (
-    <Field label={label} hint={seconds === undefined ? hint : `${formatDuration(1000 * seconds)} from now.`} problem={problem}>
+    <Field
+      label={label}
+      hint={seconds === undefined ? hint : `${formatDuration(1000 * seconds)} from now.`}
+      problem={problem}
+    >
       {(control) => (
         <input
-          {...control} ref={(input) => { input?.setCustomValidity(problem ?? '') }} placeholder='30s, 10m, 2h, 7d' autocomplete='off' autocapitalize='off'
-          value={value} onInput={(event) => { onChange(event.currentTarget.value) }}
+          {...control}
+          ref={(input) => {
+            input?.setCustomValidity(problem ?? '')
+          }}
+          placeholder="30s, 10m, 2h, 7d"
+          autocomplete="off"
+          autocapitalize="off"
+          value={value}
+          onInput={(event) => {
+            onChange(event.currentTarget.value)
+          }}
         />
       )}
     </Field>

@@ -8,9 +8,9 @@ export const formatCount = (count: number): string => (count < 10 ? short : whol
 /** `1 key`, `2 keys` */
 export const counted = (count: number, noun: string): string => `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 
-export const formatMs = (ms: number): string => ms < 1000 ? `${formatCount(ms)} ms` : `${formatCount(ms / 1000)} s`
+export const formatMs = (ms: number): string => (ms < 1000 ? `${formatCount(ms)} ms` : `${formatCount(ms / 1000)} s`)
 
-export function formatBytes (sizeBytes: number): string {
+export function formatBytes(sizeBytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, sizeBytes)) / 10))
   return `${formatCount(sizeBytes / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }

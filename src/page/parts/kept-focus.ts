@@ -5,15 +5,17 @@ import { useEffect, useRef } from 'preact/hooks'
  * If an element is removed while it has the focus, as the button of a revoked token is, the browser sends the keyboard back to the top of the page. Inside
  * the element that gets this ref, the focus goes to the heading of the card instead.
  */
-export function useKeptFocus (): RefObject<HTMLDivElement> {
+export function useKeptFocus(): RefObject<HTMLDivElement> {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
     const view = ref.current
     if (view === null) return undefined
     const cards = (): Element[] => [...view.querySelectorAll('.card')]
     // By position, because another card may have taken the place.
-    let last: { readonly element: Element, readonly position: number } | undefined
-    view.addEventListener('focusin', ({ target }) => { last = { element: target as Element, position: cards().findIndex((card) => card.contains(target as Element)) } })
+    let last: { readonly element: Element; readonly position: number } | undefined
+    view.addEventListener('focusin', ({ target }) => {
+      last = { element: target as Element, position: cards().findIndex((card) => card.contains(target as Element)) }
+    })
     const observer = new MutationObserver(() => {
       if (last === undefined || last.element.isConnected || document.activeElement !== document.body) return
       const heading = cards()[last.position]?.querySelector('h2')
@@ -22,7 +24,9 @@ export function useKeptFocus (): RefObject<HTMLDivElement> {
       heading?.focus({ preventScroll: true })
     })
     observer.observe(view, { childList: true, subtree: true })
-    return () => { observer.disconnect() }
+    return () => {
+      observer.disconnect()
+    }
   }, [])
   return ref
 }

@@ -11,20 +11,26 @@ interface CardProps {
 }
 
 /** A section of a view, with a heading of level 2. */
-export function Card ({ title, actions, class: more = '', children }: CardProps): JSX.Element {
+export function Card({ title, actions, class: more = '', children }: CardProps): JSX.Element {
   const id = useId()
   return (
     <section class={`card ${more}`} aria-labelledby={id}>
-      <div class='card-head'>
+      <div class="card-head">
         <h2 id={id}>{title}</h2>
-        {actions !== undefined && <div class='row'>{actions}</div>}
+        {actions !== undefined && <div class="row">{actions}</div>}
       </div>
       {children}
     </section>
   )
 }
 
-export function Badge ({ tone = 'info', children }: { readonly tone?: Tone, readonly children: ComponentChildren }): JSX.Element {
+export function Badge({
+  tone = 'info',
+  children
+}: {
+  readonly tone?: Tone
+  readonly children: ComponentChildren
+}): JSX.Element {
   return <span class={`badge ${tone}`}>{children}</span>
 }
 
@@ -47,17 +53,31 @@ interface TableProps<Row> {
 }
 
 /** On a narrow screen it scrolls sideways, also by keyboard. */
-export function Table<Row> ({ label, columns, rows, keyOf, empty = 'None.' }: TableProps<Row>): JSX.Element {
-  if (rows.length === 0) return <p class='empty'>{empty}</p>
-  const classOf = ({ isNumber }: Column<Row>): string | undefined => isNumber === true ? 'number' : undefined
+export function Table<Row>({ label, columns, rows, keyOf, empty = 'None.' }: TableProps<Row>): JSX.Element {
+  if (rows.length === 0) return <p class="empty">{empty}</p>
+  const classOf = ({ isNumber }: Column<Row>): string | undefined => (isNumber === true ? 'number' : undefined)
   return (
-    <div class='table' role='group' aria-label={label} tabIndex={0}>
+    <div class="table" role="group" aria-label={label} tabIndex={0}>
       <table aria-label={label}>
-        <thead><tr>{columns.map((column) => <th scope='col' class={classOf(column)}>{column.title}</th>)}</tr></thead>
+        <thead>
+          <tr>
+            {columns.map((column) => (
+              <th scope="col" class={classOf(column)}>
+                {column.title}
+              </th>
+            ))}
+          </tr>
+        </thead>
         <tbody>
           {rows.map((row) => (
             <tr key={keyOf(row)}>
-              {columns.map((column, index) => index === 0 ? <th scope='row'>{column.cell(row)}</th> : <td class={classOf(column)}>{column.cell(row)}</td>)}
+              {columns.map((column, index) =>
+                index === 0 ? (
+                  <th scope="row">{column.cell(row)}</th>
+                ) : (
+                  <td class={classOf(column)}>{column.cell(row)}</td>
+                )
+              )}
             </tr>
           ))}
         </tbody>

@@ -6,17 +6,35 @@ import { Button } from './controls.js'
 export type Tone = 'info' | 'ok' | 'warning' | 'critical'
 
 /** A box of text. Screen readers read a critical one as it appears. */
-export function Notice ({ tone = 'info', children }: { readonly tone?: Tone, readonly children: ComponentChildren }): JSX.Element {
-  return <div class={`notice ${tone}`} role={tone === 'critical' ? 'alert' : undefined}>{children}</div>
+export function Notice({
+  tone = 'info',
+  children
+}: {
+  readonly tone?: Tone
+  readonly children: ComponentChildren
+}): JSX.Element {
+  return (
+    <div class={`notice ${tone}`} role={tone === 'critical' ? 'alert' : undefined}>
+      {children}
+    </div>
+  )
 }
 
 /** An error in the node's words, or nothing. If the token lacks a right, it offers to sign in with another. */
-export function Problem ({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
+export function Problem({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
   if (error === undefined) return null
   return (
-    <Notice tone='critical'>
-      <p class='sentence'>{error.message}</p>
-      {error.status === 403 && <Button onClick={() => { isSigningIn.set(true) }}>Use another token</Button>}
+    <Notice tone="critical">
+      <p class="sentence">{error.message}</p>
+      {error.status === 403 && (
+        <Button
+          onClick={() => {
+            isSigningIn.set(true)
+          }}
+        >
+          Use another token
+        </Button>
+      )}
     </Notice>
   )
 }
@@ -25,13 +43,19 @@ const TOAST_MS = 5000
 const toast = new Store<{ readonly text: string } | undefined>(undefined)
 
 /** Says that something was done: at the foot of the window for some seconds, and to screen readers. */
-export function announce (text: string): void {
+export function announce(text: string): void {
   const mine = { text }
   toast.set(mine)
-  setTimeout(() => { if (toast.value === mine) toast.set(undefined) }, TOAST_MS)
+  setTimeout(() => {
+    if (toast.value === mine) toast.set(undefined)
+  }, TOAST_MS)
 }
 
-export function Announcements (): JSX.Element {
+export function Announcements(): JSX.Element {
   const shown = useStore(toast)
-  return <div class='toasts' role='status'>{shown !== undefined && <p>{shown.text}</p>}</div>
+  return (
+    <div class="toasts" role="status">
+      {shown !== undefined && <p>{shown.text}</p>}
+    </div>
+  )
 }

@@ -9,6 +9,10 @@ const PATHS: Readonly<Record<Tone, string>> = {
 }
 
 /** A shape of its own for each tone, to stand beside words that say the same. */
-export function StatusIcon ({ tone }: { readonly tone: Tone }): JSX.Element {
-  return <svg class={`icon status-icon ${tone}`} viewBox='0 0 20 20' aria-hidden='true'><path d={PATHS[tone]} /></svg>
+export function StatusIcon({ tone }: { readonly tone: Tone }): JSX.Element {
+  return (
+    <svg class={`icon status-icon ${tone}`} viewBox="0 0 20 20" aria-hidden="true">
+      <path d={PATHS[tone]} />
+    </svg>
+  )
 }

@@ -3,18 +3,29 @@ const DURATION = /^(\d+(?:\.\d+)?) *([dhms]?)$/
 const calendar = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
 
 /** The seconds in `90`, `1.5m` or `7d`, as on the command line. Undefined for anything else, and for 0. */
-export function parseDuration (text: string): number | undefined {
+export function parseDuration(text: string): number | undefined {
   const [, count, unit = ''] = DURATION.exec(text.trim()) ?? []
   const seconds = Number(count) * (SECONDS_BY_UNIT[unit] ?? 1)
   return seconds > 0 ? seconds : undefined
 }
 
 /** In its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown reaches 0 at its end. */
-export function formatDuration (ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.ceil(ms / 1000)
-  const parts = [[Math.floor(seconds / 86_400), 'd'], [Math.floor(seconds / 3600) % 24, 'h'], [Math.floor(seconds / 60) % 60, 'min'], [seconds % 60, 's']] as const
+  const parts = [
+    [Math.floor(seconds / 86_400), 'd'],
+    [Math.floor(seconds / 3600) % 24, 'h'],
+    [Math.floor(seconds / 60) % 60, 'min'],
+    [seconds % 60, 's']
+  ] as const
   const first = parts.findIndex(([count]) => count > 0)
-  return first === -1 ? '0 s' : parts.slice(first, first + 2).filter(([count]) => count > 0).map((part) => part.join(' ')).join(' ')
+  return first === -1
+    ? '0 s'
+    : parts
+        .slice(first, first + 2)
+        .filter(([count]) => count > 0)
+        .map((part) => part.join(' '))
+        .join(' ')
 }
 
 /** The date and time in the user's zone, for milliseconds since 1970. */

@@ -4,16 +4,23 @@ import { hashFor, type Live, live, useStore } from '../api/index.js'
 import { formatTime, Notice, StatusIcon, type Tone } from '../parts/index.js'
 
 const WORDS = { ok: 'Healthy', warning: 'Warning', critical: 'Critical' } as const
-const ICON_COLOURS: Readonly<Record<Tone, string>> = { ok: '#1f9d68', warning: '#e09b12', critical: '#dc3b45', info: '#8a93a3' }
+const ICON_COLOURS: Readonly<Record<Tone, string>> = {
+  ok: '#1f9d68',
+  warning: '#e09b12',
+  critical: '#dc3b45',
+  info: '#8a93a3'
+}
 const LINK_COUNT_MAX = 5
 
-function stateOf ({ overview, error }: Live): { tone: Tone, word: string } {
+function stateOf({ overview, error }: Live): { tone: Tone; word: string } {
   if (error !== undefined) return { tone: 'info', word: error.status === 401 ? 'Signed out' : 'No contact' }
-  return overview === undefined ? { tone: 'info', word: 'Connecting' } : { tone: overview.health.status, word: WORDS[overview.health.status] }
+  return overview === undefined
+    ? { tone: 'info', word: 'Connecting' }
+    : { tone: overview.health.status, word: WORDS[overview.health.status] }
 }
 
 /** The cluster's health in a word: beside every view, in the tab's title and icon, and for screen readers when it changes. */
-export function HealthMark ({ title }: { readonly title: string }): JSX.Element {
+export function HealthMark({ title }: { readonly title: string }): JSX.Element {
   const now = useStore(live)
   const { tone, word } = stateOf(now)
   useEffect(() => {
@@ -23,27 +30,51 @@ export function HealthMark ({ title }: { readonly title: string }): JSX.Element 
   }, [tone, word, title])
   return (
     <>
-      {now.overview !== undefined && <small class='muted top-node'>{now.overview.clusterName} · seen from {now.overview.node}</small>}
-      <span role='status'>
-        <a class={`badge health-mark ${tone}`} href={hashFor('cluster')}><StatusIcon tone={tone} />{word}</a>
+      {now.overview !== undefined && (
+        <small class="muted top-node">
+          {now.overview.clusterName} · seen from {now.overview.node}
+        </small>
+      )}
+      <span role="status">
+        <a class={`badge health-mark ${tone}`} href={hashFor('cluster')}>
+          <StatusIcon tone={tone} />
+          {word}
+        </a>
       </span>
     </>
   )
 }
 
 /** While this node sends no overviews: why, since when, and where else to look. */
-export function ContactNotice (): JSX.Element | null {
+export function ContactNotice(): JSX.Element | null {
   const { overview, error, heardAtMs = 0 } = useStore(live)
   if (error === undefined || error.status === 401) return null
-  const others = overview?.members.filter(({ name, health, http }) => name !== overview.node && health === 'alive' && /^https?:\/\//.test(http)) ?? []
+  const others =
+    overview?.members.filter(
+      ({ name, health, http }) => name !== overview.node && health === 'alive' && /^https?:\/\//.test(http)
+    ) ?? []
   return (
-    <Notice tone='critical'>
+    <Notice tone="critical">
       <div>
-        <p class='sentence'>{overview !== undefined && <strong>No contact with {overview.node} since {formatTime(heardAtMs)}.</strong>}</p>
-        <p class='sentence'>{error.message.replace(/\.?$/, '.')} The page keeps trying.{overview !== undefined && ' What it shows is from that time; the other nodes may well be serving.'}</p>
+        <p class="sentence">
+          {overview !== undefined && (
+            <strong>
+              No contact with {overview.node} since {formatTime(heardAtMs)}.
+            </strong>
+          )}
+        </p>
+        <p class="sentence">
+          {error.message.replace(/\.?$/, '.')} The page keeps trying.
+          {overview !== undefined && ' What it shows is from that time; the other nodes may well be serving.'}
+        </p>
       </div>
       {others.length > 0 && (
-        <p class='row'>Open the page on {others.slice(0, LINK_COUNT_MAX).map(({ name, http }) => <a href={`${http}/${location.hash}`}>{name}</a>)}</p>
+        <p class="row">
+          Open the page on{' '}
+          {others.slice(0, LINK_COUNT_MAX).map(({ name, http }) => (
+            <a href={`${http}/${location.hash}`}>{name}</a>
+          ))}
+        </p>
       )}
     </Notice>
   )

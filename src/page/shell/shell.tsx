@@ -11,7 +11,7 @@ import { ThemeSwitch } from './theme.js'
 import { type View, VIEWS } from './views.js'
 
 /** What is around every view: navigation, signing in, and the stream of overviews. */
-export function Shell (): JSX.Element {
+export function Shell(): JSX.Element {
   const { view: name } = useLocation()
   const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]
   const secret = useStore(token)
@@ -25,35 +25,76 @@ export function Shell (): JSX.Element {
     if (shown.current !== key && refused === undefined) heading.current?.focus()
     shown.current = key
   }, [key])
-  const closeSignIn = (): void => { isSigningIn.set(false) }
+  const closeSignIn = (): void => {
+    isSigningIn.set(false)
+  }
   return (
     <>
-      <header class='top'>
-        <span class='brand'><svg viewBox='0 0 16 16' aria-hidden='true'><circle cx='8' cy='8' r='5.7' /></svg>GoKeyDB</span>
-        <nav aria-label='Views'>
-          {VIEWS.map((each) => <a href={hashFor(each.name)} aria-current={each === view ? 'page' : undefined}>{each.title}</a>)}
+      <header class="top">
+        <span class="brand">
+          <svg viewBox="0 0 16 16" aria-hidden="true">
+            <circle cx="8" cy="8" r="5.7" />
+          </svg>
+          GoKeyDB
+        </span>
+        <nav aria-label="Views">
+          {VIEWS.map((each) => (
+            <a href={hashFor(each.name)} aria-current={each === view ? 'page' : undefined}>
+              {each.title}
+            </a>
+          ))}
         </nav>
-        <div class='top-tools'>
+        <div class="top-tools">
           <HealthMark title={view.title} />
           <ThemeSwitch />
-          {secret !== undefined && <Button kind='quiet' onClick={() => { changeToken(undefined) }}>Sign out</Button>}
+          {secret !== undefined && (
+            <Button
+              kind="quiet"
+              onClick={() => {
+                changeToken(undefined)
+              }}
+            >
+              Sign out
+            </Button>
+          )}
         </div>
       </header>
-      <main class='stack'>
-        <h1 ref={heading} tabIndex={-1} class='unseen'>{view.title}</h1>
+      <main class="stack">
+        <h1 ref={heading} tabIndex={-1} class="unseen">
+          {view.title}
+        </h1>
         <ContactNotice />
-        {refused === undefined
-          ? <Guarded key={key} view={view} />
-          : <Card title='Sign in' class='sign-in'>{secret !== undefined && <Notice tone='warning'><p class='sentence'>{refused}</p></Notice>}<SignIn /></Card>}
+        {refused === undefined ? (
+          <Guarded key={key} view={view} />
+        ) : (
+          <Card title="Sign in" class="sign-in">
+            {secret !== undefined && (
+              <Notice tone="warning">
+                <p class="sentence">{refused}</p>
+              </Notice>
+            )}
+            <SignIn />
+          </Card>
+        )}
       </main>
-      {useStore(isSigningIn) && <Dialog title='Use another token' onClose={closeSignIn}><SignIn onCancel={closeSignIn} /></Dialog>}
+      {useStore(isSigningIn) && (
+        <Dialog title="Use another token" onClose={closeSignIn}>
+          <SignIn onCancel={closeSignIn} />
+        </Dialog>
+      )}
       <Announcements />
     </>
   )
 }
 
 /** A bug in one view leaves the others usable. */
-function Guarded ({ view: { Content } }: { readonly view: View }): JSX.Element {
-  const [thrown] = useErrorBoundary((error) => { reportError(error) }) as [unknown, unknown]
-  return thrown === undefined ? <Content /> : <Problem error={asApiError(`This view has failed; reload the page. ${asApiError(thrown).message}`)} />
+function Guarded({ view: { Content } }: { readonly view: View }): JSX.Element {
+  const [thrown] = useErrorBoundary((error) => {
+    reportError(error)
+  }) as [unknown, unknown]
+  return thrown === undefined ? (
+    <Content />
+  ) : (
+    <Problem error={asApiError(`This view has failed; reload the page. ${asApiError(thrown).message}`)} />
+  )
 }

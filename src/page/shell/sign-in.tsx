@@ -5,31 +5,53 @@ import { changeToken } from '../api/session.js'
 import { Button, Field, Notice, Problem } from '../parts/index.js'
 
 /** Takes a token only after the node has accepted it. */
-export function SignIn ({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
+export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
   const [text, setText] = useState('')
   const { isBusy, error, run } = useAction()
   const field = useRef<HTMLInputElement>(null)
-  useEffect(() => { field.current?.focus() }, []) // browsers follow `autofocus` only once in a page's life
+  useEffect(() => {
+    field.current?.focus()
+  }, []) // browsers follow `autofocus` only once in a page's life
   const submit = (event: Event): void => {
     event.preventDefault()
     run(async () => {
       const secret = text.trim()
-      if (!/^[!-~]+$/.test(secret)) throw new Error('That is not a token: a token is one word of letters, digits and signs.')
+      if (!/^[!-~]+$/.test(secret))
+        throw new Error('That is not a token: a token is one word of letters, digits and signs.')
       await request('/v1/members', { headers: { Authorization: `Bearer ${secret}` } })
       changeToken(secret)
     })
   }
   return (
-    <form class='stack' onSubmit={submit}>
-      <Field label='Token' hint='It is kept in this tab until you close it or sign out.'>
-        {(control) => <input {...control} ref={field} type='password' required autocomplete='off' value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
+    <form class="stack" onSubmit={submit}>
+      <Field label="Token" hint="It is kept in this tab until you close it or sign out.">
+        {(control) => (
+          <input
+            {...control}
+            ref={field}
+            type="password"
+            required
+            autocomplete="off"
+            value={text}
+            onInput={(event) => {
+              setText(event.currentTarget.value)
+            }}
+          />
+        )}
       </Field>
-      <p class='muted'>To make one that may do everything, run this on the machine of a node: <code>gokeydb token create NAME --admin</code></p>
-      {!isSecureContext && <Notice tone='warning'>This connection has no TLS, so others on the network can read the token.</Notice>}
+      <p class="muted">
+        To make one that may do everything, run this on the machine of a node:{' '}
+        <code>gokeydb token create NAME --admin</code>
+      </p>
+      {!isSecureContext && (
+        <Notice tone="warning">This connection has no TLS, so others on the network can read the token.</Notice>
+      )}
       <Problem error={error} />
-      <div class='row end'>
+      <div class="row end">
         {onCancel !== undefined && <Button onClick={onCancel}>Go back</Button>}
-        <Button kind='primary' type='submit' isBusy={isBusy}>Sign in</Button>
+        <Button kind="primary" type="submit" isBusy={isBusy}>
+          Sign in
+        </Button>
       </div>
     </form>
   )

@@ -8,7 +8,7 @@ const system = matchMedia('(prefers-color-scheme: dark)')
 const chosen = storedText('localStorage', 'gokeydb.theme')
 const isDark = new Store(false)
 
-function apply (): void {
+function apply(): void {
   isDark.set(chosen.value === undefined ? system.matches : chosen.value === 'dark')
   document.documentElement.dataset['theme'] = isDark.value ? 'dark' : 'light'
 }
@@ -17,13 +17,23 @@ chosen.subscribe(apply)
 apply()
 
 /** Switching back to the system's theme forgets the choice. */
-export function ThemeSwitch (): JSX.Element {
+export function ThemeSwitch(): JSX.Element {
   const wantsDark = !useStore(isDark)
   const other = wantsDark ? 'dark' : 'light'
   const label = `Switch to the ${other} theme`
   return (
-    <Button kind='quiet' aria-label={label} title={label} onClick={() => { chosen.set(wantsDark === system.matches ? undefined : other) }}>
-      <svg class='icon' viewBox='0 0 20 20' aria-hidden='true'><circle cx='10' cy='10' r='7' /><path d='M10 3a7 7 0 0 1 0 14z' fill='currentColor' /></svg>
+    <Button
+      kind="quiet"
+      aria-label={label}
+      title={label}
+      onClick={() => {
+        chosen.set(wantsDark === system.matches ? undefined : other)
+      }}
+    >
+      <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
+        <circle cx="10" cy="10" r="7" />
+        <path d="M10 3a7 7 0 0 1 0 14z" fill="currentColor" />
+      </svg>
     </Button>
   )
 }

@@ -14,19 +14,19 @@ export const shown = (arg: Buffer | undefined): string => arg?.toString('utf8', 
 export const word = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX).toLowerCase() ?? ''
 
 /** The value of an option, which must be there. */
-export function required (arg: Buffer | undefined): Buffer {
+export function required(arg: Buffer | undefined): Buffer {
   if (arg === undefined) throw new CommandError(SYNTAX)
   return arg
 }
 
 /** A signed 64-bit integer. */
-export function integer (arg: Buffer | undefined): bigint {
+export function integer(arg: Buffer | undefined): bigint {
   const found = integerOf(required(arg))
   if (found === undefined) throw new CommandError(NOT_AN_INTEGER)
   return found
 }
 
-export function databaseNumber (arg: Buffer | undefined): number {
+export function databaseNumber(arg: Buffer | undefined): number {
   const number = integer(arg)
   if (number < 0 || number > DATABASE_MAX) throw new CommandError('ERR DB index is out of range')
   return Number(number)
@@ -44,31 +44,37 @@ export type TimeUnit = keyof typeof TIME_UNITS
 
 export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(TIME_UNITS, option)
 
-const invalidTime = (command: string): CommandError => new CommandError(`ERR invalid expire time in '${command}' command`)
+const invalidTime = (command: string): CommandError =>
+  new CommandError(`ERR invalid expire time in '${command}' command`)
 
 /** A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years away. */
-export function anyExpiry (arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
+export function anyExpiry(arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
   const { kind, ms: factor } = TIME_UNITS[unit]
   const ms = integer(arg) * factor
   if (ms < INTEGER_MIN || ms > INTEGER_MAX - (kind === 'after' ? BigInt(TIME_MS_MAX) : 0n)) throw invalidTime(command)
   return { kind, ms: Math.min(TIME_MS_MAX, Math.max(0, Number(ms))) }
 }
 
-export function positiveExpiry (arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
+export function positiveExpiry(arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
   const expiry = anyExpiry(arg, unit, command)
   if (expiry.ms === 0) throw invalidTime(command)
   return expiry
 }
 
 /** By name: the least and the most arguments after it, and what it does with them. */
-export type Subcommands = Readonly<Record<string, readonly [countMin: number, countMax: number, reply: (args: Args, context: Context) => Reply]>>
+export type Subcommands = Readonly<
+  Record<string, readonly [countMin: number, countMax: number, reply: (args: Args, context: Context) => Reply]>
+>
 
 /** The `reply` of a command whose first argument says what it does. */
-export function subcommands (command: string, known: Subcommands): (args: Args, context: Context) => Reply {
+export function subcommands(command: string, known: Subcommands): (args: Args, context: Context) => Reply {
   return ([first, ...args], context) => {
     const name = word(first)
     const found = Object.hasOwn(known, name) ? known[name] : undefined
-    if (found === undefined) throw new CommandError(`ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${command.toUpperCase()} ${Object.keys(known).join(', ').toUpperCase()}.`)
+    if (found === undefined)
+      throw new CommandError(
+        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${command.toUpperCase()} ${Object.keys(known).join(', ').toUpperCase()}.`
+      )
     const [countMin, countMax, reply] = found
     if (args.length < countMin || args.length > countMax) throw new CommandError(wrongArity(`${command}|${name}`))
     return reply(args, context)

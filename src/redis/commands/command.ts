@@ -20,8 +20,8 @@ export interface Context {
 export interface Exclusive extends Context {
   readonly store: PatientStore
   /** Counts bytes of a reply that is being gathered. @returns false if there is no room for them */
-  reserve (bytes: number): boolean
-  done (reply: Reply): void
+  reserve(bytes: number): boolean
+  done(reply: Reply): void
 }
 
 interface Description {
@@ -39,31 +39,50 @@ interface Description {
 }
 
 /** Each function may throw a `CommandError`. */
-export type Command = Description & (
-  | { readonly kind: 'keyed', readonly isWrite: boolean, action (args: Args, database: number): Action }
-  /**
-   * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and nor can one whose reply is
-   * costly: `EXEC` makes all its replies at once.
-   */
-  | { readonly kind: 'local', readonly need: Need, readonly changesConnection?: true, readonly isCostly?: (args: Args) => boolean, reply (args: Args, context: Context): Reply }
-  | { readonly kind: 'exclusive', readonly need: Need, readonly isWrite: boolean, run (args: Args, exclusive: Exclusive): void }
-  /** Is carried out at once, also between `MULTI` and `EXEC`. */
-  | { readonly kind: 'control', readonly need: Need, reply (args: Args, context: Context): Reply }
-  | { readonly kind: 'exec', readonly need: Need }
-)
+export type Command = Description &
+  (
+    | { readonly kind: 'keyed'; readonly isWrite: boolean; action(args: Args, database: number): Action }
+    /**
+     * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and nor can one whose reply is
+     * costly: `EXEC` makes all its replies at once.
+     */
+    | {
+        readonly kind: 'local'
+        readonly need: Need
+        readonly changesConnection?: true
+        readonly isCostly?: (args: Args) => boolean
+        reply(args: Args, context: Context): Reply
+      }
+    | {
+        readonly kind: 'exclusive'
+        readonly need: Need
+        readonly isWrite: boolean
+        run(args: Args, exclusive: Exclusive): void
+      }
+    /** Is carried out at once, also between `MULTI` and `EXEC`. */
+    | { readonly kind: 'control'; readonly need: Need; reply(args: Args, context: Context): Reply }
+    | { readonly kind: 'exec'; readonly need: Need }
+  )
 
 type Keyed = Command & { readonly kind: 'keyed' }
 
 /** @param usage the name, and the syntax after it */
-function described (usage: string, arity: number, summary: string): Description {
+function described(usage: string, arity: number, summary: string): Description {
   const [name = '', ...syntax] = usage.split(' ')
   return { name: name.toLowerCase(), arity, syntax: syntax.join(' '), summary }
 }
 
 /** A command on the key that is its first argument. */
-function onKey (isWrite: boolean) {
-  return (usage: string, arity: number, summary: string, plan: (key: Buffer, args: Args) => Action['plan']): Command => ({
-    ...described(usage, arity, summary), kind: 'keyed', isWrite,
+function onKey(isWrite: boolean) {
+  return (
+    usage: string,
+    arity: number,
+    summary: string,
+    plan: (key: Buffer, args: Args) => Action['plan']
+  ): Command => ({
+    ...described(usage, arity, summary),
+    kind: 'keyed',
+    isWrite,
     action: (args) => ({ keys: [args[0] as Buffer], isWrite, plan: plan(args[0] as Buffer, args) })
   })
 }
@@ -71,14 +90,34 @@ function onKey (isWrite: boolean) {
 export const reading = onKey(false)
 export const writing = onKey(true)
 
-export const keyed = (usage: string, arity: number, summary: string, rest: Pick<Keyed, 'isWrite' | 'action'> & Required<Pick<Keyed, 'keys'>>): Command =>
-  ({ ...described(usage, arity, summary), kind: 'keyed', ...rest })
+export const keyed = (
+  usage: string,
+  arity: number,
+  summary: string,
+  rest: Pick<Keyed, 'isWrite' | 'action'> & Required<Pick<Keyed, 'keys'>>
+): Command => ({ ...described(usage, arity, summary), kind: 'keyed', ...rest })
 
-export const local = (usage: string, arity: number, summary: string, need: Need, reply: (args: Args, context: Context) => Reply): Command & { readonly kind: 'local' } =>
-  ({ ...described(usage, arity, summary), kind: 'local', need, reply })
+export const local = (
+  usage: string,
+  arity: number,
+  summary: string,
+  need: Need,
+  reply: (args: Args, context: Context) => Reply
+): Command & { readonly kind: 'local' } => ({ ...described(usage, arity, summary), kind: 'local', need, reply })
 
-export const control = (usage: string, arity: number, summary: string, need: Need, reply: (args: Args, context: Context) => Reply): Command =>
-  ({ ...described(usage, arity, summary), kind: 'control', need, reply })
+export const control = (
+  usage: string,
+  arity: number,
+  summary: string,
+  need: Need,
+  reply: (args: Args, context: Context) => Reply
+): Command => ({ ...described(usage, arity, summary), kind: 'control', need, reply })
 
-export const exclusive = (usage: string, arity: number, summary: string, need: Need, isWrite: boolean, run: (args: Args, exclusive: Exclusive) => void): Command =>
-  ({ ...described(usage, arity, summary), kind: 'exclusive', need, isWrite, run })
+export const exclusive = (
+  usage: string,
+  arity: number,
+  summary: string,
+  need: Need,
+  isWrite: boolean,
+  run: (args: Args, exclusive: Exclusive) => void
+): Command => ({ ...described(usage, arity, summary), kind: 'exclusive', need, isWrite, run })

@@ -14,16 +14,16 @@ import { replace } from './steps.js'
 const NOT_A_FLOAT = new ErrorReply('ERR value is not a valid float')
 const NOT_FINITE = new ErrorReply('ERR increment would produce NaN or Infinity')
 
-const firstSum = ([result]: readonly OperationResult[]): Reply => result?.kind === 'add' ? result.sum : null
+const firstSum = ([result]: readonly OperationResult[]): Reply => (result?.kind === 'add' ? result.sum : null)
 const add = (key: Buffer, by: bigint): Step => ({ operations: [{ op: 'add', key, by }], reply: firstSum })
 
-function subtract (key: Buffer, args: Args): Step {
+function subtract(key: Buffer, args: Args): Step {
   const by = integer(args[1])
   if (by === INTEGER_MIN) throw new CommandError('ERR decrement would overflow')
   return add(key, -by)
 }
 
-function addFraction (key: Buffer, args: Args): Action['plan'] {
+function addFraction(key: Buffer, args: Args): Action['plan'] {
   const by = parseDecimal(required(args[1]))
   if (by === undefined) throw new CommandError(NOT_A_FLOAT.text)
   return (keys) => {

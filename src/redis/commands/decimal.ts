@@ -5,7 +5,7 @@
 import { latin1 } from '../resp/reply-writer.js'
 
 /** `digits` × 10 ^ `exponent` */
-export type Decimal = { readonly digits: bigint, readonly exponent: number } | 'infinite'
+export type Decimal = { readonly digits: bigint; readonly exponent: number } | 'infinite'
 
 const DECIMALS = 17
 /** The range of a long double, as a power of ten, and the longest text that Redis reads as one. */
@@ -14,7 +14,7 @@ const TEXT_BYTES_MAX = 5119
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
 
 /** Undefined if the bytes are not a decimal number within that range. */
-export function parseDecimal (bytes: Uint8Array): Decimal | undefined {
+export function parseDecimal(bytes: Uint8Array): Decimal | undefined {
   const text = bytes.length > TEXT_BYTES_MAX ? '' : latin1(bytes)
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return 'infinite'
   const [all, sign, whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
@@ -22,18 +22,22 @@ export function parseDecimal (bytes: Uint8Array): Decimal | undefined {
   const digits = (whole + fraction).replace(/^0+/, '')
   if (digits === '') return { digits: 0n, exponent: 0 }
   const exponent = Number(power) - fraction.length
-  return Math.abs(digits.length - 1 + exponent) > EXPONENT_MAX ? undefined : { digits: BigInt(sign === '-' ? `-${digits}` : digits), exponent }
+  return Math.abs(digits.length - 1 + exponent) > EXPONENT_MAX
+    ? undefined
+    : { digits: BigInt(sign === '-' ? `-${digits}` : digits), exponent }
 }
 
 /** The sum, without an exponent or trailing zeros. Halves are rounded to even. Undefined if it is out of range. */
-export function addDecimals (a: Decimal, b: Decimal): string | undefined {
+export function addDecimals(a: Decimal, b: Decimal): string | undefined {
   if (a === 'infinite' || b === 'infinite') return undefined
   const exponent = Math.min(a.exponent, b.exponent, -DECIMALS)
   const exact = a.digits * 10n ** BigInt(a.exponent - exponent) + b.digits * 10n ** BigInt(b.exponent - exponent)
   const [size, unit] = [exact < 0 ? -exact : exact, 10n ** BigInt(-DECIMALS - exponent)]
-  const [units, twiceRest] = [size / unit, size % unit * 2n]
+  const [units, twiceRest] = [size / unit, (size % unit) * 2n]
   const rounded = twiceRest > unit || (twiceRest === unit && units % 2n === 1n) ? units + 1n : units
   const text = String(rounded).padStart(DECIMALS + 1, '0')
   const [whole, fraction] = [text.slice(0, -DECIMALS), text.slice(-DECIMALS).replace(/0+$/, '')]
-  return whole.length > EXPONENT_MAX + 1 ? undefined : `${exact < 0 && rounded > 0 ? '-' : ''}${whole}${fraction === '' ? '' : `.${fraction}`}`
+  return whole.length > EXPONENT_MAX + 1
+    ? undefined
+    : `${exact < 0 && rounded > 0 ? '-' : ''}${whole}${fraction === '' ? '' : `.${fraction}`}`
 }

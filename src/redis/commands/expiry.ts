@@ -17,18 +17,21 @@ const OPTIONS: Readonly<Record<string, (old: number, wanted: number) => boolean>
   lt: (old, wanted) => wanted < old
 }
 
-function parseOptions (args: Args): string[] {
+function parseOptions(args: Args): string[] {
   const unknown = args.find((arg) => !Object.hasOwn(OPTIONS, word(arg)))
   if (unknown !== undefined) throw new CommandError(`ERR Unsupported option ${shown(unknown)}`)
   const options = new Set(args.map(word))
-  if (options.has('nx') && options.size > 1) throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
-  if (options.has('gt') && options.has('lt')) throw new CommandError('ERR GT and LT options at the same time are not compatible')
+  if (options.has('nx') && options.size > 1)
+    throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
+  if (options.has('gt') && options.has('lt'))
+    throw new CommandError('ERR GT and LT options at the same time are not compatible')
   return [...options]
 }
 
-const wasFound = ([result]: readonly OperationResult[]): number => Number(result?.kind === 'expiry' || (result?.kind === 'delete' && result.deleted))
+const wasFound = ([result]: readonly OperationResult[]): number =>
+  Number(result?.kind === 'expiry' || (result?.kind === 'delete' && result.deleted))
 
-function expire (name: string, unit: TimeUnit, amount: string): Command {
+function expire(name: string, unit: TimeUnit, amount: string): Command {
   return writing(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key ends', (key, args): Action['plan'] => {
     const options = args.length > 2 ? parseOptions(args.slice(2)) : []
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
@@ -36,15 +39,22 @@ function expire (name: string, unit: TimeUnit, amount: string): Command {
     if (options.length === 0) return { operations, reply: wasFound }
     return (keys) => {
       const entry = keys.get(key)
-      const holds = entry !== undefined && options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, endOf(expiry, keys.timeMs)))
+      const holds =
+        entry !== undefined &&
+        options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, endOf(expiry, keys.timeMs)))
       return holds ? { operations, reply: 1 } : only(0)
     }
   })
 }
 
-const inUnit = (ms: number, unitMs: number): number => ms < 0 ? ms : Math.round(ms / unitMs)
-const timeLeft = (unitMs: number) => (key: Buffer): Step => inspect(key, (entry, clock) => inUnit(pttl(entry, clock.timeMs()), unitMs))
-const endTime = (unitMs: number) => (key: Buffer): Step => ({ ...inspect(key, (entry) => inUnit(pttl(entry, 0), unitMs)), showsEnd: true })
+const inUnit = (ms: number, unitMs: number): number => (ms < 0 ? ms : Math.round(ms / unitMs))
+const timeLeft =
+  (unitMs: number) =>
+  (key: Buffer): Step =>
+    inspect(key, (entry, clock) => inUnit(pttl(entry, clock.timeMs()), unitMs))
+const endTime =
+  (unitMs: number) =>
+  (key: Buffer): Step => ({ ...inspect(key, (entry) => inUnit(pttl(entry, 0), unitMs)), showsEnd: true })
 
 export const EXPIRY_COMMANDS: readonly Command[] = [
   expire('EXPIRE', 'ex', 'seconds'),
@@ -55,5 +65,8 @@ export const EXPIRY_COMMANDS: readonly Command[] = [
   reading('PTTL key', 2, 'Returns the milliseconds until a key ends', timeLeft(1)),
   reading('EXPIRETIME key', 2, 'Returns when a key ends, in seconds since 1970', endTime(1000)),
   reading('PEXPIRETIME key', 2, 'Returns when a key ends, in milliseconds since 1970', endTime(1)),
-  writing('PERSIST key', 2, 'Removes the expiry of a key', (key) => ({ operations: [{ op: 'persist', key }], reply: ([result]) => Number(result?.kind === 'expiry' && result.hadExpiry) }))
+  writing('PERSIST key', 2, 'Removes the expiry of a key', (key) => ({
+    operations: [{ op: 'persist', key }],
+    reply: ([result]) => Number(result?.kind === 'expiry' && result.hadExpiry)
+  }))
 ]

@@ -17,14 +17,15 @@ export class Glob {
   readonly #tokens: Token[] = []
 
   /** @throws {CommandError} if the pattern is too long */
-  constructor (pattern: Uint8Array) {
-    if (pattern.length > PATTERN_BYTES_MAX) throw new CommandError(`ERR the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
+  constructor(pattern: Uint8Array) {
+    if (pattern.length > PATTERN_BYTES_MAX)
+      throw new CommandError(`ERR the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
     const tokens = this.#tokens
     for (let at = 0; at < pattern.length; at++) {
       const byte = pattern[at] as number
       if (byte === OPEN) at = this.#addClass(pattern, at + 1)
       else if (byte === QUESTION_MARK) tokens.push(ANY_BYTE)
-      else if (byte !== STAR) tokens.push(byte === BACKSLASH ? pattern[++at] ?? BACKSLASH : byte)
+      else if (byte !== STAR) tokens.push(byte === BACKSLASH ? (pattern[++at] ?? BACKSLASH) : byte)
       else if (tokens.at(-1) !== ANY_BYTES) tokens.push(ANY_BYTES)
     }
     const end = tokens.findIndex((token) => typeof token !== 'number' || token === ANY_BYTES)
@@ -32,7 +33,7 @@ export class Glob {
   }
 
   /** @returns where the class ends */
-  #addClass (pattern: Uint8Array, start: number): number {
+  #addClass(pattern: Uint8Array, start: number): number {
     const isNegated = pattern[start] === CARET
     const table = new Uint8Array(256).fill(Number(isNegated))
     let at = isNegated ? start + 1 : start
@@ -40,7 +41,7 @@ export class Glob {
       const isEscaped = pattern[at] === BACKSLASH && at + 1 < pattern.length
       const first = pattern[isEscaped ? ++at : at] as number
       const isRange = !isEscaped && pattern[at + 1] === DASH && at + 2 < pattern.length
-      const last = pattern[isRange ? at += 2 : at] as number
+      const last = pattern[isRange ? (at += 2) : at] as number
       table.fill(Number(!isNegated), Math.min(first, last), Math.max(first, last) + 1)
     }
     this.#tokens.push(table)
@@ -48,7 +49,7 @@ export class Glob {
   }
 
   /** Only the last `*` is ever tried again, so this takes at most the square of the key's length. */
-  matches (key: Uint8Array): boolean {
+  matches(key: Uint8Array): boolean {
     const tokens = this.#tokens
     let [next, afterStar, starEnd] = [0, -1, 0]
     for (let at = 0; at < key.length;) {

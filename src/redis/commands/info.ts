@@ -10,23 +10,48 @@ import type { Args, Exclusive } from './command.js'
 /** `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their first command. */
 const COUNT_MS_MAX = 250
 
-function defaultSections (server: ServerState, { status, node, peers }: Readings, keyspace: InfoSection): Readonly<Record<string, InfoSection>> {
+function defaultSections(
+  server: ServerState,
+  { status, node, peers }: Readings,
+  keyspace: InfoSection
+): Readonly<Record<string, InfoSection>> {
   const seconds = Math.floor((status?.uptimeMs ?? 0) / 1000)
   const rss = process.memoryUsage.rss()
   const { user, system } = process.cpuUsage()
   const { readsPerSecond = 0, writesPerSecond = 0 } = node?.rates() ?? {}
   return {
     Server: {
-      redis_version: REDIS_VERSION, redis_mode: 'standalone', server_name: 'gokeydb', gokeydb_version: status?.version ?? '', gokeydb_node: status?.name ?? '',
-      process_id: process.pid, uptime_in_seconds: seconds, uptime_in_days: Math.floor(seconds / 86_400)
+      redis_version: REDIS_VERSION,
+      redis_mode: 'standalone',
+      server_name: 'gokeydb',
+      gokeydb_version: status?.version ?? '',
+      gokeydb_node: status?.name ?? '',
+      process_id: process.pid,
+      uptime_in_seconds: seconds,
+      uptime_in_days: Math.floor(seconds / 86_400)
     },
     Clients: { connected_clients: server.sessions.size, maxclients: server.options.connectionsMax, blocked_clients: 0 },
-    Memory: { used_memory: rss, used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`, used_memory_rss: rss, maxmemory: 0, maxmemory_policy: 'noeviction' },
+    Memory: {
+      used_memory: rss,
+      used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`,
+      used_memory_rss: rss,
+      maxmemory: 0,
+      maxmemory_policy: 'noeviction'
+    },
     // ioredis waits while it reads this, and asks again.
-    Persistence: { ...status?.ready === true ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }, aof_enabled: 1, aof_last_write_status: status?.storage.healthy === false ? 'err' : 'ok' },
+    Persistence: {
+      ...(status?.ready === true ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }),
+      aof_enabled: 1,
+      aof_last_write_status: status?.storage.healthy === false ? 'err' : 'ok'
+    },
     Stats: {
-      total_connections_received: server.connectionCount, total_commands_processed: server.commandCount, instantaneous_ops_per_sec: Math.round(readsPerSecond + writesPerSecond),
-      total_net_repl_input_bytes: peers?.bytesReceived ?? 0, total_net_repl_output_bytes: peers?.bytesSent ?? 0, rejected_connections: server.rejectedCount, evicted_keys: 0,
+      total_connections_received: server.connectionCount,
+      total_commands_processed: server.commandCount,
+      instantaneous_ops_per_sec: Math.round(readsPerSecond + writesPerSecond),
+      total_net_repl_input_bytes: peers?.bytesReceived ?? 0,
+      total_net_repl_output_bytes: peers?.bytesSent ?? 0,
+      rejected_connections: server.rejectedCount,
+      evicted_keys: 0,
       sync_full: peers?.snapshotsSent ?? 0
     },
     Replication: { role: 'master' },
@@ -36,26 +61,54 @@ function defaultSections (server: ServerState, { status, node, peers }: Readings
   }
 }
 
-const textOf = (name: string, fields: InfoSection): string => `# ${name}\r\n${Object.entries(fields).map((field) => `${field.join(':')}\r\n`).join('')}`
+const textOf = (name: string, fields: InfoSection): string =>
+  `# ${name}\r\n${Object.entries(fields)
+    .map((field) => `${field.join(':')}\r\n`)
+    .join('')}`
 
 /** The keyspace has only the connection's database, and only if the client may read all of it. */
-export function info (args: Args, command: Exclusive): void {
-  const { server, session: { database, principal, slot } } = command
+export function info(args: Args, command: Exclusive): void {
+  const {
+    server,
+    session: { database, principal, slot }
+  } = command
   const { node } = server
   const asked = args.map(word)
-  const isNamed = (section: string): boolean => [section.toLowerCase(), 'all', 'everything'].some((name) => asked.includes(name))
+  const isNamed = (section: string): boolean =>
+    [section.toLowerCase(), 'all', 'everything'].some((name) => asked.includes(name))
   const isWanted = (section: string): boolean => asked.length === 0 || asked.includes('default') || isNamed(section)
   const { limits } = server.gate
-  const read = (): Readings => ({ ...node.surroundings?.(), status: node.status(), node: node.measurements(), budgets: limits.uses() })
-  const answer = (keyspace: InfoSection): void => { limits.shared.ask(slot, 'INFO', read, (outcome) => { write(outcome(), keyspace) }) }
+  const read = (): Readings => ({
+    ...node.surroundings?.(),
+    status: node.status(),
+    node: node.measurements(),
+    budgets: limits.uses()
+  })
+  const answer = (keyspace: InfoSection): void => {
+    limits.shared.ask(slot, 'INFO', read, (outcome) => {
+      write(outcome(), keyspace)
+    })
+  }
   const write = (readings: Readings, keyspace: InfoSection): void => {
-    command.done(new TextReply([
-      ...Object.entries(defaultSections(server, readings, keyspace)).filter(([name]) => isWanted(name)).map(([name, fields]) => textOf(name, fields)),
-      ...Object.entries(INFO_SECTIONS).filter(([name]) => isNamed(name)).map(([name, fieldsOf]) => textOf(name, fieldsOf(readings)))
-    ].join('\r\n')))
+    command.done(
+      new TextReply(
+        [
+          ...Object.entries(defaultSections(server, readings, keyspace))
+            .filter(([name]) => isWanted(name))
+            .map(([name, fields]) => textOf(name, fields)),
+          ...Object.entries(INFO_SECTIONS)
+            .filter(([name]) => isNamed(name))
+            .map(([name, fieldsOf]) => textOf(name, fieldsOf(readings)))
+        ].join('\r\n')
+      )
+    )
   }
   if (!isWanted('keyspace') || principal.prefixProblem('read', database) !== undefined) return answer({})
   node.store.count(database, { timeoutMs: COUNT_MS_MAX, requester: command.store.requester }, (found) => {
-    answer(found.kind === 'count' && found.keyCount > 0 ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` } : {})
+    answer(
+      found.kind === 'count' && found.keyCount > 0
+        ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` }
+        : {}
+    )
   })
 }

@@ -3,30 +3,38 @@ import { shown, SHOWN_BYTES_MAX, word } from './arguments.js'
 import type { Args } from './command.js'
 
 const NAMES: Readonly<Record<string, string>> = {
-  lists: 'lpush rpush lpushx rpushx lpop rpop lmpop blpop brpop blmpop llen lrange lindex linsert lset lrem ltrim lpos lmove blmove rpoplpush brpoplpush sort',
-  hashes: 'hset hsetnx hmset hget hmget hgetall hdel hexists hincrby hincrbyfloat hkeys hvals hlen hscan hstrlen hrandfield',
+  lists:
+    'lpush rpush lpushx rpushx lpop rpop lmpop blpop brpop blmpop llen lrange lindex linsert lset lrem ltrim lpos lmove blmove rpoplpush brpoplpush sort',
+  hashes:
+    'hset hsetnx hmset hget hmget hgetall hdel hexists hincrby hincrbyfloat hkeys hvals hlen hscan hstrlen hrandfield',
   sets: 'sadd srem smembers sismember smismember scard spop srandmember smove sinter sunion sdiff sinterstore sunionstore sdiffstore sscan',
-  'sorted sets': 'zadd zrem zcard zcount zscore zincrby zrank zrevrank zrange zrevrange zrangebyscore zrevrangebyscore zremrangebyscore zremrangebyrank zpopmin zpopmax bzpopmin bzpopmax zscan',
+  'sorted sets':
+    'zadd zrem zcard zcount zscore zincrby zrank zrevrank zrange zrevrange zrangebyscore zrevrangebyscore zremrangebyscore zremrangebyrank zpopmin zpopmax bzpopmin bzpopmax zscan',
   streams: 'xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xgroup xack xinfo xpending xclaim xautoclaim',
-  'pub/sub; GET /v1/watch reports changes of keys': 'publish subscribe unsubscribe psubscribe punsubscribe spublish ssubscribe pubsub',
+  'pub/sub; GET /v1/watch reports changes of keys':
+    'publish subscribe unsubscribe psubscribe punsubscribe spublish ssubscribe pubsub',
   'bitmaps or HyperLogLogs': 'setbit getbit bitcount bitop bitpos bitfield pfadd pfcount pfmerge',
   'geospatial indexes': 'geoadd geodist geohash geopos geosearch geosearchstore georadius georadiusbymember',
   'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
   'DELEX; DELIFEQ key value deletes a key if it has that value': 'delex',
   'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
   'users or passwords': 'acl',
-  'cluster mode or Sentinel, and needs none: connect to any node as to a single Redis': 'cluster sentinel readonly readwrite asking replicaof slaveof',
+  'cluster mode or Sentinel, and needs none: connect to any node as to a single Redis':
+    'cluster sentinel readonly readwrite asking replicaof slaveof',
   'need for this: every write is on the disks of a majority before its reply': 'save bgsave bgrewriteaof wait',
   'such command; stop a node with a signal': 'shutdown'
 }
 
-const featureByName: ReadonlyMap<string, string> = new Map(Object.entries(NAMES).flatMap(([feature, names]) => names.split(' ').map((name) => [name, feature])))
+const featureByName: ReadonlyMap<string, string> = new Map(
+  Object.entries(NAMES).flatMap(([feature, names]) => names.split(' ').map((name) => [name, feature]))
+)
 
 export const isMissingCommand = (name: string): boolean => featureByName.has(name)
 
 /** The error begins as Redis' does, because clients look for these words. */
-export function unknownCommand ([name, ...args]: Args, isInTransaction: boolean): string {
-  if (isInTransaction && ['save', 'shutdown'].includes(word(name))) return 'ERR Command not allowed inside a transaction'
+export function unknownCommand([name, ...args]: Args, isInTransaction: boolean): string {
+  if (isInTransaction && ['save', 'shutdown'].includes(word(name)))
+    return 'ERR Command not allowed inside a transaction'
   const feature = featureByName.get(word(name))
   let beginning = ''
   for (const arg of args) {

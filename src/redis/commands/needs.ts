@@ -7,13 +7,23 @@ import type { KvErrorDetail } from '../../base/index.js'
 import type { Action } from '../execution/action.js'
 
 /** `nothing`: not even a token. A function says why a known client may not use these arguments, or returns undefined. */
-export type Need = 'nothing' | ((principal: Principal, args: readonly Buffer[], database: number) => KvErrorDetail | undefined)
+export type Need =
+  | 'nothing'
+  | ((principal: Principal, args: readonly Buffer[], database: number) => KvErrorDetail | undefined)
 
 export const anyToken: Need = () => undefined
 export const admin: Need = (principal) => principal.adminProblem()
-export const wholeDatabase = (right: Right): Need => (principal, _args, database) => principal.prefixProblem(right, database)
+export const wholeDatabase =
+  (right: Right): Need =>
+  (principal, _args, database) =>
+    principal.prefixProblem(right, database)
 
-export function rightsProblem (principal: Principal, right: Right, database: number, keys: readonly Uint8Array[]): KvErrorDetail | undefined {
+export function rightsProblem(
+  principal: Principal,
+  right: Right,
+  database: number,
+  keys: readonly Uint8Array[]
+): KvErrorDetail | undefined {
   let problem: KvErrorDetail | undefined
   if (!principal.isAdmin) for (const key of keys) problem ??= principal.keyProblem(right, database, key)
   return problem

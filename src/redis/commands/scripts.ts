@@ -18,14 +18,17 @@ type Script = (keys: Args, args: Args) => Action
 /** Adds to a counter, which ends after `window` if it is new. The reply is the sum and the ms that are left. */
 const count = (key: Buffer, by: bigint, window: Expiry, ...more: Operation[]): Step => ({
   operations: [{ op: 'add', key, by, expiry: window }, ...more],
-  reply: ([result], clock) => result?.kind !== 'add' ? null : [result.sum, result.expiresAtMs === undefined ? window.ms : msLeft(result.expiresAtMs, clock.timeMs())]
+  reply: ([result], clock) =>
+    result?.kind !== 'add'
+      ? null
+      : [result.sum, result.expiresAtMs === undefined ? window.ms : msLeft(result.expiresAtMs, clock.timeMs())]
 })
 
 /**
  * Both limiters repair a counter that has no expiry. Only that rare case relies on what was read. Otherwise they simply add, so that nodes do not
  * compete for a hot counter. If it loses its expiry between the read and the write, the next call repairs it.
  */
-function limiter (key: Buffer, usual: Step, repair: (value: Uint8Array) => Step): Action {
+function limiter(key: Buffer, usual: Step, repair: (value: Uint8Array) => Step): Action {
   return {
     keys: [key],
     isWrite: true,
@@ -40,12 +43,19 @@ function limiter (key: Buffer, usual: Step, repair: (value: Uint8Array) => Step)
 
 const countHit: Script = (keys, [ms]) => {
   const [key, window] = [required(keys[0]), positiveExpiry(ms, 'px', 'set')]
-  return limiter(key, count(key, 1n, window), () => ({ operations: [setOperation(key, Buffer.from('1'), window)], reply: [1, window.ms] }))
+  return limiter(key, count(key, 1n, window), () => ({
+    operations: [setOperation(key, Buffer.from('1'), window)],
+    reply: [1, window.ms]
+  }))
 }
 
 const readHits: Script = (keys) => {
   const key = required(keys[0])
-  return { keys: [key], isWrite: false, plan: inspect(key, (entry, clock) => [entry?.value ?? null, pttl(entry, clock.timeMs())]) }
+  return {
+    keys: [key],
+    isWrite: false,
+    plan: inspect(key, (entry, clock) => [entry?.value ?? null, pttl(entry, clock.timeMs())])
+  }
 }
 
 const consumePoints: Script = (keys, [points, seconds]) => {
@@ -59,16 +69,35 @@ const consumePoints: Script = (keys, [points, seconds]) => {
 }
 
 /** Gives all keys the token if none exists, or else if all have it already. */
-const locking = (kind: 'absent' | 'value'): Script => (keys, [token, ms]) => {
-  const [value, expiry] = [required(token), positiveExpiry(ms, 'px', 'set')]
-  const checks = keys.map((key) => kind === 'absent' ? { kind, key } : { kind, key, value })
-  return { keys, isWrite: true, plan: { operations: keys.map((key) => setOperation(key, value, expiry)), reply: keys.length, condition: { checks, otherwise: 0 } } }
-}
+const locking =
+  (kind: 'absent' | 'value'): Script =>
+  (keys, [token, ms]) => {
+    const [value, expiry] = [required(token), positiveExpiry(ms, 'px', 'set')]
+    const checks = keys.map((key) => (kind === 'absent' ? { kind, key } : { kind, key, value }))
+    return {
+      keys,
+      isWrite: true,
+      plan: {
+        operations: keys.map((key) => setOperation(key, value, expiry)),
+        reply: keys.length,
+        condition: { checks, otherwise: 0 }
+      }
+    }
+  }
 
 const release: Script = (keys, [token]) => {
   const value = required(token)
   const deletion = (key: Buffer): Operation => ({ op: 'delete', key })
-  if (keys.length === 1) return { keys, isWrite: true, plan: { operations: keys.map(deletion), reply: 1, condition: { checks: keys.map((key) => ({ kind: 'value', key, value })), otherwise: 0 } } }
+  if (keys.length === 1)
+    return {
+      keys,
+      isWrite: true,
+      plan: {
+        operations: keys.map(deletion),
+        reply: 1,
+        condition: { checks: keys.map((key) => ({ kind: 'value', key, value })), otherwise: 0 }
+      }
+    }
   return {
     keys,
     isWrite: true,
@@ -83,7 +112,9 @@ const release: Script = (keys, [token]) => {
 }
 
 /** The first argument is the database of the keys. */
-const inDatabase = (script: Script): Script => (keys, [database, ...args]) => ({ ...script(keys, args), database: databaseNumber(database) })
+const inDatabase =
+  (script: Script): Script =>
+  (keys, [database, ...args]) => ({ ...script(keys, args), database: databaseNumber(database) })
 
 const SCRIPTS: ReadonlyMap<string, Script> = new Map([
   // rate-limit-redis 6.0.1
@@ -101,20 +132,21 @@ const SCRIPTS: ReadonlyMap<string, Script> = new Map([
   ['df51f6837dcfe303d334e6abea9aeae192bab216', inDatabase(release)]
 ])
 
-const KNOWN = 'GoKeyDB runs no Lua, and knows only the scripts of rate-limit-redis 6, rate-limiter-flexible 11, redlock 4 and @sesamecare-oss/redlock 1'
+const KNOWN =
+  'GoKeyDB runs no Lua, and knows only the scripts of rate-limit-redis 6, rate-limiter-flexible 11, redlock 4 and @sesamecare-oss/redlock 1'
 const INSTEAD = 'instead of a script, use MULTI, SET key value IFEQ old, or DELIFEQ key token to release a lock'
 
 /** The sum of a script that is known. */
-function knownSum (text: Buffer | undefined): string {
+function knownSum(text: Buffer | undefined): string {
   const sum = createHash('sha1').update(required(text)).digest('hex')
   if (!SCRIPTS.has(sum)) throw new CommandError(`ERR unknown script ${sum}: ${KNOWN}; ${INSTEAD}`)
   return sum
 }
 
-function evaluate (sum: string, [, keyCount, ...rest]: Args): Action {
+function evaluate(sum: string, [, keyCount, ...rest]: Args): Action {
   const number = Number(integer(keyCount))
-  if (number < 0) throw new CommandError('ERR Number of keys can\'t be negative')
-  if (number > rest.length) throw new CommandError('ERR Number of keys can\'t be greater than number of args')
+  if (number < 0) throw new CommandError("ERR Number of keys can't be negative")
+  if (number > rest.length) throw new CommandError("ERR Number of keys can't be greater than number of args")
   const script = SCRIPTS.get(sum)
   if (script === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
   if (number === 0) throw new CommandError('ERR this script needs a key')
@@ -122,18 +154,38 @@ function evaluate (sum: string, [, keyCount, ...rest]: Args): Action {
 }
 
 /** The known scripts stay, and there are no others. */
-function flush (args: Args): typeof OK {
+function flush(args: Args): typeof OK {
   if (!args.every((arg) => word(arg) === 'sync' || word(arg) === 'async')) throw new CommandError(SYNTAX)
   return OK
 }
 
 export const SCRIPT_COMMANDS: readonly Command[] = [
-  keyed('EVAL script numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', { isWrite: true, keys: [0, 0, 0], action: (args) => evaluate(knownSum(args[0]), args) }),
-  keyed('EVALSHA sha1 numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', { isWrite: true, keys: [0, 0, 0], action: (args) => evaluate(word(args[0]), args) }),
-  local('SCRIPT LOAD script|EXISTS sha1 ...|FLUSH', -2, 'Says which scripts are known', anyToken, subcommands('script', {
-    load: [1, 1, ([text]) => knownSum(text)],
-    exists: [1, Infinity, (sums) => sums.map((sum) => Number(SCRIPTS.has(word(sum))))],
-    flush: [0, 1, flush]
-  })),
-  local('FUNCTION FLUSH|LIST', -2, 'There are no functions', anyToken, subcommands('function', { flush: [0, 1, flush], list: [0, 3, () => []] }))
+  keyed('EVAL script numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', {
+    isWrite: true,
+    keys: [0, 0, 0],
+    action: (args) => evaluate(knownSum(args[0]), args)
+  }),
+  keyed('EVALSHA sha1 numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', {
+    isWrite: true,
+    keys: [0, 0, 0],
+    action: (args) => evaluate(word(args[0]), args)
+  }),
+  local(
+    'SCRIPT LOAD script|EXISTS sha1 ...|FLUSH',
+    -2,
+    'Says which scripts are known',
+    anyToken,
+    subcommands('script', {
+      load: [1, 1, ([text]) => knownSum(text)],
+      exists: [1, Infinity, (sums) => sums.map((sum) => Number(SCRIPTS.has(word(sum))))],
+      flush: [0, 1, flush]
+    })
+  ),
+  local(
+    'FUNCTION FLUSH|LIST',
+    -2,
+    'There are no functions',
+    anyToken,
+    subcommands('function', { flush: [0, 1, flush], list: [0, 3, () => []] })
+  )
 ]

@@ -22,12 +22,31 @@ const ASKED_COUNT_MAX = 512
 const describing = subcommands('command', {
   count: [0, 0, () => COMMANDS.size],
   list: [0, 0, () => [...COMMANDS.keys()]],
-  info: [0, ASKED_COUNT_MAX, (names) => named(names).map((command) => command === undefined ? null : infoOf(command))],
-  docs: [0, ASKED_COUNT_MAX, (names) => new MapReply(Object.fromEntries(named(names).flatMap((command) => command === undefined ? [] : [[command.name, docsOf(command)]])))]
+  info: [
+    0,
+    ASKED_COUNT_MAX,
+    (names) => named(names).map((command) => (command === undefined ? null : infoOf(command)))
+  ],
+  docs: [
+    0,
+    ASKED_COUNT_MAX,
+    (names) =>
+      new MapReply(
+        Object.fromEntries(
+          named(names).flatMap((command) => (command === undefined ? [] : [[command.name, docsOf(command)]]))
+        )
+      )
+  ]
 })
 
 const COMMAND: Command = {
-  ...local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', anyToken, (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context)),
+  ...local(
+    'COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]',
+    -1,
+    'Describes the commands',
+    anyToken,
+    (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context)
+  ),
   isCostly: ([subcommand]) => word(subcommand) !== 'count'
 }
 
@@ -42,18 +61,36 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
 }
 
 /** By name, in lower case. */
-export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.values(GROUPS).flat().map((command) => [command.name, command]))
+export const COMMANDS: ReadonlyMap<string, Command> = new Map(
+  Object.values(GROUPS)
+    .flat()
+    .map((command) => [command.name, command])
+)
 
-const named = (names: Args): Array<Command | undefined> => names.length === 0 ? [...COMMANDS.values()] : names.map((name) => COMMANDS.get(word(name)))
+const named = (names: Args): Array<Command | undefined> =>
+  names.length === 0 ? [...COMMANDS.values()] : names.map((name) => COMMANDS.get(word(name)))
 
 /** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
-function infoOf (command: Command): Reply {
+function infoOf(command: Command): Reply {
   const flags = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
-  return [command.name, command.arity, flags, ...command.keys ?? (command.kind === 'keyed' ? [1, 1, 1] : [0, 0, 0]), [], [], [], []]
+  return [
+    command.name,
+    command.arity,
+    flags,
+    ...(command.keys ?? (command.kind === 'keyed' ? [1, 1, 1] : [0, 0, 0])),
+    [],
+    [],
+    [],
+    []
+  ]
 }
 
-function docsOf (command: Command): Reply {
+function docsOf(command: Command): Reply {
   const group = Object.keys(GROUPS).find((name) => GROUPS[name]?.includes(command)) ?? ''
   const words = command.syntax.split(' ').filter((each) => each !== '')
-  return new MapReply({ summary: command.summary, group, arguments: words.map((name) => new MapReply({ name, type: 'string' })) })
+  return new MapReply({
+    summary: command.summary,
+    group,
+    arguments: words.map((name) => new MapReply({ name, type: 'string' }))
+  })
 }

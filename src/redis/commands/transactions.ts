@@ -16,14 +16,18 @@ const READ_COUNT_MAX = 4
 const WATCHED_KEY_BYTES = 100
 
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
-function watch (args: Args, command: Exclusive): void {
+function watch(args: Args, command: Exclusive): void {
   const { session, store } = command
   const watched = session.beginWatching()
   const { hasFailed } = watched
   watched.hasFailed = true
-  if (watched.database !== session.database) throw new CommandError(notAtomic('keys of another database are being watched'))
-  const keys = [...new Map(args.map((key) => [latin1(key), key])).entries()].filter(([text]) => !watched.checks.has(text))
-  if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX) throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
+  if (watched.database !== session.database)
+    throw new CommandError(notAtomic('keys of another database are being watched'))
+  const keys = [...new Map(args.map((key) => [latin1(key), key])).entries()].filter(
+    ([text]) => !watched.checks.has(text)
+  )
+  if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX)
+    throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
   for (const [, key] of keys) {
     const problem = keyProblem(key)
     if (problem !== undefined) throw new CommandError(`ERR ${describeKvError(problem)}`)
@@ -34,11 +38,15 @@ function watch (args: Args, command: Exclusive): void {
     const [text, key] = (failure === undefined ? keys.pop() : undefined) ?? []
     if (text !== undefined && key !== undefined) {
       watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
-      return store.transact({ database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, (answer) => {
-        if (answer.kind === 'committed') watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
-        else if (answer.kind === 'failed') failure = failureReply(answer.detail)
-        readNext()
-      })
+      return store.transact(
+        { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
+        (answer) => {
+          if (answer.kind === 'committed')
+            watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
+          else if (answer.kind === 'failed') failure = failureReply(answer.detail)
+          readNext()
+        }
+      )
     }
     if (--readerCount > 0) return
     watched.hasFailed = hasFailed || failure !== undefined
@@ -53,14 +61,28 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
     session.queued = { entries: [], localCount: 0, sizeBytes: 0, isAborted: false }
     return OK
   }),
-  { name: 'exec', arity: 1, syntax: '', summary: 'Carries out the queued commands as one transaction', kind: 'exec', need: anyToken },
+  {
+    name: 'exec',
+    arity: 1,
+    syntax: '',
+    summary: 'Carries out the queued commands as one transaction',
+    kind: 'exec',
+    need: anyToken
+  },
   control('DISCARD', 1, 'Drops the queued commands', anyToken, (_args, { session }) => {
     if (session.queued === undefined) throw new CommandError('ERR DISCARD without MULTI')
     session.endTransaction()
     return OK
   }),
   {
-    ...exclusive('WATCH key [key ...]', -2, 'Makes the next EXEC fail if one of the keys changes', (principal, keys, database) => rightsProblem(principal, 'read', database, keys), false, watch),
+    ...exclusive(
+      'WATCH key [key ...]',
+      -2,
+      'Makes the next EXEC fail if one of the keys changes',
+      (principal, keys, database) => rightsProblem(principal, 'read', database, keys),
+      false,
+      watch
+    ),
     keys: [1, -1, 1]
   },
   local('UNWATCH', 1, 'Forgets the watched keys', anyToken, (_args, { session, isQueued }) => {

@@ -12,15 +12,15 @@ export interface Entry {
 /** Shows a composed command its keys as they are just before it. */
 export interface KeyReader {
   /** The command takes effect only if the key is still the same by then. Otherwise it is composed again. */
-  get (key: Uint8Array): Entry | undefined
+  get(key: Uint8Array): Entry | undefined
   /** Like `get`, but the key may change in the meantime. */
-  peek (key: Uint8Array): Entry | undefined
+  peek(key: Uint8Array): Entry | undefined
   /** The cluster's time, in ms since 1970. */
   readonly timeMs: number
 }
 
 /** Makes a reply of one result for each operation. None of them is `invalid`. */
-export type ReplyMaker = (results: readonly OperationResult[], clock: { timeMs (): number }) => Reply
+export type ReplyMaker = (results: readonly OperationResult[], clock: { timeMs(): number }) => Reply
 
 export interface Step {
   readonly operations: readonly Operation[]
@@ -28,7 +28,10 @@ export interface Step {
   /** Whether the reply shows the very time at which the key ends, so that an estimate will not do. */
   readonly showsEnd?: boolean
   /** If one of the checks fails, nothing is done, and the reply is `otherwise`. */
-  readonly condition?: { readonly checks: ReadonlyArray<Check & { readonly kind: 'absent' | 'present' | 'value' }>, readonly otherwise: Reply }
+  readonly condition?: {
+    readonly checks: ReadonlyArray<Check & { readonly kind: 'absent' | 'present' | 'value' }>
+    readonly otherwise: Reply
+  }
 }
 
 export interface Action {
@@ -47,9 +50,9 @@ export interface Action {
 
 export interface Spread {
   /** The action for the key at this place in `keys`. */
-  part (at: number): Action
+  part(at: number): Action
   /** @param replies one for each part, and none is an error */
-  merge (replies: readonly Reply[]): Reply
+  merge(replies: readonly Reply[]): Reply
   /** Whether the command is refused in a database above 0, rather than lose its atomicity there. */
   readonly isOnlyForDatabase0?: boolean
 }
@@ -61,13 +64,14 @@ export const only = (reply: Reply): Step => ({ operations: [], reply })
 export const dependsOnKeys = ({ plan }: Action): boolean => typeof plan === 'function' || plan.condition !== undefined
 
 /** Whether the store's results for an action have values in them, whose size is not known beforehand. */
-export const fetchesValues = ({ plan }: Action): boolean => typeof plan !== 'function' && plan.operations.some(({ op }) => op === 'get')
+export const fetchesValues = ({ plan }: Action): boolean =>
+  typeof plan !== 'function' && plan.operations.some(({ op }) => op === 'get')
 
 /**
  * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not compared, because keys that share
  * one by chance would make a transaction work in a test, and fail with the next keys.
  */
-export function strayKey (keys: readonly Uint8Array[]): Uint8Array | undefined {
+export function strayKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
   const [first] = keys
   if (first === undefined || keys.length === 1) return undefined
   const tag = tagOf(first) ?? first

@@ -5,9 +5,9 @@
 export class ComposingRoom {
   readonly #bytesMax: number
   #heldBytes = 0
-  readonly #waiting: Array<{ readonly bytes: number, readonly resume: () => void }> = []
+  readonly #waiting: Array<{ readonly bytes: number; readonly resume: () => void }> = []
 
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
@@ -15,14 +15,14 @@ export class ComposingRoom {
    * Takes room, which `release` has to give back. The last taker may go beyond the limit.
    * @returns false if there is none now. It is then taken later, in the order of these calls, and `resume` is called
    */
-  take (bytes: number, resume: () => void): boolean {
+  take(bytes: number, resume: () => void): boolean {
     const isFree = this.#waiting.length === 0 && this.#heldBytes < this.#bytesMax
     if (isFree) this.#heldBytes += bytes
     else this.#waiting.push({ bytes, resume })
     return isFree
   }
 
-  release (bytes: number): void {
+  release(bytes: number): void {
     this.#heldBytes -= bytes
     while (this.#heldBytes < this.#bytesMax) {
       const next = this.#waiting.shift()

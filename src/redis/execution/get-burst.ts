@@ -17,10 +17,10 @@ const BURST_MS_MAX = 100
 export interface BurstHost<Get> {
   readonly room: ReplyRoom
   /** Makes the command that has stood for `count` `GET`s the first of as many commands. */
-  divide (whole: Get, count: number): readonly Get[]
+  divide(whole: Get, count: number): readonly Get[]
   /** Carries out a `GET` the usual way. It is called in their order. */
-  fallBack (get: Get, key: Buffer, database: number): void
-  ended (): void
+  fallBack(get: Get, key: Buffer, database: number): void
+  ended(): void
 }
 
 /**
@@ -34,37 +34,41 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
   readonly #keys: readonly Buffer[]
   #gets: readonly Get[] | undefined
 
-  constructor (host: BurstHost<Get>, whole: Get, database: number, keys: readonly Buffer[]) {
+  constructor(host: BurstHost<Get>, whole: Get, database: number, keys: readonly Buffer[]) {
     this.#host = host
     this.#whole = whole
     this.#database = database
     this.#keys = keys
   }
 
-  begin (node: Pick<RedisNode, 'getNearby'>): void {
+  begin(node: Pick<RedisNode, 'getNearby'>): void {
     const host = this.#host
     host.room.hold(BURST_BYTES_MAX)
     const { requester } = this.#whole.store
-    node.getNearby({ database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester }, (values) => {
-      host.room.hold(-BURST_BYTES_MAX)
-      const { order, protocol } = this.#whole
-      const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity
-      if (size <= BURST_BYTES_MAX && host.room.admits(order, size) && host.room.hasRoom(size)) this.#whole.done(new EncodedReply(encodeValues(values, protocol, size)))
-      else this.#answerEach(values)
-      host.ended()
-    })
+    node.getNearby(
+      { database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester },
+      (values) => {
+        host.room.hold(-BURST_BYTES_MAX)
+        const { order, protocol } = this.#whole
+        const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity
+        if (size <= BURST_BYTES_MAX && host.room.admits(order, size) && host.room.hasRoom(size))
+          this.#whole.done(new EncodedReply(encodeValues(values, protocol, size)))
+        else this.#answerEach(values)
+        host.ended()
+      }
+    )
   }
 
   /** Returns one command for each key. */
-  divide (): readonly Get[] {
-    return this.#gets ??= this.#host.divide(this.#whole, this.#keys.length)
+  divide(): readonly Get[] {
+    return (this.#gets ??= this.#host.divide(this.#whole, this.#keys.length))
   }
 
   /**
    * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that partition. And once a value
    * has no room, all later keys are read again with it.
    */
-  #answerEach (values: readonly NearbyValue[]): void {
+  #answerEach(values: readonly NearbyValue[]): void {
     let hasRoom = true
     for (const [at, get] of this.divide().entries()) {
       const found = values[at]

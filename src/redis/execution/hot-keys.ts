@@ -29,12 +29,12 @@ export class HotKeys implements LaneHost {
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #streaks = new Map<Lane['id'], Streak>()
 
-  constructor (composing: ComposingRoom) {
+  constructor(composing: ComposingRoom) {
     this.composing = composing
   }
 
   /** @param jobs at least one, and all on this key alone */
-  run (database: number, key: Uint8Array, jobs: readonly WholeJob[]): void {
+  run(database: number, key: Uint8Array, jobs: readonly WholeJob[]): void {
     const id = `${database} ${latin1(key)}`
     const known = this.#lanes.get(id)
     const lane = known ?? new Lane(this, database, id, jobs[0] as WholeJob)
@@ -44,7 +44,7 @@ export class HotKeys implements LaneHost {
     lane.resume()
   }
 
-  intercepts (lane: Lane): boolean {
+  intercepts(lane: Lane): boolean {
     const nowMs = performance.now()
     if (this.#streaks.size >= STREAK_COUNT_MAX) this.#streaks.clear()
     const streak = this.#streaks.get(lane.id) ?? { count: 0, beganMs: nowMs, endedMs: nowMs }
@@ -54,14 +54,16 @@ export class HotKeys implements LaneHost {
     const restMs = streak.endedMs + pauseMs - nowMs
     if (isDue || restMs <= 0) streak.count = 0
     if (isDue && restMs > 0) {
-      setTimeout(() => { lane.resume() }, restMs)
+      setTimeout(() => {
+        lane.resume()
+      }, restMs)
       return true
     }
     streak.beganMs = nowMs
     return false
   }
 
-  tried (lane: Lane, { outcome }: Attempt): void {
+  tried(lane: Lane, { outcome }: Attempt): void {
     const streak = this.#streaks.get(lane.id)
     if (streak === undefined) return
     streak.endedMs = performance.now()
@@ -70,11 +72,11 @@ export class HotKeys implements LaneHost {
   }
 
   /** One client that does not read must not hold up the others. Each has at most one batch here for each of its lanes. */
-  keeps (): boolean {
+  keeps(): boolean {
     return true
   }
 
-  emptied (lane: Lane): void {
+  emptied(lane: Lane): void {
     this.#lanes.delete(lane.id)
   }
 }

@@ -17,13 +17,13 @@ const OVERDUE = tryAgain('the command has waited too long behind others that fai
 /** What differs between a connection's lanes and those of hot keys. */
 export interface LaneHost extends BatchHost {
   /** Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it has done. */
-  intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean
+  intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean
   /** Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining keys are read again. */
-  keeps (lane: Lane, order: number, replyBytes: number): boolean
+  keeps(lane: Lane, order: number, replyBytes: number): boolean
   /** An attempt has ended. */
-  tried (lane: Lane, attempt: Attempt): void
+  tried(lane: Lane, attempt: Attempt): void
   /** The lane has no jobs left, and is not used again. */
-  emptied (lane: Lane): void
+  emptied(lane: Lane): void
 }
 
 /** Jobs on keys of one bucket that take effect in their order. One batch is under way at a time, and all that has gathered meanwhile forms the next. */
@@ -39,31 +39,34 @@ export class Lane {
   #contendedSinceMs = Infinity
 
   /** The lane does nothing until `resume` is called. */
-  constructor (host: LaneHost, database: number, id: number | string, first: WholeJob) {
+  constructor(host: LaneHost, database: number, id: number | string, first: WholeJob) {
     this.#host = host
     this.database = database
     this.id = id
     this.#jobs = [first]
   }
 
-  add (job: WholeJob): void {
+  add(job: WholeJob): void {
     this.#jobs.push(job)
   }
 
   /** Begins the next batch. @param doneCount how many jobs the host has carried out itself */
-  resume (doneCount = 0): void {
+  resume(doneCount = 0): void {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host, this.database, jobs, (attempt) => { this.#ended(jobs, attempt) }).begin()
+    if (!this.#host.intercepts(this, jobs))
+      new Batch(this.#host, this.database, jobs, (attempt) => {
+        this.#ended(jobs, attempt)
+      }).begin()
   }
 
   /** Goes on after a failure in this bucket. @param count how many of the lane's jobs it is the reply to */
-  resumeAfter (failure: ErrorReply, count: number): void {
+  resumeAfter(failure: ErrorReply, count: number): void {
     this.#fail(count, failure, isTransient(failure) ? OVERDUE : undefined)
   }
 
-  #batchCount (): number {
+  #batchCount(): number {
     const jobs = this.#jobs
     const first = jobs[0] as Job
     if (jobs.length === 1 || isWatching(first)) return 1
@@ -72,38 +75,50 @@ export class Lane {
     for (const job of jobs) {
       for (const { keys, plan } of job.actions) {
         operations += typeof plan === 'function' ? 2 * keys.length : plan.operations.length
-        if (typeof plan !== 'function') for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
+        if (typeof plan !== 'function')
+          for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
       }
       const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
-      if (count > 0 && (!fits || isWatching(job) || !job.store.isFor(first.store.requester) || (!mixes && isWrite(job) !== isFirstWrite))) break
+      if (
+        count > 0 &&
+        (!fits ||
+          isWatching(job) ||
+          !job.store.isFor(first.store.requester) ||
+          (!mixes && isWrite(job) !== isFirstWrite))
+      )
+        break
       count++
     }
     return count
   }
 
-  #ended (jobs: readonly WholeJob[], attempt: Attempt): void {
+  #ended(jobs: readonly WholeJob[], attempt: Attempt): void {
     const { outcome } = attempt
     const first = jobs[0] as WholeJob
     this.#host.tried(this, attempt)
     for (const job of jobs) job.tried?.(attempt)
     switch (outcome.kind) {
-      case 'replies': return this.#answer(jobs, outcome.replies)
+      case 'replies':
+        return this.#answer(jobs, outcome.replies)
       case 'fewer':
         this.#countMax = outcome.count
         return this.resume()
       case 'conflict':
         this.#contendedSinceMs = Math.min(this.#contendedSinceMs, performance.now())
-        if (this.#isOverdue(first.sinceMs) && this.#isOverdue(this.#contendedSinceMs)) return this.#fail(0, CONTENDED, CONTENDED)
+        if (this.#isOverdue(first.sinceMs) && this.#isOverdue(this.#contendedSinceMs))
+          return this.#fail(0, CONTENDED, CONTENDED)
         // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains nothing.
         if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
         return this.resume()
-      case 'too-large': return this.#spread(first)
-      case 'failed': return this.resumeAfter(outcome.reply, jobs.length)
+      case 'too-large':
+        return this.#spread(first)
+      case 'failed':
+        return this.resumeAfter(outcome.reply, jobs.length)
     }
   }
 
   /** Each read needs room of its own. The first may have some only because it is sent next, while the others have to wait for other lanes. */
-  #answer (jobs: readonly Job[], replies: readonly Reply[]): void {
+  #answer(jobs: readonly Job[], replies: readonly Reply[]): void {
     this.#contendedSinceMs = Infinity
     const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < jobs.length; at++) {
@@ -121,15 +136,18 @@ export class Lane {
     this.resume(jobs.length)
   }
 
-  #spread (job: WholeJob): void {
+  #spread(job: WholeJob): void {
     const action = job.watched === undefined ? job.actions[0] : undefined
-    if (action?.spread === undefined || action.keys.length === 1) return this.#fail(1, INVALID.answer_too_large, undefined)
-    spreadJobs(job, action, action.spread, (parts) => { this.#jobs.splice(0, 1, ...parts) }) // the keys of one transaction fit into one window
+    if (action?.spread === undefined || action.keys.length === 1)
+      return this.#fail(1, INVALID.answer_too_large, undefined)
+    spreadJobs(job, action, action.spread, (parts) => {
+      this.#jobs.splice(0, 1, ...parts)
+    }) // the keys of one transaction fit into one window
     this.resume()
   }
 
   /** Fails the first `count` jobs. Those behind them that are overdue get `overdue`: otherwise each batch would wait for its own timeout in turn. */
-  #fail (count: number, reply: ErrorReply, overdue: ErrorReply | undefined): void {
+  #fail(count: number, reply: ErrorReply, overdue: ErrorReply | undefined): void {
     let doneCount = 0
     for (const job of this.#jobs) {
       if (doneCount < count) job.done(reply)
@@ -140,7 +158,7 @@ export class Lane {
     this.resume(doneCount)
   }
 
-  #isOverdue (sinceMs: number): boolean {
+  #isOverdue(sinceMs: number): boolean {
     return performance.now() - sinceMs >= (this.#jobs[0] as Job).store.timeoutMs
   }
 }

@@ -6,7 +6,7 @@ const WINDOW_BYTES = 4 * 1024 * 1024
 const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
 
 interface Reader {
-  resume (): void
+  resume(): void
 }
 
 /**
@@ -20,14 +20,14 @@ export class ReadWindow {
   #isWaking = false
 
   /** Whether the read may begin. If so, `ended` must follow. If not, the reader is resumed later, and asks again. */
-  enters (reader: Reader): boolean {
+  enters(reader: Reader): boolean {
     if (this.#isOpen) this.#underWay.add(reader)
     else this.#waiting.push(reader)
     return this.#underWay.has(reader)
   }
 
   /** Ignores a reader that has not entered. A failure opens the window: the others must not wait for their timeouts a few at a time. */
-  ended (reader: Reader, { outcome, fetchedBytes }: Attempt): void {
+  ended(reader: Reader, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#underWay.delete(reader)) return
     if (outcome.kind === 'failed') this.#guessBytes = 0
     else if (fetchedBytes !== undefined) this.#guessBytes = Math.max(fetchedBytes, this.#guessBytes / 2)
@@ -38,11 +38,11 @@ export class ReadWindow {
   }
 
   /** The connection has nothing left to do. Its next pipeline may be about other values. */
-  forget (): void {
+  forget(): void {
     this.#guessBytes = FIRST_GUESS_BYTES
   }
 
-  get #isOpen (): boolean {
+  get #isOpen(): boolean {
     return this.#underWay.size * this.#guessBytes < WINDOW_BYTES
   }
 }

@@ -14,7 +14,7 @@ export const SET_BURST_COUNT_MAX = 128
 const ANSWERED = -1
 
 /** The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep their order. */
-export function independentBuckets (keys: readonly Buffer[]): Bucket[] | undefined {
+export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefined {
   const buckets: Bucket[] = []
   for (const key of keys) {
     if (!isTextKey(key)) return undefined
@@ -45,29 +45,31 @@ export class SetBurst {
    * @param buckets from `independentBuckets`, at least one. The burst changes the list
    * @param ended is called when all have their replies, with one of the errors if there were any: a transient one if possible
    */
-  constructor (buckets: Bucket[], ended: (failure: ErrorReply | undefined) => void) {
+  constructor(buckets: Bucket[], ended: (failure: ErrorReply | undefined) => void) {
     this.#buckets = buckets
     this.#openCount = buckets.length
     this.#ended = ended
   }
 
   /** All lists are in the order of the buckets. */
-  begin (keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
+  begin(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
     const { store } = jobs[0] as Job
     for (let at = 0; at < jobs.length; at++) {
-      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (answer) => { this.#answered(at, jobs[at] as Job, answer) })
+      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (answer) => {
+        this.#answered(at, jobs[at] as Job, answer)
+      })
     }
   }
 
   /** Whether a new lane has to wait. If so, the burst resumes it. */
-  holdsBack (lane: Lane): boolean {
+  holdsBack(lane: Lane): boolean {
     if (typeof lane.id !== 'number' || !this.#buckets.includes(lane.id)) return false
     this.#waiting ??= new Map()
     this.#waiting.set(lane.id, lane)
     return true
   }
 
-  #answered (at: number, job: Job, answer: KvAnswer): void {
+  #answered(at: number, job: Job, answer: KvAnswer): void {
     const bucket = this.#buckets[at] as number
     const failure = answer.kind === 'failed' ? failureReply(answer.detail) : undefined
     this.#buckets[at] = ANSWERED

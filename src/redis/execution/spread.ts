@@ -7,7 +7,7 @@ import type { Job } from './batch.js'
 /** A job whose reply may be made of many parts, which all take memory until the last has come. */
 export interface WholeJob extends Job {
   /** Counts a part of the reply. @returns the part, or an error if there is no room for it */
-  keep (part: Reply): Reply
+  keep(part: Reply): Reply
 }
 
 /** The most keys of one command that are under way at a time. */
@@ -17,12 +17,22 @@ export const WINDOW_KEY_COUNT = 1024
  * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next when these are done. After
  * an error, no further window is begun.
  */
-export function spreadJobs (whole: WholeJob, { keys, isWrite }: Action, spread: Spread, enter: (jobs: WholeJob[], isFirst: boolean) => void): void {
+export function spreadJobs(
+  whole: WholeJob,
+  { keys, isWrite }: Action,
+  spread: Spread,
+  enter: (jobs: WholeJob[], isFirst: boolean) => void
+): void {
   const replies: Reply[] = []
   const keep = (part: Reply): Reply => whole.keep(part)
   let [missingCount, hasFailed] = [0, false]
   const jobAt = (at: number): WholeJob => ({
-    store: whole.store, actions: [spread.part(at)], watched: undefined, order: whole.order, sinceMs: whole.sinceMs, keep,
+    store: whole.store,
+    actions: [spread.part(at)],
+    watched: undefined,
+    order: whole.order,
+    sinceMs: whole.sinceMs,
+    keep,
     done: (reply) => {
       replies[at] = keep(reply)
       hasFailed ||= replies[at] instanceof ErrorReply
@@ -43,10 +53,12 @@ export function spreadJobs (whole: WholeJob, { keys, isWrite }: Action, spread: 
 }
 
 /** An error may only say that nothing was changed if that holds for all keys. @param replies for the keys that were tried; at least one is an error */
-function errorOf (replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
+function errorOf(replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
   const errors = replies.filter((reply) => reply instanceof ErrorReply)
   const first = errors[0] as ErrorReply
   if (!isWrite || (errors.length === replies.length && !errors.some(mayHaveChanged))) return first
   const cause = first.text.replace(/^\S+ |; nothing was changed.*$/g, '')
-  return new ErrorReply(`UNKNOWN ${replies.length - errors.length} of ${keyCount} keys were written, and the others may not have been: ${cause}`)
+  return new ErrorReply(
+    `UNKNOWN ${replies.length - errors.length} of ${keyCount} keys were written, and the others may not have been: ${cause}`
+  )
 }

@@ -30,7 +30,7 @@ export class WriteBudget {
   #cost = 0
   #lastEndMs = -Infinity
 
-  constructor (timeoutMs: number) {
+  constructor(timeoutMs: number) {
     this.#targetMs = TIMEOUT_SHARE * timeoutMs
   }
 
@@ -40,19 +40,21 @@ export class WriteBudget {
    * @param ownCost what it has under way
    * @param plannedCost the part of that for which `begin` has not been called yet
    */
-  admits (ownCost: number, plannedCost = 0): boolean {
+  admits(ownCost: number, plannedCost = 0): boolean {
     const cost = this.#cost + plannedCost
-    return ownCost === 0 || cost < this.#costMax || (cost < 2 * this.#costMax && ownCost * this.writerCount < this.#costMax)
+    return (
+      ownCost === 0 || cost < this.#costMax || (cost < 2 * this.#costMax && ownCost * this.writerCount < this.#costMax)
+    )
   }
 
-  begin (cost: number, nowMs: number): Write {
+  begin(cost: number, nowMs: number): Write {
     if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN // the cluster may have become slower meanwhile
     this.#cost += cost
     return { cost, totalCost: this.#cost, beganMs: nowMs }
   }
 
   /** A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at most twice what was under way. */
-  end ({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
+  end({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
     this.#cost -= cost
     this.#lastEndMs = nowMs
     const speed = this.#targetMs / (nowMs - beganMs)
@@ -62,7 +64,7 @@ export class WriteBudget {
 }
 
 interface Writer {
-  resume (): void
+  resume(): void
 }
 
 /** One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake these. */
@@ -74,29 +76,29 @@ export class WriteWindow {
   #isWaking = false
   #isReleasing = false
 
-  constructor (budget: WriteBudget) {
+  constructor(budget: WriteBudget) {
     this.#budget = budget
   }
 
   /** Whether a write may begin now. If not, the writer is resumed later, and asks again. */
-  admits (writer: Writer): boolean {
+  admits(writer: Writer): boolean {
     const isOpen = this.#isOpen
     if (!isOpen) this.#waiting.push(writer)
     return isOpen
   }
 
   /** Whether a connection with nothing under way may begin this many writes of one key each. */
-  admitsAll (count: number): boolean {
+  admitsAll(count: number): boolean {
     return this.#budget.admits(count - 1, count - 1)
   }
 
   /** `ended` must follow. */
-  begin (writer: Writer, jobs: readonly Job[]): void {
+  begin(writer: Writer, jobs: readonly Job[]): void {
     this.#underWay.set(writer, this.open(costOf(jobs)))
   }
 
   /** Ignores a writer that has not begun. */
-  ended (writer: Writer, outcome: Outcome): void {
+  ended(writer: Writer, outcome: Outcome): void {
     const write = this.#underWay.get(writer)
     if (write === undefined) return
     this.#underWay.delete(writer)
@@ -104,14 +106,14 @@ export class WriteWindow {
   }
 
   /** Counts a write until it is given to `close`. @param cost at least 1 */
-  open (cost: number): Write {
+  open(cost: number): Write {
     if (this.#cost === 0) this.#budget.writerCount++
     this.#cost += cost
     return this.#budget.begin(cost, performance.now())
   }
 
   /** After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
-  close (write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
+  close(write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
     this.#cost -= write.cost
     if (this.#cost === 0) this.#budget.writerCount--
     this.#budget.end(write, isAnswered, performance.now())
@@ -122,17 +124,19 @@ export class WriteWindow {
     this.#isWaking = this.#isReleasing = false
   }
 
-  get #isOpen (): boolean {
+  get #isOpen(): boolean {
     return this.#isReleasing || this.#budget.admits(this.#cost)
   }
 }
 
-function costOf (jobs: readonly Job[]): number {
+function costOf(jobs: readonly Job[]): number {
   let cost = 0
   for (const { actions } of jobs) {
     for (const { keys, plan } of actions) {
       cost += keys.length
-      if (typeof plan !== 'function') for (const each of plan.operations) if (each.op === 'set') cost += Math.floor(each.value.length / BYTES_PER_COST)
+      if (typeof plan !== 'function')
+        for (const each of plan.operations)
+          if (each.op === 'set') cost += Math.floor(each.value.length / BYTES_PER_COST)
     }
   }
   return cost

@@ -24,10 +24,10 @@ const NAME_BYTES_MAX = 28
 /** What the reader found. After `broken`, it must not be used any more. */
 export type Input =
   /** `sizeBytes` is about the memory that the command takes. */
-  | { readonly kind: 'command', readonly args: readonly Buffer[], readonly sizeBytes: number }
+  | { readonly kind: 'command'; readonly args: readonly Buffer[]; readonly sizeBytes: number }
   /** A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if that was passed over too. */
-  | { readonly kind: 'skipped', readonly reason: SkipReason, readonly name: string }
-  | { readonly kind: 'broken', readonly reason: string }
+  | { readonly kind: 'skipped'; readonly reason: SkipReason; readonly name: string }
+  | { readonly kind: 'broken'; readonly reason: string }
 
 /** The keys of consecutive `GET`s, and about the memory that they take. */
 export interface GetRun {
@@ -67,42 +67,42 @@ export class CommandReader {
   #line = ''
   #awaitsRoom = false
 
-  constructor (room: CommandRoom) {
+  constructor(room: CommandRoom) {
     this.#room = room
   }
 
   /** Adds input. The reader and its commands refer to these bytes, so they must not change. */
-  push (chunk: Buffer): void {
+  push(chunk: Buffer): void {
     this.#bytes = this.#at === this.#bytes.length ? chunk : Buffer.concat([this.#bytes.subarray(this.#at), chunk])
     this.#at = 0
   }
 
   /** Whether input is left that `next` has not consumed. */
-  get hasUnread (): boolean {
+  get hasUnread(): boolean {
     return this.#at < this.#bytes.length
   }
 
   /** Whether a command has begun to arrive, and is not complete. */
-  get isInCommand (): boolean {
+  get isInCommand(): boolean {
     return this.hasUnread || this.#hasBegun
   }
 
-  get #hasBegun (): boolean {
+  get #hasBegun(): boolean {
     return this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
   }
 
   /** Whether the last call of `next` stopped because it was told to wait for room. */
-  get awaitsRoom (): boolean {
+  get awaitsRoom(): boolean {
     return this.#awaitsRoom
   }
 
   /** The memory of the command that has begun to arrive, in bytes. */
-  get unfinishedBytes (): number {
+  get unfinishedBytes(): number {
     return this.#sizeBytes + this.#line.length
   }
 
   /** Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in Redis. */
-  next (): Input | undefined {
+  next(): Input | undefined {
     this.#awaitsRoom = false
     while (this.hasUnread) {
       const from = this.#at
@@ -119,7 +119,7 @@ export class CommandReader {
    * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns undefined, and consumes nothing.
    * A run without keys means that more input is needed.
    */
-  nextGets (countMax: number): GetRun | undefined {
+  nextGets(countMax: number): GetRun | undefined {
     if (this.#hasBegun) return undefined
     const keys: Buffer[] = []
     const end = scanGets(this.#bytes, this.#at, countMax, keys)
@@ -132,7 +132,7 @@ export class CommandReader {
   }
 
   /** Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined, and consumes nothing. */
-  nextSets (countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
+  nextSets(countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
     const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)
     if (sets === undefined) return undefined
     const { keys, values } = sets
@@ -143,27 +143,28 @@ export class CommandReader {
     return { keys, values, sizeBytes }
   }
 
-  #isChunkTooLargeFor (commandBytes: number): boolean {
+  #isChunkTooLargeFor(commandBytes: number): boolean {
     return this.#bytes.buffer.byteLength > Math.max(SMALL_CHUNK_BYTES_MAX, 4 * commandBytes)
   }
 
   /** An idle connection keeps no chunk alive. */
-  #keepOnlyRest (): void {
+  #keepOnlyRest(): void {
     this.#releaseChunk()
     this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING
     this.#at = 0
   }
 
   /** Copies the arguments of the present command if they would keep far more input alive than they are counted with. */
-  #releaseChunk (): void {
+  #releaseChunk(): void {
     if (this.#args.length === 0) return
     const [args, { buffer }] = [this.#args, this.#bytes]
     let [from, bytes] = [args.length, 0]
-    while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4) bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
+    while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4)
+      bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
     if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copies(args.splice(from)))
   }
 
-  #step (): Input | undefined {
+  #step(): Input | undefined {
     if (this.#missingBytes > 0) return this.#continueBulk()
     if (this.#missingCount > 0) return this.#readBulk()
     if (this.#line !== '' || this.#bytes[this.#at] !== STAR) return this.#readInline()
@@ -175,7 +176,7 @@ export class CommandReader {
   }
 
   /** Consumes a line with a type byte and a whole number. @returns undefined if the line is not complete, and NaN if it is something else */
-  #readNumber (): number | undefined {
+  #readNumber(): number | undefined {
     const bytes = this.#bytes
     const isNegative = bytes[this.#at + 1] === MINUS
     const first = this.#at + (isNegative ? 2 : 1)
@@ -192,7 +193,7 @@ export class CommandReader {
     return undefined
   }
 
-  #readBulk (): Input | undefined {
+  #readBulk(): Input | undefined {
     const bytes = this.#bytes
     const from = this.#at
     const type = bytes[from] as number
@@ -217,7 +218,7 @@ export class CommandReader {
     return this.#endArgument()
   }
 
-  #grow (size: number): void {
+  #grow(size: number): void {
     const sizeBytes = this.#sizeBytes + size + ARGUMENT_OVERHEAD_BYTES
     const problem = this.#problem(size, sizeBytes)
     if (problem === undefined) this.#sizeBytes = sizeBytes
@@ -230,14 +231,16 @@ export class CommandReader {
     }
   }
 
-  #problem (argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
+  #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
     // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
-    return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX ? 'too_many_arguments' : this.#room(commandBytes)
+    return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
+      ? 'too_many_arguments'
+      : this.#room(commandBytes)
   }
 
-  #continueBulk (): Input | undefined {
+  #continueBulk(): Input | undefined {
     const bulk = this.#bulk
     const size = Math.min(this.#missingBytes, this.#bytes.length - this.#at)
     if (bulk !== undefined) this.#bytes.copy(bulk, bulk.length - this.#missingBytes, this.#at, this.#at + size)
@@ -252,22 +255,26 @@ export class CommandReader {
     return this.#endArgument()
   }
 
-  #endArgument (): Input | undefined {
+  #endArgument(): Input | undefined {
     if (--this.#missingCount > 0) return undefined
     if (this.#isChunkTooLargeFor(0)) this.#releaseChunk()
     const reason = this.#skipReason
-    const found: Input = reason === undefined ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes } : { kind: 'skipped', reason, name: this.#skippedName }
+    const found: Input =
+      reason === undefined
+        ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes }
+        : { kind: 'skipped', reason, name: this.#skippedName }
     this.#args = []
     this.#sizeBytes = 0
     this.#skipReason = undefined
     return found
   }
 
-  #readInline (): Input | undefined {
+  #readInline(): Input | undefined {
     const bytes = this.#bytes
     const first = bytes[this.#at] as number
     // A TLS handshake, for one, begins like this, and a web page can influence what follows in it.
-    if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB))) return broken('this is neither RESP nor an inline command')
+    if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB)))
+      return broken('this is neither RESP nor an inline command')
     const end = bytes.indexOf(LF, this.#at)
     this.#line += bytes.toString('latin1', this.#at, end < 0 ? bytes.length : end)
     this.#at = end < 0 ? bytes.length : end + 1
@@ -281,6 +288,8 @@ export class CommandReader {
     if (args.length === 0) return undefined
     const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
     const reason = args.length === 1 ? undefined : this.#room(sizeBytes)
-    return reason === undefined ? { kind: 'command', args, sizeBytes } : { kind: 'skipped', reason: reason === 'wait' ? 'no_room' : reason, name: nameOf(args) }
+    return reason === undefined
+      ? { kind: 'command', args, sizeBytes }
+      : { kind: 'skipped', reason: reason === 'wait' ? 'no_room' : reason, name: nameOf(args) }
   }
 }

@@ -5,18 +5,24 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b
 const WORD = /([^ \t\r"']*)(?:"((?:[^"\\]|\\[^])*)"|'((?:\\'|\\(?!')|[^'\\])*)')?(?:[ \t\r]+|$)/y
 
 /** Splits a line into words, or returns undefined if its quotes do not match. @param line in Latin-1, without its line feed */
-export function splitInline (line: string): Buffer[] | undefined {
+export function splitInline(line: string): Buffer[] | undefined {
   const words: Buffer[] = []
   for (WORD.lastIndex = line.search(/[^ \t\r]|$/); WORD.lastIndex < line.length;) {
     const found = WORD.exec(line)
     if (found === null) return undefined
     const [, plain = '', double = '', single = ''] = found
-    words.push(Buffer.from(plain + double.replace(/\\(x[\da-fA-F]{2}|[^])/g, unescaped) + single.replaceAll('\\\'', '\''), 'latin1'))
+    words.push(
+      Buffer.from(
+        plain + double.replace(/\\(x[\da-fA-F]{2}|[^])/g, unescaped) + single.replaceAll("\\'", "'"),
+        'latin1'
+      )
+    )
   }
   return words
 }
 
-const unescaped = (_all: string, escape: string): string => escape.length === 3 ? String.fromCharCode(Number.parseInt(escape.slice(1), 16)) : ESCAPES[escape] ?? escape
+const unescaped = (_all: string, escape: string): string =>
+  escape.length === 3 ? String.fromCharCode(Number.parseInt(escape.slice(1), 16)) : (ESCAPES[escape] ?? escape)
 
 /** Whether a line is the request line or a header that a browser sends. A web page can have such lines sent to any port, followed by a body of its choice. */
 export const isHttpLine = (line: string): boolean => / HTTP\/\d\.\d\r?$|^(?:POST |Host:)/i.test(line)

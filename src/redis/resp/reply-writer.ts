@@ -9,7 +9,7 @@ export class ReplyWriter {
   #parts: Array<string | Uint8Array> = []
   #text = ''
 
-  add (reply: Reply, protocol: Protocol): void {
+  add(reply: Reply, protocol: Protocol): void {
     if (reply instanceof Status) this.#text += reply.line
     else if (reply instanceof Uint8Array) this.#bulk('$', reply)
     else if (reply instanceof EncodedReply) this.#pass(reply.bytes)
@@ -19,12 +19,13 @@ export class ReplyWriter {
     else if (reply === NO_ARRAY) this.#text += protocol === 3 ? '_\r\n' : '*-1\r\n'
     else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
     else if (reply instanceof ErrorReply) this.#text += `-${Buffer.from(reply.text).toString('latin1')}\r\n`
-    else if (reply instanceof MapReply) this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
+    else if (reply instanceof MapReply)
+      this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
     else this.#verbatim(reply, protocol)
   }
 
   /** Returns what was added since the last call, in order. */
-  take (): ReadonlyArray<string | Uint8Array> {
+  take(): ReadonlyArray<string | Uint8Array> {
     const parts = this.#parts
     if (this.#text !== '') parts.push(this.#text)
     this.#parts = []
@@ -32,17 +33,17 @@ export class ReplyWriter {
     return parts
   }
 
-  #verbatim ({ text }: TextReply, protocol: Protocol): void {
+  #verbatim({ text }: TextReply, protocol: Protocol): void {
     if (protocol === 3) this.#bulk('=', Buffer.from(`txt:${text}`))
     else this.#bulk('$', Buffer.from(text))
   }
 
-  #list (head: string, elements: readonly Reply[], protocol: Protocol): void {
+  #list(head: string, elements: readonly Reply[], protocol: Protocol): void {
     this.#text += `${head}\r\n`
     for (const each of elements) this.add(each, protocol)
   }
 
-  #bulk (type: string, bytes: Uint8Array): void {
+  #bulk(type: string, bytes: Uint8Array): void {
     if (bytes.length < COPIED_BYTES_MAX) this.#text += `${type}${bytes.length}\r\n${latin1(bytes)}\r\n`
     else {
       this.#text += `${type}${bytes.length}\r\n`
@@ -51,7 +52,7 @@ export class ReplyWriter {
     }
   }
 
-  #pass (bytes: Uint8Array): void {
+  #pass(bytes: Uint8Array): void {
     if (this.#text !== '') this.#parts.push(this.#text)
     this.#parts.push(bytes)
     this.#text = ''
@@ -59,4 +60,5 @@ export class ReplyWriter {
 }
 
 /** One character for each byte. */
-export const latin1 = (bytes: Uint8Array): string => (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString('latin1')
+export const latin1 = (bytes: Uint8Array): string =>
+  (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString('latin1')

@@ -6,7 +6,7 @@ export type Protocol = 2 | 3
 export class Status {
   readonly line: string
 
-  constructor (text: string) {
+  constructor(text: string) {
     this.line = `+${text}\r\n`
   }
 }
@@ -15,7 +15,7 @@ export class Status {
 export class ErrorReply {
   readonly text: string
 
-  constructor (text: string) {
+  constructor(text: string) {
     this.text = text.replace(/[\r\n]/g, ' ') // a line break would end the reply early
   }
 }
@@ -25,7 +25,7 @@ export class MapReply {
   /** Keys and values in turn. */
   readonly flat: readonly Reply[]
 
-  constructor (entries: Readonly<Record<string, Reply>>) {
+  constructor(entries: Readonly<Record<string, Reply>>) {
     this.flat = Object.entries(entries).flat(1)
   }
 }
@@ -34,7 +34,7 @@ export class MapReply {
 export class TextReply {
   readonly text: string
 
-  constructor (text: string) {
+  constructor(text: string) {
     this.text = text
   }
 }
@@ -43,7 +43,7 @@ export class TextReply {
 export class EncodedReply {
   readonly bytes: Uint8Array
 
-  constructor (bytes: Uint8Array) {
+  constructor(bytes: Uint8Array) {
     this.bytes = bytes
   }
 }
@@ -52,7 +52,19 @@ export class EncodedReply {
 export const NO_ARRAY = Symbol('no array')
 
 /** Numbers are integers. Strings are sent in UTF-8, and like bytes as bulk strings. */
-export type Reply = null | number | bigint | string | Uint8Array | Status | ErrorReply | MapReply | TextReply | EncodedReply | typeof NO_ARRAY | readonly Reply[]
+export type Reply =
+  | null
+  | number
+  | bigint
+  | string
+  | Uint8Array
+  | Status
+  | ErrorReply
+  | MapReply
+  | TextReply
+  | EncodedReply
+  | typeof NO_ARRAY
+  | readonly Reply[]
 
 export const OK = new Status('OK')
 
@@ -62,7 +74,7 @@ const ELEMENT_BYTES = 16
 export const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray(reply)
 
 /** About how much memory a reply takes. */
-export function replyBytes (reply: Reply): number {
+export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === 'string') return ELEMENT_BYTES + reply.length
   if (reply instanceof ErrorReply || reply instanceof TextReply) return ELEMENT_BYTES + reply.text.length
   if (reply instanceof EncodedReply) return ELEMENT_BYTES + reply.bytes.length

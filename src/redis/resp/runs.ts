@@ -9,14 +9,14 @@ const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }
 /** What precedes the key. */
 const [GET_HEAD, SET_HEAD] = [Buffer.from('*2\r\n$3\r\nget\r\n'), Buffer.from('*3\r\n$3\r\nset\r\n')]
 /** The bits to set in a byte before it is compared with a head, so that letters match in either case. */
-const CASE_BITS = GET_HEAD.map((byte) => byte >= 0x61 ? 0x20 : 0)
+const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))
 /** A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for room while it is read. */
 const RUN_VALUE_BYTES_MAX = 4096
 /** What is returned instead of a position if the input has something else there, or ends too early to tell. */
 const [OTHER, INCOMPLETE] = [-1, -2]
 
 /** @returns where the head ends */
-function scanHead (bytes: Buffer, from: number, head: Buffer): number {
+function scanHead(bytes: Buffer, from: number, head: Buffer): number {
   for (let place = 0; place < head.length; place++) {
     if (from + place === bytes.length) return INCOMPLETE
     if (((bytes[from + place] as number) | (CASE_BITS[place] as number)) !== head[place]) return OTHER
@@ -30,14 +30,14 @@ class BulkScanner {
   readonly #memory: ArrayBufferLike
   readonly #offset: number
 
-  constructor (bytes: Buffer) {
+  constructor(bytes: Buffer) {
     this.#bytes = bytes
     this.#memory = bytes.buffer
     this.#offset = bytes.byteOffset
   }
 
   /** Adds a bulk string of 1 to `sizeMax` bytes to `found`. @returns where it ends. If `from` is no position, that is returned */
-  scan (from: number, sizeMax: number, found: Buffer[]): number {
+  scan(from: number, sizeMax: number, found: Buffer[]): number {
     const bytes = this.#bytes
     const end = bytes.length
     if (from < 0) return from
@@ -63,7 +63,7 @@ class BulkScanner {
  * Adds to `keys` those of the `GET`s that begin at `from`, up to `countMax`. An incomplete command at the end is left for later.
  * @returns where the last of them ends, or -1 if anything else comes first, a key outside the limits included
  */
-export function scanGets (bytes: Buffer, from: number, countMax: number, keys: Buffer[]): number {
+export function scanGets(bytes: Buffer, from: number, countMax: number, keys: Buffer[]): number {
   if (scanHead(bytes, from, GET_HEAD) === OTHER) return OTHER
   const bulks = new BulkScanner(bytes)
   let start = from
@@ -76,7 +76,11 @@ export function scanGets (bytes: Buffer, from: number, countMax: number, keys: B
 }
 
 /** The arguments of the input from `from` on, if all of it is 1 to `countMax` complete `SET`s of small values, without options. */
-export function scanSets (bytes: Buffer, from: number, countMax: number): { readonly keys: Buffer[], readonly values: Buffer[] } | undefined {
+export function scanSets(
+  bytes: Buffer,
+  from: number,
+  countMax: number
+): { readonly keys: Buffer[]; readonly values: Buffer[] } | undefined {
   if (scanHead(bytes, from, SET_HEAD) < 0) return undefined
   const bulks = new BulkScanner(bytes)
   const keys: Buffer[] = []
@@ -90,7 +94,7 @@ export function scanSets (bytes: Buffer, from: number, countMax: number): { read
 }
 
 /** The bytes of the replies to `GET`s that have found these values. Infinity if one was left out. */
-export function encodedSize (values: readonly NearbyValue[], protocol: Protocol): number {
+export function encodedSize(values: readonly NearbyValue[], protocol: Protocol): number {
   let size = 0
   for (const found of values) {
     if (found === undefined) return Infinity
@@ -100,7 +104,7 @@ export function encodedSize (values: readonly NearbyValue[], protocol: Protocol)
 }
 
 /** @param size what `encodedSize` has returned, which must be finite */
-export function encodeValues (values: readonly NearbyValue[], protocol: Protocol, size: number): Buffer {
+export function encodeValues(values: readonly NearbyValue[], protocol: Protocol, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
   let at = 0
   for (const found of values) {
@@ -112,7 +116,8 @@ export function encodeValues (values: readonly NearbyValue[], protocol: Protocol
     const { value } = found
     bytes[at] = DOLLAR
     const digitsEnd = at + 1 + digitCount(value.length)
-    for (let place = digitsEnd - 1, rest = value.length; place > at; place--, rest = Math.floor(rest / 10)) bytes[place] = ZERO + rest % 10
+    for (let place = digitsEnd - 1, rest = value.length; place > at; place--, rest = Math.floor(rest / 10))
+      bytes[place] = ZERO + (rest % 10)
     bytes.set(value, digitsEnd + 2)
     at = digitsEnd + 2 + value.length + 2
     bytes[digitsEnd] = bytes[at - 2] = CR
@@ -121,7 +126,7 @@ export function encodeValues (values: readonly NearbyValue[], protocol: Protocol
   return bytes
 }
 
-function digitCount (number: number): number {
+function digitCount(number: number): number {
   let count = 1
   for (let limit = 10; number >= limit; limit *= 10) count++
   return count

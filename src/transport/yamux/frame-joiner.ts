@@ -21,8 +21,8 @@ export const FRAMES_WHILE_FULL_MAX = 4096
 /** Where the frames go. */
 export interface FrameSink {
   readonly isFull: boolean
-  write (parts: readonly Uint8Array[]): void
-  abort (error: Error): void
+  write(parts: readonly Uint8Array[]): void
+  abort(error: Error): void
 }
 
 /**
@@ -39,12 +39,12 @@ export class FrameJoiner {
   #grantedBytes = 0
   #grantsFlush: NodeJS.Immediate | undefined
 
-  constructor (sink: FrameSink) {
+  constructor(sink: FrameSink) {
     this.#sink = sink
   }
 
   /** Queues a frame. Never throws. @param content the bytes of a data frame, which must not be changed afterwards */
-  send (header: Header, content?: Iterable<Uint8Array>): void {
+  send(header: Header, content?: Iterable<Uint8Array>): void {
     if (this.#sink.isFull && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
       this.#sink.abort(new Error('the other side sends requests, and does not read the answers'))
       return
@@ -63,7 +63,7 @@ export class FrameJoiner {
    * Allows the peer to send `bytes` more on a stream. All that is read in one pass of the event loop shares one update. If that update would exceed
    * the window, the peer has not waited for it, and the connection is reset.
    */
-  grant (streamId: number, bytes: number): void {
+  grant(streamId: number, bytes: number): void {
     const heldBytes = (this.#grants.get(streamId) ?? 0) + bytes
     if (heldBytes > WINDOW_BYTES) {
       this.#sink.abort(new Error('the other side sent more than its window allows'))
@@ -75,11 +75,12 @@ export class FrameJoiner {
   }
 
   /** Not while the socket is full: the updates for a peer that never reads would pile up there. */
-  #scheduleGrants (): void {
-    if (this.#grantedBytes >= HELD_WINDOW_BYTES_MAX && !this.#sink.isFull) this.#grantsFlush ??= setImmediate(this.flush)
+  #scheduleGrants(): void {
+    if (this.#grantedBytes >= HELD_WINDOW_BYTES_MAX && !this.#sink.isFull)
+      this.#grantsFlush ??= setImmediate(this.flush)
   }
 
-  drained (): void {
+  drained(): void {
     this.#framesWhileFull = 0
     this.#scheduleGrants()
   }
@@ -88,7 +89,8 @@ export class FrameJoiner {
   readonly flush = (): void => {
     const parts = this.#parts
     if (this.#grantedBytes > 0) {
-      for (const [streamId, length] of this.#grants) parts.push(encodeHeader({ type: TYPE.windowUpdate, flags: FLAG.none, streamId, length }))
+      for (const [streamId, length] of this.#grants)
+        parts.push(encodeHeader({ type: TYPE.windowUpdate, flags: FLAG.none, streamId, length }))
       this.#grants = new Map() // `clear` would allocate its new table in the old generation
       this.#grantedBytes = 0
       clearImmediate(this.#grantsFlush)

@@ -24,9 +24,9 @@ export interface Header {
   readonly length: number
 }
 
-export function encodeHeader ({ type, flags, streamId, length }: Header): Buffer {
+export function encodeHeader({ type, flags, streamId, length }: Header): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES)
-  bytes.writeInt32BE(type << 16 | flags, 0)
+  bytes.writeInt32BE((type << 16) | flags, 0)
   bytes.writeUInt32BE(streamId, 4)
   bytes.writeUInt32BE(length, 8)
   return bytes
@@ -34,9 +34,9 @@ export function encodeHeader ({ type, flags, streamId, length }: Header): Buffer
 
 /** For each frame, `begin` is called, then `data` for each piece of its content, and then `end`. */
 export interface FrameListener {
-  begin (header: Header): void
-  data (bytes: Uint8Array): void
-  end (header: Header): void
+  begin(header: Header): void
+  data(bytes: Uint8Array): void
+  end(header: Header): void
 }
 
 /** Splits the bytes of a connection into frames. Their content is passed on as it arrives, so nothing but a header is ever buffered. */
@@ -48,15 +48,16 @@ export class FrameParser {
   #header: Header | undefined
   #missingBytes = 0
 
-  constructor (listener: FrameListener) {
+  constructor(listener: FrameListener) {
     this.#listener = listener
   }
 
   /** @throws {Error} if a header is invalid, or the listener throws. The parser can then no longer be used */
-  push (chunk: Uint8Array): void {
+  push(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length;) {
       if (this.#header === undefined) {
-        while (this.#headerBytes < HEADER_BYTES && at < chunk.length) this.#headerBuffer[this.#headerBytes++] = chunk[at++] as number
+        while (this.#headerBytes < HEADER_BYTES && at < chunk.length)
+          this.#headerBuffer[this.#headerBytes++] = chunk[at++] as number
         if (this.#headerBytes < HEADER_BYTES) return
         this.#header = this.#takeHeader()
         this.#listener.begin(this.#header)
@@ -71,11 +72,17 @@ export class FrameParser {
     }
   }
 
-  #takeHeader (): Header {
+  #takeHeader(): Header {
     const bytes = this.#headerBuffer
-    const header = { type: bytes.readUInt8(1), flags: bytes.readUInt16BE(2), streamId: bytes.readUInt32BE(4), length: bytes.readUInt32BE(8) }
+    const header = {
+      type: bytes.readUInt8(1),
+      flags: bytes.readUInt16BE(2),
+      streamId: bytes.readUInt32BE(4),
+      length: bytes.readUInt32BE(8)
+    }
     const isAboutConnection = header.type === TYPE.ping || header.type === TYPE.goAway
-    if (bytes[0] !== 0 || header.type > TYPE.goAway || isAboutConnection !== (header.streamId === 0)) throw new Error('an invalid yamux header')
+    if (bytes[0] !== 0 || header.type > TYPE.goAway || isAboutConnection !== (header.streamId === 0))
+      throw new Error('an invalid yamux header')
     this.#headerBytes = 0
     this.#missingBytes = header.type === TYPE.data ? header.length : 0
     if (this.#missingBytes > WINDOW_BYTES) throw new Error(`a yamux frame above ${WINDOW_BYTES} bytes was announced`)

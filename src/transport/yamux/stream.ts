@@ -26,7 +26,7 @@ export interface StreamHost {
   readonly isFull: boolean
   /** The time of a round trip on the idle link, or 0 if it is not known yet. */
   readonly roundTripMs: number
-  enlargeReads (): void
+  enlargeReads(): void
 }
 
 /** A libp2p stream with yamux's flow control. Our channels use `sendParts` and `readWith`, which bypass libp2p's lists of buffers and its events. */
@@ -41,23 +41,29 @@ export class YamuxStream extends AbstractStream {
   #unreadPieces = 0
   #reader: ((bytes: Uint8Array) => void) | undefined
 
-  constructor (host: StreamHost, streamId: number, direction: MessageStreamDirection, log: Logger) {
-    super({ id: String(streamId), direction, log, maxReadBufferLength: READ_BUFFER_BYTES_MAX, maxWriteBufferLength: WRITE_BUFFER_BYTES_MAX })
+  constructor(host: StreamHost, streamId: number, direction: MessageStreamDirection, log: Logger) {
+    super({
+      id: String(streamId),
+      direction,
+      log,
+      maxReadBufferLength: READ_BUFFER_BYTES_MAX,
+      maxWriteBufferLength: WRITE_BUFFER_BYTES_MAX
+    })
     this.#host = host
     this.#streamId = streamId
   }
 
   /** How many bytes the peer may send now. */
-  get receiveWindowBytes (): number {
+  get receiveWindowBytes(): number {
     return WINDOW_BYTES - this.#ungrantedBytes
   }
 
-  get #roomBytes (): number {
+  get #roomBytes(): number {
     return Math.min(this.#sendWindowBytes, this.#wire.roomBytes)
   }
 
   /** Like `send`. The parts must not be changed afterwards. @throws {Error} if the writing end is closed */
-  sendParts ({ parts, length }: ByteParts): void {
+  sendParts({ parts, length }: ByteParts): void {
     if (this.writeStatus !== 'writable') throw new Error(`the stream is ${this.writeStatus}`)
     if (length <= this.#roomBytes && this.writeBufferLength === 0 && !this.#host.isFull) {
       this.#sendFrame(parts, length)
@@ -71,19 +77,21 @@ export class YamuxStream extends AbstractStream {
    * Passes all bytes to `reader` instead of `message` events, beginning with those that are waiting. The stream must never be paused.
    * @param reader has to copy the bytes that it needs after the call
    */
-  readWith (reader: (bytes: Uint8Array) => void): void {
+  readWith(reader: (bytes: Uint8Array) => void): void {
     this.#reader = reader
-    this.addEventListener('message', ({ data }) => { reader(data.subarray()) })
+    this.addEventListener('message', ({ data }) => {
+      reader(data.subarray())
+    })
     this.dispatchReadBuffer()
   }
 
   /** Makes the whole connection read more at a time. See `enlargeReads` in `sockets`. */
-  enlargeReads (): void {
+  enlargeReads(): void {
     this.#host.enlargeReads()
   }
 
   /** Takes a piece of a data frame, which is only valid during the call. */
-  received (bytes: Uint8Array): void {
+  received(bytes: Uint8Array): void {
     if (this.readStatus === 'closed' || this.remoteWriteStatus === 'closed') return
     this.#ungrantedBytes += bytes.length
     if (this.#reader !== undefined) this.#reader(bytes)
@@ -93,13 +101,14 @@ export class YamuxStream extends AbstractStream {
   }
 
   /** Takes a window update. */
-  granted (bytes: number): void {
+  granted(bytes: number): void {
     this.#sendWindowBytes += bytes
-    if (this.#wire.confirmed(bytes)) this.#wire.adapt(this.#host.roundTripMs, this.writeBufferLength > 0, performance.now())
+    if (this.#wire.confirmed(bytes))
+      this.#wire.adapt(this.#host.roundTripMs, this.writeBufferLength > 0, performance.now())
     if (this.writableNeedsDrain && !this.#host.isFull) this.onMuxerDrain()
   }
 
-  sendData (data: Parameters<AbstractStream['sendData']>[0]): SendResult {
+  sendData(data: Parameters<AbstractStream['sendData']>[0]): SendResult {
     const sentBytes = Math.min(data.byteLength, this.#roomBytes)
     if (sentBytes > 0) this.#sendFrame(data.sublist(0, sentBytes), sentBytes)
     const isAllSent = sentBytes === data.byteLength
@@ -107,34 +116,34 @@ export class YamuxStream extends AbstractStream {
     return { sentBytes, canSendMore: isAllSent && !this.#host.isFull }
   }
 
-  sendReset (): void {
+  sendReset(): void {
     this.sendFlags(FLAG.reset)
   }
 
-  async sendCloseWrite (): Promise<void> {
+  async sendCloseWrite(): Promise<void> {
     this.sendFlags(FLAG.fin)
   }
 
   /** Yamux has no frame for this. */
-  async sendCloseRead (): Promise<void> {}
+  async sendCloseRead(): Promise<void> {}
 
   /** The peer stops when it has used up its window. */
-  sendPause (): void {}
+  sendPause(): void {}
 
-  sendResume (): void {
+  sendResume(): void {
     this.#grant()
   }
 
-  sendFlags (flags: number): void {
+  sendFlags(flags: number): void {
     this.#host.frames.send({ type: TYPE.windowUpdate, flags, streamId: this.#streamId, length: 0 })
   }
 
-  protected override dispatchReadBuffer (): void {
+  protected override dispatchReadBuffer(): void {
     super.dispatchReadBuffer()
     this.#grant()
   }
 
-  #buffer (bytes: Uint8Array): void {
+  #buffer(bytes: Uint8Array): void {
     if (this.readBufferLength === 0) this.#unreadPieces = 0
     if (++this.#unreadPieces % UNREAD_PIECES_MAX === 0) {
       const joined = this.readBuffer.subarray()
@@ -144,13 +153,13 @@ export class YamuxStream extends AbstractStream {
     this.onData(copyOf(bytes))
   }
 
-  #sendFrame (content: Iterable<Uint8Array>, length: number): void {
+  #sendFrame(content: Iterable<Uint8Array>, length: number): void {
     this.#sendWindowBytes -= length
     this.#wire.sent(length)
     this.#host.frames.send({ type: TYPE.data, flags: FLAG.none, streamId: this.#streamId, length }, content)
   }
 
-  #grant (): void {
+  #grant(): void {
     if (this.readStatus === 'paused' || this.readBufferLength > 0 || this.#ungrantedBytes === 0) return
     this.#host.frames.grant(this.#streamId, this.#ungrantedBytes)
     this.#ungrantedBytes = 0
@@ -158,7 +167,7 @@ export class YamuxStream extends AbstractStream {
 }
 
 /** libp2p hands out the muxer's streams under its general type. */
-export function toYamuxStream (stream: Stream): YamuxStream {
+export function toYamuxStream(stream: Stream): YamuxStream {
   assert(stream instanceof YamuxStream, 'all streams come from our muxer')
   return stream
 }

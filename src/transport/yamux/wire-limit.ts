@@ -22,28 +22,28 @@ export class WireLimit {
   #supportedMs = -Infinity
   #bytes = 0
   /** The current measurement. It begins when the limit is reached, and ends when all bytes that were then on the wire are confirmed. */
-  #sample: { readonly beganMs: number, readonly bytes: number, leftBytes: number } | undefined
+  #sample: { readonly beganMs: number; readonly bytes: number; leftBytes: number } | undefined
 
-  constructor (bytesMax: number) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
   /** The bytes that may be sent now. */
-  get roomBytes (): number {
+  get roomBytes(): number {
     return Math.max(0, this.#bytesAllowed - this.#bytes)
   }
 
-  sent (bytes: number): void {
+  sent(bytes: number): void {
     this.#bytes += bytes
   }
 
   /** To be called when data have to wait for the limit. */
-  reached (nowMs: number): void {
+  reached(nowMs: number): void {
     this.#sample ??= { beganMs: nowMs, bytes: this.#bytes, leftBytes: this.#bytes }
   }
 
   /** @returns whether this ends a measurement. The caller then has to call `adapt` */
-  confirmed (bytes: number): boolean {
+  confirmed(bytes: number): boolean {
     this.#bytes = Math.max(0, this.#bytes - bytes)
     if (this.#sample === undefined) return false
     this.#sample.leftBytes -= bytes
@@ -54,11 +54,11 @@ export class WireLimit {
    * @param roundTripMs the time of a round trip on the idle link
    * @param isWaiting whether data still wait. If not, the limit is not lowered, because the receiver may have held back its last confirmation.
    */
-  adapt (roundTripMs: number, isWaiting: boolean, nowMs: number): void {
+  adapt(roundTripMs: number, isWaiting: boolean, nowMs: number): void {
     if (this.#sample === undefined) return
     const { bytes, beganMs } = this.#sample
     this.#sample = undefined
-    const carriedBytes = Math.floor(bytes * (roundTripMs + QUEUE_MS) / Math.max(1, nowMs - beganMs))
+    const carriedBytes = Math.floor((bytes * (roundTripMs + QUEUE_MS)) / Math.max(1, nowMs - beganMs))
     if (carriedBytes >= this.#bytesAllowed) this.#supportedMs = nowMs
     const bytesMin = isWaiting && nowMs - this.#supportedMs >= KEPT_MS ? HELD_WINDOW_BYTES_MAX : this.#bytesAllowed
     this.#bytesAllowed = Math.min(Math.max(carriedBytes, bytesMin), 2 * this.#bytesAllowed, this.#bytesMax)

@@ -10,24 +10,39 @@ const EXPIRES_AT_MS = 2 ** 42
 const BATCH_KEY_COUNT = 128
 
 /** One key in twenty is in a database above 0, and one in seven has an expiry. A value has 128 bytes. */
-export function itemOf (index: number): { readonly database: number, readonly key: string, readonly value: string, readonly expiresAt: number | undefined } {
+export function itemOf(index: number): {
+  readonly database: number
+  readonly key: string
+  readonly value: string
+  readonly expiresAt: number | undefined
+} {
   const value = createHash('sha512').update(String(index)).digest('hex')
-  return { database: index % 20 === 0 ? 1 + index % 3 : 0, key: `key:${index}`, value, expiresAt: index % 7 === 0 ? EXPIRES_AT_MS + index : undefined }
+  return {
+    database: index % 20 === 0 ? 1 + (index % 3) : 0,
+    key: `key:${index}`,
+    value,
+    expiresAt: index % 7 === 0 ? EXPIRES_AT_MS + index : undefined
+  }
 }
 
-export async function setItems (client: Client, indexes: readonly number[]): Promise<void> {
+export async function setItems(client: Client, indexes: readonly number[]): Promise<void> {
   const items = indexes.map(itemOf)
-  await batch(client, items[0]?.database ?? 0, items.map(({ key, value, expiresAt }) => ({ op: 'set', key, value, expiresAt })))
+  await batch(
+    client,
+    items[0]?.database ?? 0,
+    items.map(({ key, value, expiresAt }) => ({ op: 'set', key, value, expiresAt }))
+  )
 }
 
 /** Sets the items 0 to `count` - 1, in transactions of keys that share a bucket. */
-export async function fill (client: Client, count: number): Promise<void> {
+export async function fill(client: Client, count: number): Promise<void> {
   const open = new Map<string, number[]>()
   const groups: number[][] = []
   for (let index = 0; index < count; index++) {
     const { database, key } = itemOf(index)
     const name = `${database} ${bucketOf(Buffer.from(key), database)}`
-    if ((open.get(name)?.length ?? BATCH_KEY_COUNT) === BATCH_KEY_COUNT) open.set(name, groups[groups.push([]) - 1] as number[])
+    if ((open.get(name)?.length ?? BATCH_KEY_COUNT) === BATCH_KEY_COUNT)
+      open.set(name, groups[groups.push([]) - 1] as number[])
     open.get(name)?.push(index)
   }
   await each(groups, 16, (group) => setItems(client, group))
@@ -43,13 +58,13 @@ class ContentHash {
     this.#sum += BigInt(`0x${createHash('md5').update(line, 'latin1').digest('hex')}`)
   }
 
-  get text (): string {
+  get text(): string {
     return `${this.#count} keys, hash ${BigInt.asUintN(128, this.#sum).toString(16)}`
   }
 }
 
 /** What `hashOf` must give for the keys of `fill`. */
-export function expectedHash (count: number): string {
+export function expectedHash(count: number): string {
   const hash = new ContentHash()
   for (let index = 0; index < count; index++) {
     const { database, key, value, expiresAt } = itemOf(index)
@@ -58,18 +73,25 @@ export function expectedHash (count: number): string {
   return hash.text
 }
 
-export async function hashOf (client: Client, isIncluded = (_line: string): boolean => true): Promise<string> {
+export async function hashOf(client: Client, isIncluded = (_line: string): boolean => true): Promise<string> {
   const hash = new ContentHash()
-  await scanLines(client, DATABASES, (line) => { if (isIncluded(line)) hash.add(line) })
+  await scanLines(client, DATABASES, (line) => {
+    if (isIncluded(line)) hash.add(line)
+  })
   return hash.text
 }
 
 /** Runs each step again and again, until the returned function is called. That gives the number of rounds, or throws the first failure. */
-export function keepRunning (steps: ReadonlyArray<(round: number) => Promise<unknown>>): { readonly roundCount: () => number, readonly stop: () => Promise<number> } {
+export function keepRunning(steps: ReadonlyArray<(round: number) => Promise<unknown>>): {
+  readonly roundCount: () => number
+  readonly stop: () => Promise<number>
+} {
   const state = { isStopped: false, count: 0 }
-  const ends = Promise.all(steps.map(async (step) => {
-    for (let round = 1; !state.isStopped; round++, state.count++) await step(round)
-  }))
+  const ends = Promise.all(
+    steps.map(async (step) => {
+      for (let round = 1; !state.isStopped; round++, state.count++) await step(round)
+    })
+  )
   ends.catch(() => {}) // thrown by `stop`
   return {
     roundCount: () => state.count,

@@ -24,31 +24,54 @@ const PASSED_BATCH_COUNT = 50
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
 /** For each of the four partitions after the split, eight keys that are spread over its buckets, in their order. */
-const ROWS = [0, 1, 2, 3].map((quarter) => Array.from({ length: 8 }, (_, eighth) => {
-  for (let index = 0; ; index++) if (bucketOf(Buffer.from(`row:${index}`)) >> 5 === 8 * quarter + eighth) return `row:${index}`
-}))
+const ROWS = [0, 1, 2, 3].map((quarter) =>
+  Array.from({ length: 8 }, (_, eighth) => {
+    for (let index = 0; ; index++)
+      if (bucketOf(Buffer.from(`row:${index}`)) >> 5 === 8 * quarter + eighth) return `row:${index}`
+  })
+)
 
 /** Transfers keep the sum of the accounts. Each row is raised key by key, so at any moment no key is ahead of one before it. */
 const writersOf = (client: Client): Array<(round: number) => Promise<unknown>> => [
-  (round) => client.transact({ database: 0, operations: [{ op: 'add', key: accountOf(round), by: -3n }, { op: 'add', key: accountOf(ACCOUNT_COUNT - 1 - round % 1000), by: 3n }] }),
+  (round) =>
+    client.transact({
+      database: 0,
+      operations: [
+        { op: 'add', key: accountOf(round), by: -3n },
+        { op: 'add', key: accountOf(ACCOUNT_COUNT - 1 - (round % 1000)), by: 3n }
+      ]
+    }),
   ...ROWS.map((row) => async (round: number) => {
-    for (const key of row) await client.transact({ database: 0, operations: [{ op: 'set', key, value: String(round) }] })
+    for (const key of row)
+      await client.transact({ database: 0, operations: [{ op: 'set', key, value: String(round) }] })
   })
 ]
 
-async function checkMoments (path: string, acknowledged: readonly number[]): Promise<number> {
+async function checkMoments(path: string, acknowledged: readonly number[]): Promise<number> {
   const file = await open(path)
   const reader = new BackupReader({ name: path, file })
   const values = new Map<string, number>()
-  for await (const keys of reader.keys()) for (const { key, value = [] } of keys) values.set(Buffer.from(key).toString(), Number(Buffer.from(value).toString()))
+  for await (const keys of reader.keys())
+    for (const { key, value = [] } of keys)
+      values.set(Buffer.from(key).toString(), Number(Buffer.from(value).toString()))
   await file.close()
   const balances = Array.from({ length: ACCOUNT_COUNT }, (_, index) => values.get(accountOf(index)) ?? NaN)
-  expect.is(balances.reduce((sum, balance) => sum + balance), ACCOUNT_COUNT * BALANCE, 'the sum of the accounts')
-  expect.ok(balances.some((balance) => balance !== BALANCE), 'there were transfers')
+  expect.is(
+    balances.reduce((sum, balance) => sum + balance),
+    ACCOUNT_COUNT * BALANCE,
+    'the sum of the accounts'
+  )
+  expect.ok(
+    balances.some((balance) => balance !== BALANCE),
+    'there were transfers'
+  )
   for (const [at, row] of ROWS.entries()) {
     const rounds = row.map((key) => values.get(key) ?? 0)
     const [first = 0, last = 0] = [rounds[0], rounds.at(-1)]
-    expect.ok(rounds.every((round, place) => round <= (rounds[place - 1] ?? round)) && first - last <= 1, `row ${at} is of one moment: ${rounds.join(' ')}`)
+    expect.ok(
+      rounds.every((round, place) => round <= (rounds[place - 1] ?? round)) && first - last <= 1,
+      `row ${at} is of one moment: ${rounds.join(' ')}`
+    )
     expect.ok(last >= (acknowledged[at] ?? 0), `row ${at} has what was acknowledged before the backup`)
   }
   expect.is(values.size, KEY_COUNT + ACCOUNT_COUNT + ROWS.flat().length)
@@ -56,22 +79,37 @@ async function checkMoments (path: string, acknowledged: readonly number[]): Pro
 }
 
 /** The index of the node whose member id is in a snapshot's id. */
-async function holderOf (cluster: Cluster, path: string): Promise<number> {
+async function holderOf(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
-  const { members } = await json(cluster.urls[0] as string, '/v1/cluster/map') as { members: Array<{ name: string, memberId: number }> }
+  const { members } = (await json(cluster.urls[0] as string, '/v1/cluster/map')) as {
+    members: Array<{ name: string; memberId: number }>
+  }
   return Number(members.find((member) => member.memberId === memberId)?.name.slice('node'.length)) - 1
 }
 
-export function backUpThroughFaults (): Promise<string> {
+export function backUpThroughFaults(): Promise<string> {
   return withCluster(2, async (cluster) => {
     const client = cluster.client(2)
     const path = join(temporaryDirectory(), 'moment.backup')
     await fill(client, KEY_COUNT)
-    await each(Array.from({ length: ACCOUNT_COUNT / 100 }, (_, group) => group), 8, (group) =>
-      batch(client, 0, Array.from({ length: 100 }, (_, at) => ({ op: 'set', key: accountOf(100 * group + at), value: String(BALANCE) }))))
+    await each(
+      Array.from({ length: ACCOUNT_COUNT / 100 }, (_, group) => group),
+      8,
+      (group) =>
+        batch(
+          client,
+          0,
+          Array.from({ length: 100 }, (_, at) => ({
+            op: 'set',
+            key: accountOf(100 * group + at),
+            value: String(BALANCE)
+          }))
+        )
+    )
     const writers = keepRunning(writersOf(client))
-    const lastRounds = (): Promise<number[]> => Promise.all(ROWS.map(async (row) => Number((await client.get(0, row.at(-1) as string))?.value.toString() ?? 0)))
-    await eventually('each row was written', async () => Math.min(...await lastRounds()) > 0)
+    const lastRounds = (): Promise<number[]> =>
+      Promise.all(ROWS.map(async (row) => Number((await client.get(0, row.at(-1) as string))?.value.toString() ?? 0)))
+    await eventually('each row was written', async () => Math.min(...(await lastRounds())) > 0)
     const acknowledged = await lastRounds()
     const killed = async (index: number): Promise<void> => {
       await cluster.kill(index)
@@ -80,9 +118,15 @@ export function backUpThroughFaults (): Promise<string> {
     }
     // The backup asks node2, whose replica holds the snapshot. The master is node1.
     const faults: Array<(path: string) => Promise<unknown>> = [
-      async () => { await killed(await cluster.masterOf(0)) },
-      async () => { expect.is((await new NodeProcess(['scale', '4', cluster.urls[2] as string]).exited).code, 0) },
-      async (asked) => { await cluster.kill(await holderOf(cluster, asked)) }
+      async () => {
+        await killed(await cluster.masterOf(0))
+      },
+      async () => {
+        expect.is((await new NodeProcess(['scale', '4', cluster.urls[2] as string]).exited).code, 0)
+      },
+      async (asked) => {
+        await cluster.kill(await holderOf(cluster, asked))
+      }
     ]
     const meddler: Meddler = async (request, send) => {
       if (!isLaterPage(request)) return await send()
@@ -92,7 +136,12 @@ export function backUpThroughFaults (): Promise<string> {
       return await send()
     }
     const notes: string[] = []
-    await meddled(cluster.urlsFrom(1), meddler, (nodes, files, observer) => backUp(nodes, files, { to: path, bases: [], resume: false }, observer), notes)
+    await meddled(
+      cluster.urlsFrom(1),
+      meddler,
+      (nodes, files, observer) => backUp(nodes, files, { to: path, bases: [], resume: false }, observer),
+      notes
+    )
     const roundCount = await writers.stop()
     client.close()
     expect.ok(faults.length === 0 && notes.some((note) => note.includes('is read again')), notes.join('\n'))
@@ -102,16 +151,25 @@ export function backUpThroughFaults (): Promise<string> {
 }
 
 /** A proxy holds up the restore's later batches, so that it cannot end before it is killed. */
-async function killARestore (path: string, url: string): Promise<void> {
+async function killARestore(path: string, url: string): Promise<void> {
   let batchCount = 0
   const proxy = createServer((request, response) => {
     if (request.url?.startsWith('/v1/batch') === true && ++batchCount > PASSED_BATCH_COUNT) return
-    request.pipe(forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (answer) => {
-      answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
-    }).on('error', () => response.destroy()))
+    request.pipe(
+      forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (answer) => {
+        answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+      }).on('error', () => response.destroy())
+    )
   })
-  await new Promise<void>((resolve) => { proxy.listen(0, '127.0.0.1', resolve) })
-  const doomed = new NodeProcess(['restore', path, '--replace', `--url=127.0.0.1:${(proxy.address() as AddressInfo).port}`])
+  await new Promise<void>((resolve) => {
+    proxy.listen(0, '127.0.0.1', resolve)
+  })
+  const doomed = new NodeProcess([
+    'restore',
+    path,
+    '--replace',
+    `--url=127.0.0.1:${(proxy.address() as AddressInfo).port}`
+  ])
   try {
     await eventually('the restore is held up', () => batchCount > PASSED_BATCH_COUNT)
   } finally {
@@ -120,7 +178,7 @@ async function killARestore (path: string, url: string): Promise<void> {
   }
 }
 
-export function restoreThroughFaults (): Promise<string> {
+export function restoreThroughFaults(): Promise<string> {
   return withCluster(2, async (cluster) => {
     const client = cluster.client(2)
     const path = join(temporaryDirectory(), 'restore.backup')
@@ -136,10 +194,14 @@ export function restoreThroughFaults (): Promise<string> {
     expect.match((await run('restore', path)).err, 'has not ended')
     const master = await cluster.masterOf(0)
     let requestCount = 0
-    const { keyCount } = await meddled(cluster.urlsFrom(master), async (request, send) => {
-      if (request.path === '/v1/batch' && ++requestCount === 200) await cluster.kill(master)
-      return await send()
-    }, (nodes, files, observer) => restore(nodes, files, { paths: [path], replace: true }, observer))
+    const { keyCount } = await meddled(
+      cluster.urlsFrom(master),
+      async (request, send) => {
+        if (request.path === '/v1/batch' && ++requestCount === 200) await cluster.kill(master)
+        return await send()
+      },
+      (nodes, files, observer) => restore(nodes, files, { paths: [path], replace: true }, observer)
+    )
     expect.ok(requestCount > 200)
     expect.is(await hashOf(client), expectedHash(KEY_COUNT))
     expect.is(await client.get(65_535, 'gokeydb:restore'), undefined)

@@ -6,13 +6,25 @@ import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 
 const USAGE = 'npm run test:backup -- [page] [moment] [restore] [many] [--keys 1000000]    without a name: all'
 
-function readChecks (options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
+function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
   const keyCount = options.number('--keys', 1_000_000)
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
     ['page', ['the commands of docs/backup.md work, with TLS and a token', followThePage]],
-    ['moment', ['each partition is saved at one moment, while nodes are killed and partitions split', backUpThroughFaults]],
-    ['restore', ['a restore survives the death of its master, and one that is killed can be repeated', restoreThroughFaults]],
-    ['many', [`${keyCount} keys are backed up under load and restored into another size, with flat memory`, () => backUpManyKeys(keyCount)]]
+    [
+      'moment',
+      ['each partition is saved at one moment, while nodes are killed and partitions split', backUpThroughFaults]
+    ],
+    [
+      'restore',
+      ['a restore survives the death of its master, and one that is killed can be repeated', restoreThroughFaults]
+    ],
+    [
+      'many',
+      [
+        `${keyCount} keys are backed up under load and restored into another size, with flat memory`,
+        () => backUpManyKeys(keyCount)
+      ]
+    ]
   ])
   const names = options.words()
   return (names.length > 0 ? names : [...checks.keys()]).map((name) => {

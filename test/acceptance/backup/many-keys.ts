@@ -14,40 +14,60 @@ const LIMITS = { commandMib: 200, nodeMib: 500, growthMib: 48 }
 const GROWTH_KEYS_MIN = 500_000
 
 /** The memory that a process has for itself, in MiB. LevelDB's mapped files are left out: they are the kernel's cache. 0 if it has ended. */
-function memoryOf (pid: number): number {
+function memoryOf(pid: number): number {
   try {
-    return Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024 / MIB
+    return (Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024) / MIB
   } catch {
     return 0
   }
 }
 
 /** Runs a command through one node. Prints its last line, and the peaks of memory in each third of its time. */
-async function measured (args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
+async function measured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
   const startMs = performance.now()
   const command = new NodeProcess([...args, ...urlFlags(cluster?.urls.slice(-1) ?? [])])
-  const pids = [command.child.pid as number, ...cluster?.pids ?? []]
+  const pids = [command.child.pid as number, ...(cluster?.pids ?? [])]
   const samples: number[][] = []
-  const timer = setInterval(() => { samples.push(pids.map(memoryOf)) }, SAMPLE_EVERY_MS)
+  const timer = setInterval(() => {
+    samples.push(pids.map(memoryOf))
+  }, SAMPLE_EVERY_MS)
   const { code } = await command.exited
   clearInterval(timer)
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
   expect.is(code, 0, command.err)
   console.log(`        ${command.out.trim().split('\n').at(-1)}`)
-  const peaks = pids.map((_, at) => [0, 1, 2].map((third) => Math.round(Math.max(0, ...samples.slice(third * samples.length / 3, (third + 1) * samples.length / 3).map((sample) => sample[at] ?? 0)))))
-  console.log(`          MiB by thirds: ${peaks.map((thirds, at) => `${at === 0 ? 'command' : `node${at}`} ${thirds.join(' ')}`).join(', ')}`)
+  const peaks = pids.map((_, at) =>
+    [0, 1, 2].map((third) =>
+      Math.round(
+        Math.max(
+          0,
+          ...samples
+            .slice((third * samples.length) / 3, ((third + 1) * samples.length) / 3)
+            .map((sample) => sample[at] ?? 0)
+        )
+      )
+    )
+  )
+  console.log(
+    `          MiB by thirds: ${peaks.map((thirds, at) => `${at === 0 ? 'command' : `node${at}`} ${thirds.join(' ')}`).join(', ')}`
+  )
   for (const [at, [first = 0, second = 0, last = 0]] of peaks.entries()) {
     const peak = Math.max(first, second, last)
     expect.ok(peak > 0 && peak <= (at === 0 ? LIMITS.commandMib : LIMITS.nodeMib), `process ${at} took ${peak} MiB`)
-    if (keyCount >= GROWTH_KEYS_MIN) expect.ok(last <= Math.max(first, second) + LIMITS.growthMib, `the memory of process ${at} grows`)
+    if (keyCount >= GROWTH_KEYS_MIN)
+      expect.ok(last <= Math.max(first, second) + LIMITS.growthMib, `the memory of process ${at} grows`)
   }
   return `${seconds} s`
 }
 
 /** Three nodes with four partitions are saved under load, and restored into four nodes with sixteen. */
-export async function backUpManyKeys (keyCount: number): Promise<string> {
-  if (process.platform !== 'linux') throw new Error('this check reads the memory of processes from /proc, so it needs Linux')
-  const [full, later] = ['full.backup', 'later.backup'].map((name) => join(temporaryDirectory(), name)) as [string, string]
+export async function backUpManyKeys(keyCount: number): Promise<string> {
+  if (process.platform !== 'linux')
+    throw new Error('this check reads the memory of processes from /proc, so it needs Linux')
+  const [full, later] = ['full.backup', 'later.backup'].map((name) => join(temporaryDirectory(), name)) as [
+    string,
+    string
+  ]
   const times: string[] = []
   let finalHash: string
   const source = await Cluster.start(3, 4)
@@ -55,13 +75,22 @@ export async function backUpManyKeys (keyCount: number): Promise<string> {
   try {
     await fill(client, keyCount)
     // The load writes the items again as they are, so their hash is known, and it sets and deletes keys of its own.
-    const load = keepRunning([0, 1, 2, 3].flatMap((writer) => [
-      (round: number) => setItems(client, [(round * 7919 + writer) % keyCount]),
-      (round: number) => batch(client, 0, [{ op: 'set', key: `load:{${writer}.${round % 50}}${round}`, value: String(round) }, { op: 'delete', key: `load:{${writer}.${round % 50}}${round - 50}` }])
-    ]))
+    const load = keepRunning(
+      [0, 1, 2, 3].flatMap((writer) => [
+        (round: number) => setItems(client, [(round * 7919 + writer) % keyCount]),
+        (round: number) =>
+          batch(client, 0, [
+            { op: 'set', key: `load:{${writer}.${round % 50}}${round}`, value: String(round) },
+            { op: 'delete', key: `load:{${writer}.${round % 50}}${round - 50}` }
+          ])
+      ])
+    )
     times.push(`backup ${await measured(['backup', full], source, keyCount)} beside ${load.roundCount()} writes`)
     await load.stop()
-    await batch(client, 1, [{ op: 'delete', key: 'key:60' }, { op: 'persist', key: 'key:0' }])
+    await batch(client, 1, [
+      { op: 'delete', key: 'key:60' },
+      { op: 'persist', key: 'key:0' }
+    ])
     times.push(`incremental ${await measured(['backup', later, '--base', full], source, keyCount)}`)
     finalHash = await hashOf(client)
   } finally {
@@ -74,7 +103,9 @@ export async function backUpManyKeys (keyCount: number): Promise<string> {
   try {
     times.push(`restore ${await measured(['restore', full], target, keyCount)}`)
     expect.is(await hashOf(reader, (line) => !line.startsWith('0 load:')), expectedHash(keyCount))
-    times.push(`restore of both with --replace ${await measured(['restore', full, later, '--replace'], target, keyCount)}`)
+    times.push(
+      `restore of both with --replace ${await measured(['restore', full, later, '--replace'], target, keyCount)}`
+    )
     expect.is(await hashOf(reader), finalHash)
   } finally {
     reader.close()

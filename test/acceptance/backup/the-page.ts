@@ -5,7 +5,7 @@ import { expect } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 /** Runs the first block of docs/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow, and one that ends early. */
-export async function followThePage (): Promise<string> {
+export async function followThePage(): Promise<string> {
   const cwd = temporaryDirectory()
   const env: Record<string, string> = { PATH: process.env['PATH'] ?? '' }
   const shell = async (script: string): Promise<string> => {
@@ -13,11 +13,27 @@ export async function followThePage (): Promise<string> {
     return (await promisify(execFile)('bash', ['-c', `${prelude}\n${script}`], { cwd, env })).stdout
   }
   await shell('gokeydb tls self-signed')
-  const node = new NodeProcess(['--data=data', '--port=0', '--listen=/ip4/127.0.0.1/tcp/0', '--partitions=4', '--tls-cert=tls/cert.pem', '--tls-key=tls/key.pem'], {}, cwd)
+  const node = new NodeProcess(
+    [
+      '--data=data',
+      '--port=0',
+      '--listen=/ip4/127.0.0.1/tcp/0',
+      '--partitions=4',
+      '--tls-cert=tls/cert.pem',
+      '--tls-key=tls/key.pem'
+    ],
+    {},
+    cwd
+  )
   try {
     Object.assign(env, { GOKEYDB_URL: (await node.ready()).http, NODE_EXTRA_CA_CERTS: 'tls/cert.pem' })
     expect.match(env['GOKEYDB_URL'] ?? '', /^https:/)
-    await eventually('there is a token', async () => (env['GOKEYDB_TOKEN'] = /gkdb_\S+/.exec(await shell('gokeydb token create ops --admin $GOKEYDB_URL'))?.[0] ?? '') !== '')
+    await eventually(
+      'there is a token',
+      async () =>
+        (env['GOKEYDB_TOKEN'] =
+          /gkdb_\S+/.exec(await shell('gokeydb token create ops --admin $GOKEYDB_URL'))?.[0] ?? '') !== ''
+    )
     await shell('gokeydb set greeting hello --ttl 1h; head -c 1000000 /dev/urandom | gokeydb set large --db 5')
     const before = await shell('gokeydb get large --db 5 | cksum; gokeydb get greeting')
     const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/backup.md', 'utf8'))?.[1] ?? ''

@@ -29,14 +29,14 @@ export interface CrashPlan {
 
 /** Values are random to their end, so that the bytes of one write cannot pass for those of another. */
 class MixedLedger extends Ledger {
-  override valueOf (key: number, write: number): string {
-    const bytes = key < HOT_KEYS ? HOT_SIZES[write % HOT_SIZES.length] ?? 0 : VALUE_BYTES
+  override valueOf(key: number, write: number): string {
+    const bytes = key < HOT_KEYS ? (HOT_SIZES[write % HOT_SIZES.length] ?? 0) : VALUE_BYTES
     return `${write}-${key}-${valueOf(write, bytes)}`.slice(0, bytes)
   }
 }
 
 /** After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys. @returns the problems */
-export async function crash ({ times, keyCount, readyMsMax }: CrashPlan, say: Say): Promise<string[]> {
+export async function crash({ times, keyCount, readyMsMax }: CrashPlan, say: Say): Promise<string[]> {
   const nodes = await ThreeNodes.start(4)
   const ledger = new MixedLedger(keyCount)
   const problems: string[] = []
@@ -44,12 +44,19 @@ export async function crash ({ times, keyCount, readyMsMax }: CrashPlan, say: Sa
   let total = 0
   const kill = async (): Promise<void> => {
     await nodes.kill()
-    for (const { err, exit } of nodes.processes) if (err !== '' || exit?.signal !== 'SIGKILL') problems.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
+    for (const { err, exit } of nodes.processes)
+      if (err !== '' || exit?.signal !== 'SIGKILL')
+        problems.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
   }
   await writeKeys(nodes.urls, ledger)
   say(`${keyCount} keys are written`)
   for (let time = 1; time <= times && problems.length === 0; time++) {
-    const { keys, acknowledged } = await writeUntil(sleep(randomInt(LOAD_MS.min, LOAD_MS.max)), kill, nodes.urls, ledger)
+    const { keys, acknowledged } = await writeUntil(
+      sleep(randomInt(LOAD_MS.min, LOAD_MS.max)),
+      kill,
+      nodes.urls,
+      ledger
+    )
     total += acknowledged
     if (time % INTERRUPTED_EVERY === 0) {
       nodes.launch()
@@ -63,10 +70,14 @@ export async function crash ({ times, keyCount, readyMsMax }: CrashPlan, say: Sa
     for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.base, nameOf(key))).body)
     const lost = await findLost(nodes.urls, ledger, time === times ? undefined : [...keys])
     for (const line of lost) problems.push(`lost by crash ${time}: ${line}`)
-    say(`crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${nodes.diskMib.toFixed(0)} MiB on a node's disk`)
+    say(
+      `crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${nodes.diskMib.toFixed(0)} MiB on a node's disk`
+    )
   }
   await kill()
-  say(`${readyMs.length} crashes, ${total} writes acknowledged; ready after ${median(readyMs)} ms (median), ${Math.max(...readyMs)} ms at most`)
+  say(
+    `${readyMs.length} crashes, ${total} writes acknowledged; ready after ${median(readyMs)} ms (median), ${Math.max(...readyMs)} ms at most`
+  )
   if (total === 0) problems.push('no write was acknowledged')
   const slowCount = readyMs.filter((ms) => ms > readyMsMax).length
   if (slowCount > 0) problems.push(`${slowCount} starts took more than ${readyMsMax} ms`)
@@ -74,7 +85,12 @@ export async function crash ({ times, keyCount, readyMsMax }: CrashPlan, say: Sa
 }
 
 /** Writes through all nodes, and calls `kill` at `end`, with writes in flight. @returns the keys to check, and the number of acknowledged writes */
-async function writeUntil (end: Promise<void>, kill: () => Promise<void>, urls: readonly string[], ledger: Ledger): Promise<{ keys: Set<number>, acknowledged: number }> {
+async function writeUntil(
+  end: Promise<void>,
+  kill: () => Promise<void>,
+  urls: readonly string[],
+  ledger: Ledger
+): Promise<{ keys: Set<number>; acknowledged: number }> {
   const keys = new Set(Array.from({ length: HOT_KEYS }, (_, key) => key))
   let acknowledged = 0
   let isOver = false
@@ -84,7 +100,14 @@ async function writeUntil (end: Promise<void>, kill: () => Promise<void>, urls: 
       const write = ledger.begin(key)
       if (write === undefined) continue
       keys.add(key)
-      const isAcknowledged = await setKey(urls[writer % urls.length] as string, nameOf(key), ledger.valueOf(key, write)).then(({ status }) => status === 200, () => false)
+      const isAcknowledged = await setKey(
+        urls[writer % urls.length] as string,
+        nameOf(key),
+        ledger.valueOf(key, write)
+      ).then(
+        ({ status }) => status === 200,
+        () => false
+      )
       if (isAcknowledged) acknowledged++
       else ledger.doubt(key, write)
       ledger.end(key, write, isAcknowledged)

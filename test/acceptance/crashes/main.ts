@@ -6,9 +6,15 @@ const USAGE = `npm run test:crashes -- [--times 200] [--keys 20000] [--ready-ms 
 
 try {
   const options = new Options(process.argv.slice(2))
-  const plan = { times: options.number('--times', 200), keyCount: options.number('--keys', 20_000, { min: HOT_KEYS }), readyMsMax: options.number('--ready-ms', 2000) }
+  const plan = {
+    times: options.number('--times', 200),
+    keyCount: options.number('--keys', 20_000, { min: HOT_KEYS }),
+    readyMsMax: options.number('--ready-ms', 2000)
+  }
   options.end()
-  const problems = await crash(plan, (line) => { console.log(line) })
+  const problems = await crash(plan, (line) => {
+    console.log(line)
+  })
   for (const problem of problems.slice(0, 20)) console.log(`not as it should be: ${problem}`)
   console.log(problems.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
   process.exit(problems.length === 0 ? 0 : 1)

@@ -11,13 +11,21 @@ import type { Factory, Test } from './own-tests.js'
 
 /** Neither package has types. */
 interface Tape {
-  createHarness (): Test & { createStream (options: { objectMode: true }): Readable }
+  createHarness(): Test & { createStream(options: { objectMode: true }): Readable }
 }
-type Suite = (options: { test: Test, factory: Factory }) => void
+type Suite = (options: { test: Test; factory: Factory }) => void
 /** A row of tape's stream. */
 type Row =
-  | { readonly type: 'test', readonly id: number, readonly name: string, readonly skip?: boolean }
-  | { readonly type: 'assert', readonly test: number, readonly ok: boolean, readonly name: string, readonly actual?: unknown, readonly expected?: unknown, readonly error?: Error }
+  | { readonly type: 'test'; readonly id: number; readonly name: string; readonly skip?: boolean }
+  | {
+      readonly type: 'assert'
+      readonly test: number
+      readonly ok: boolean
+      readonly name: string
+      readonly actual?: unknown
+      readonly expected?: unknown
+      readonly error?: Error
+    }
   | { readonly type?: 'end' }
 
 /** The run has hung if tape reports nothing for this long. */
@@ -28,7 +36,8 @@ const require = createRequire(import.meta.url)
 const test = (require('tape') as Tape).createHarness()
 const cluster = await Cluster.start(3, 4)
 let database = 0
-const factory: Factory = (options) => new GoKeyDbLevel({ ...options, database: ++database, urls: cluster.urlsFrom(database), timeoutMs: 60_000 })
+const factory: Factory = (options) =>
+  new GoKeyDbLevel({ ...options, database: ++database, urls: cluster.urlsFrom(database), timeoutMs: 60_000 })
 
 const names = new Map<number, string>()
 const failed = new Set<number>()
@@ -41,7 +50,8 @@ const silence = setTimeout(() => {
 const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
   silence.refresh()
   if (row.type === 'test' && row.skip === true) console.log(`skipped by the suite itself: ${row.name}`)
-  else if (row.type === 'test' && names.set(row.id, row.name).size % PROGRESS_EVERY === 0) console.log(`test ${names.size} after ${(performance.now() / 1000).toFixed(0)} s`)
+  else if (row.type === 'test' && names.set(row.id, row.name).size % PROGRESS_EVERY === 0)
+    console.log(`test ${names.size} after ${(performance.now() / 1000).toFixed(0)} s`)
   if (row.type !== 'assert') return
   assertionCount++
   if (row.ok) return
@@ -52,7 +62,11 @@ const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
 const suite = require('abstract-level/test') as Suite
 suite({ test, factory: (options) => factory({ ...options, largeBatches: 'split' }) })
 ownTests(test, factory, cluster)
-await new Promise((resolve) => { rows.on('end', resolve) })
+await new Promise((resolve) => {
+  rows.on('end', resolve)
+})
 await cluster.stop()
-console.log(`${assertionCount} assertions on ${database} databases\n${names.size - failed.size} passed, ${failed.size} failed`)
+console.log(
+  `${assertionCount} assertions on ${database} databases\n${names.size - failed.size} passed, ${failed.size} failed`
+)
 process.exit(failed.size === 0 && names.size > 0 ? 0 : 1)

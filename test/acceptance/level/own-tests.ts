@@ -1,14 +1,19 @@
 import type { ClientError, GoKeyDbLevel } from '../../../src/level/index.js'
 import type { Cluster } from '../store/cluster.js'
 
-export type Test = (name: string, body: (t: { same (actual: unknown, expected: unknown): void }) => Promise<void>) => void
+export type Test = (
+  name: string,
+  body: (t: { same(actual: unknown, expected: unknown): void }) => Promise<void>
+) => void
 export type Factory = (options?: object) => GoKeyDbLevel
 
-const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index).padStart(5, '0'))
-const puts = (keys: readonly string[]): Array<{ type: 'put', key: string, value: string }> => keys.map((key) => ({ type: 'put', key, value: key }))
+const numbered = (count: number): string[] =>
+  Array.from({ length: count }, (_, index) => String(index).padStart(5, '0'))
+const puts = (keys: readonly string[]): Array<{ type: 'put'; key: string; value: string }> =>
+  keys.map((key) => ({ type: 'put', key, value: key }))
 
 /** The limits and pages of the store, which abstract-level's suite stays below. */
-export function ownTests (test: Test, factory: Factory, cluster: Cluster): void {
+export function ownTests(test: Test, factory: Factory, cluster: Cluster): void {
   test('keys of zero bytes keep their order, and other keys are stored as they are', async (t) => {
     const db = factory()
     const keys = ['', '\0', '\0\0', '\0\u0001', 'a']
@@ -21,7 +26,10 @@ export function ownTests (test: Test, factory: Factory, cluster: Cluster): void 
 
   test('a batch that is too large is refused whole', async (t) => {
     const db = factory()
-    t.same(await db.batch(puts(numbered(129))).catch((error: unknown) => (error as ClientError).code), 'batch_too_large')
+    t.same(
+      await db.batch(puts(numbered(129))).catch((error: unknown) => (error as ClientError).code),
+      'batch_too_large'
+    )
     t.same(await db.keys().all(), [])
     await db.close()
   })
@@ -30,7 +38,10 @@ export function ownTests (test: Test, factory: Factory, cluster: Cluster): void 
     const db = factory({ largeBatches: 'split' })
     const keys = numbered(6)
     await db.batch(keys.map((key) => ({ type: 'put', key, value: key.padEnd(1024 * 1024) })))
-    t.same((await db.getMany([...keys, 'none'])).map((value) => value?.trim()), [...keys, undefined])
+    t.same(
+      (await db.getMany([...keys, 'none'])).map((value) => value?.trim()),
+      [...keys, undefined]
+    )
     await db.close()
   })
 
@@ -41,7 +52,7 @@ export function ownTests (test: Test, factory: Factory, cluster: Cluster): void 
     const iterator = db.keys()
     const first = await iterator.nextv(10)
     await cluster.kill(db.database % cluster.urls.length)
-    t.same([...first, ...await iterator.all()], keys)
+    t.same([...first, ...(await iterator.all())], keys)
     t.same(await db.getMany(keys), keys)
     await db.clear({ gt: '00001', lt: '02499' })
     t.same(await db.keys().all(), ['00000', '00001', '02499'])

@@ -14,23 +14,53 @@ const steady = (value: number): string => `${value}+0x400`
 const rising = (step: number): string => `0+${step}x400`
 
 /** An alert on the value of one series. */
-const on = (series: string, firing: number, quiet: number, others: Series = {}): AlertCase =>
-  ({ firing: { ...others, [series]: steady(firing) }, quiet: { ...others, [series]: steady(quiet) } })
+const on = (series: string, firing: number, quiet: number, others: Series = {}): AlertCase => ({
+  firing: { ...others, [series]: steady(firing) },
+  quiet: { ...others, [series]: steady(quiet) }
+})
 
 /** A histogram in which all values are up to 0.05 s but the given number of a thousand, which are between 1 and 2.5 s. */
 const slowOfThousand = (name: string, labels: string, slowCount: number): Series =>
-  Object.fromEntries([['0.05', 1000 - slowCount], ['1', 1000 - slowCount], ['2.5', 1000], ['+Inf', 1000]].map(([le, count]) => [`${name}_bucket{${labels}le="${le}"}`, rising(Number(count))]))
+  Object.fromEntries(
+    [
+      ['0.05', 1000 - slowCount],
+      ['1', 1000 - slowCount],
+      ['2.5', 1000],
+      ['+Inf', 1000]
+    ].map(([le, count]) => [`${name}_bucket{${labels}le="${le}"}`, rising(Number(count))])
+  )
 
-const slow = (name: string, firing: number, quiet: number, labels = ''): AlertCase => ({ firing: slowOfThousand(name, labels, firing), quiet: slowOfThousand(name, labels, quiet) })
-const requests = (outcome: string): Series => ({ 'gokeydb_requests_total{outcome="ok"}': rising(100), [`gokeydb_requests_total{outcome="${outcome}"}`]: rising(5) })
-const members = (alive: number): Series => ({ gokeydb_failure_tolerance: steady(0), 'gokeydb_members{health="alive"}': steady(alive) })
-const elections = (perMinute: number): Series => ({ gokeydb_partitions: steady(16), gokeydb_elections_won_total: rising(perMinute) })
-const freeSpace = (values: string): Series => ({ gokeydb_disk_capacity_bytes: steady(100_000), gokeydb_disk_free_bytes: values })
-const versions = (second: string): Series => ({ 'gokeydb_build_info{node="a",version="1"}': steady(1), [`gokeydb_build_info{node="b",version="${second}"}`]: steady(1) })
+const slow = (name: string, firing: number, quiet: number, labels = ''): AlertCase => ({
+  firing: slowOfThousand(name, labels, firing),
+  quiet: slowOfThousand(name, labels, quiet)
+})
+const requests = (outcome: string): Series => ({
+  'gokeydb_requests_total{outcome="ok"}': rising(100),
+  [`gokeydb_requests_total{outcome="${outcome}"}`]: rising(5)
+})
+const members = (alive: number): Series => ({
+  gokeydb_failure_tolerance: steady(0),
+  'gokeydb_members{health="alive"}': steady(alive)
+})
+const elections = (perMinute: number): Series => ({
+  gokeydb_partitions: steady(16),
+  gokeydb_elections_won_total: rising(perMinute)
+})
+const freeSpace = (values: string): Series => ({
+  gokeydb_disk_capacity_bytes: steady(100_000),
+  gokeydb_disk_free_bytes: values
+})
+const versions = (second: string): Series => ({
+  'gokeydb_build_info{node="a",version="1"}': steady(1),
+  [`gokeydb_build_info{node="b",version="${second}"}`]: steady(1)
+})
 
 export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
   // An election that happens to be under way at one scrape is no reason for an alert.
-  GoKeyDBPartitionsWithoutMaster: { firing: { gokeydb_partitions_masterless: steady(1) }, quiet: { gokeydb_partitions_masterless: '0+0x29 4 0' } },
+  GoKeyDBPartitionsWithoutMaster: {
+    firing: { gokeydb_partitions_masterless: steady(1) },
+    quiet: { gokeydb_partitions_masterless: '0+0x29 4 0' }
+  },
   GoKeyDBRequestsFailing: { firing: requests('unknown'), quiet: requests('conflict') },
   GoKeyDBNodeDown: on('up', 0, 1),
   GoKeyDBNodeNotReady: on('gokeydb_ready', 0, 1),
@@ -45,11 +75,20 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
   GoKeyDBDiskFillingUp: { firing: freeSpace('20000-100x100'), quiet: freeSpace('20000-1x100') },
   GoKeyDBDiskHangs: on('gokeydb_fsync_pending_seconds', 30, 0.5),
   GoKeyDBSlowDisk: slow('gokeydb_fsync_duration_seconds', 20, 5),
-  GoKeyDBSlowRequests: { firing: slowOfThousand('gokeydb_request_duration_seconds', 'kind="set",', 20), quiet: slowOfThousand('gokeydb_request_duration_seconds', 'kind="scan",', 20) },
+  GoKeyDBSlowRequests: {
+    firing: slowOfThousand('gokeydb_request_duration_seconds', 'kind="set",', 20),
+    quiet: slowOfThousand('gokeydb_request_duration_seconds', 'kind="scan",', 20)
+  },
   GoKeyDBEventLoopDelayed: slow('gokeydb_event_loop_delay_seconds', 200, 20),
   GoKeyDBNodeUnfit: on('gokeydb_fit', 0, 1),
-  GoKeyDBQueueNearlyFull: on('gokeydb_queue_bytes{queue="http_bodies"}', 90, 70, { 'gokeydb_queue_limit_bytes{queue="http_bodies"}': steady(100) }),
+  GoKeyDBQueueNearlyFull: on('gokeydb_queue_bytes{queue="http_bodies"}', 90, 70, {
+    'gokeydb_queue_limit_bytes{queue="http_bodies"}': steady(100)
+  }),
   GoKeyDBMemoryNearLimit: on('gokeydb_memory_anonymous_bytes', 99, 80, { gokeydb_memory_limit_bytes: steady(100) }),
-  GoKeyDBCertificateExpiring: on('gokeydb_tls_certificate_expiry_timestamp_seconds', 13 * DAY_SECONDS, 15 * DAY_SECONDS),
+  GoKeyDBCertificateExpiring: on(
+    'gokeydb_tls_certificate_expiry_timestamp_seconds',
+    13 * DAY_SECONDS,
+    15 * DAY_SECONDS
+  ),
   GoKeyDBCertificateNotReloaded: on('gokeydb_tls_reload_failed', 1, 0)
 }

@@ -20,42 +20,67 @@ export class Prometheus {
   readonly #url: string
   readonly #child: ChildProcess
 
-  private constructor (port: number, directory: string) {
+  private constructor(port: number, directory: string) {
     this.#url = `http://127.0.0.1:${port}`
-    const args = [`--config.file=${join(directory, 'prometheus.yml')}`, `--storage.tsdb.path=${join(directory, 'data')}`, `--web.listen-address=127.0.0.1:${port}`, '--log.level=warn']
+    const args = [
+      `--config.file=${join(directory, 'prometheus.yml')}`,
+      `--storage.tsdb.path=${join(directory, 'data')}`,
+      `--web.listen-address=127.0.0.1:${port}`,
+      '--log.level=warn'
+    ]
     this.#child = spawn('prometheus', args, { stdio: ['ignore', 'ignore', 'pipe'] })
-    this.#child.stderr?.on('data', (chunk) => { this.log += String(chunk) })
+    this.#child.stderr?.on('data', (chunk) => {
+      this.log += String(chunk)
+    })
     endWithTests(this.#child)
   }
 
   /** @param token is sent with each scrape */
-  static async start (urls: readonly string[], token: string): Promise<Prometheus> {
+  static async start(urls: readonly string[], token: string): Promise<Prometheus> {
     const directory = temporaryDirectory()
-    const job = { job_name: 'gokeydb', authorization: { credentials: token }, static_configs: [{ targets: urls.map((url) => new URL(url).host) }] }
-    writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify({ global: { scrape_interval: `${SCRAPE_SECONDS}s`, evaluation_interval: '1s' }, rule_files: [ALERTS_PATH], scrape_configs: [job] }))
+    const job = {
+      job_name: 'gokeydb',
+      authorization: { credentials: token },
+      static_configs: [{ targets: urls.map((url) => new URL(url).host) }]
+    }
+    writeFileSync(
+      join(directory, 'prometheus.yml'),
+      JSON.stringify({
+        global: { scrape_interval: `${SCRAPE_SECONDS}s`, evaluation_interval: '1s' },
+        rule_files: [ALERTS_PATH],
+        scrape_configs: [job]
+      })
+    )
     const prometheus = new Prometheus(await freePorts(1), directory)
-    await eventually('Prometheus scrapes every node', async () => (await prometheus.query('up').catch(() => [])).length === urls.length, 60_000, 500)
+    await eventually(
+      'Prometheus scrapes every node',
+      async () => (await prometheus.query('up').catch(() => [])).length === urls.length,
+      60_000,
+      500
+    )
     return prometheus
   }
 
-  async api<Data> (path: string): Promise<Data> {
-    const answer = await (await fetch(`${this.#url}/api/v1/${path}`)).json() as { data: Data, error?: string }
+  async api<Data>(path: string): Promise<Data> {
+    const answer = (await (await fetch(`${this.#url}/api/v1/${path}`)).json()) as { data: Data; error?: string }
     if (answer.error !== undefined) throw new Error(`${decodeURIComponent(path)}: ${answer.error}`)
     return answer.data
   }
 
-  async query (query: string): Promise<Result[]> {
-    const { result } = await this.api<{ result: Array<{ metric: Result['labels'], value: [number, string] }> }>(`query?query=${encodeURIComponent(query)}`)
+  async query(query: string): Promise<Result[]> {
+    const { result } = await this.api<{ result: Array<{ metric: Result['labels']; value: [number, string] }> }>(
+      `query?query=${encodeURIComponent(query)}`
+    )
     return result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }))
   }
 
   /** NaN unless the query has exactly one result. */
-  async number (query: string): Promise<number> {
+  async number(query: string): Promise<number> {
     const [first, second] = await this.query(query)
     return first === undefined || second !== undefined ? NaN : first.value
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit')
   }
 }

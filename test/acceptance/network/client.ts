@@ -6,9 +6,9 @@
 import { ask, setKey } from '../../process/processes.js'
 
 export type Sight =
-  | { readonly kind: 'set', readonly key: string }
-  | { readonly kind: 'failed', readonly key: string, readonly reason: string }
-  | { readonly kind: 'status', readonly status: Status }
+  | { readonly kind: 'set'; readonly key: string }
+  | { readonly kind: 'failed'; readonly key: string; readonly reason: string }
+  | { readonly kind: 'status'; readonly status: Status }
 
 /** The fields of a node's `/status` that are used. */
 export interface Status {
@@ -24,11 +24,13 @@ const REPORT_EVERY_MS = 500
 /** The timeout of a set, in ms. The client keeps sending further sets while it waits. */
 const SET_LIMIT_MS = 2000
 
-const [,, base = '', ...keys] = process.argv
+const [, , base = '', ...keys] = process.argv
 
-const tell = (sight: Sight): void => { console.log(JSON.stringify(sight)) }
+const tell = (sight: Sight): void => {
+  console.log(JSON.stringify(sight))
+}
 
-async function set (key: string): Promise<void> {
+async function set(key: string): Promise<void> {
   try {
     const { status, body } = await setKey(base, key, String(performance.now()), `?timeout=${SET_LIMIT_MS}`)
     tell(status === 200 ? { kind: 'set', key } : { kind: 'failed', key, reason: `${status} ${body.trimEnd()}` })
@@ -37,7 +39,7 @@ async function set (key: string): Promise<void> {
   }
 }
 
-async function reportStatus (): Promise<void> {
+async function reportStatus(): Promise<void> {
   try {
     tell({ kind: 'status', status: JSON.parse((await ask(base, 'GET', '/status')).body) as Status })
   } catch {
@@ -45,5 +47,10 @@ async function reportStatus (): Promise<void> {
   }
 }
 
-for (const key of keys) setInterval(() => { void set(key) }, SET_EVERY_MS)
-setInterval(() => { void reportStatus() }, REPORT_EVERY_MS)
+for (const key of keys)
+  setInterval(() => {
+    void set(key)
+  }, SET_EVERY_MS)
+setInterval(() => {
+  void reportStatus()
+}, REPORT_EVERY_MS)

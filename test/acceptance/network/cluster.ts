@@ -14,11 +14,11 @@ export class Cluster {
   readonly #directory = temporaryDirectory()
   readonly #nodes = new Map<number, NodeProcess>()
 
-  constructor (lab: Lab) {
+  constructor(lab: Lab) {
     this.#lab = lab
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const [first = 0, ...others] = MACHINES
     this.run(first)
     await of(this.#nodes, first).listening()
@@ -27,35 +27,54 @@ export class Cluster {
   }
 
   /** Starts a machine's node, with the data from earlier runs if there are any. */
-  run (machine: number): void {
-    const doors = MACHINES.slice(0, 2).filter((other) => other < machine).flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
+  run(machine: number): void {
+    const doors = MACHINES.slice(0, 2)
+      .filter((other) => other < machine)
+      .flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
     const announced = machine === TRANSLATED ? NETWORKS.map((network) => `--announce=${told(machine, network)}`) : []
-    const args = ['start', '--name', nameOf(machine), '--data', join(this.#directory, nameOf(machine)), '--port', String(HTTP_PORT), '--listen', `/ip4/0.0.0.0/tcp/${PEER_PORT}`, ...doors, ...announced]
+    const args = [
+      'start',
+      '--name',
+      nameOf(machine),
+      '--data',
+      join(this.#directory, nameOf(machine)),
+      '--port',
+      String(HTTP_PORT),
+      '--listen',
+      `/ip4/0.0.0.0/tcp/${PEER_PORT}`,
+      ...doors,
+      ...announced
+    ]
     // The clients of this test run in other namespaces, and it is about networks, not tokens.
-    const environment = { GOKEYDB_INSECURE: '1', GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length), GOKEYDB_CLUSTER_NODES: String(PARTITIONS) }
+    const environment = {
+      GOKEYDB_INSECURE: '1',
+      GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length),
+      GOKEYDB_CLUSTER_NODES: String(PARTITIONS)
+    }
     this.#nodes.set(machine, new NodeProcess(args, environment, undefined, this.#lab.prefixOf(machine)))
   }
 
   /** Kills the process and starts a new one. */
-  async restart (machine: number): Promise<void> {
+  async restart(machine: number): Promise<void> {
     await of(this.#nodes, machine).kill()
     this.run(machine)
   }
 
-  get pids (): readonly number[] {
+  get pids(): readonly number[] {
     return [...this.#nodes.values()].flatMap(({ child }) => child.pid ?? [])
   }
 
   /** The log of a node's current process, one JSON object on each line. */
-  logOf (machine: number): string {
+  logOf(machine: number): string {
     return of(this.#nodes, machine).err
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.kill()))
   }
 }
 
 export const nameOf = (machine: number): string => `n${machine}`
 
-const told = (machine: number, network: typeof NETWORKS[number]): string => `/ip4/${addressOf(machine, network)}/tcp/${PEER_PORT}`
+const told = (machine: number, network: (typeof NETWORKS)[number]): string =>
+  `/ip4/${addressOf(machine, network)}/tcp/${PEER_PORT}`

@@ -16,12 +16,13 @@ export interface Scene {
 export interface Fault {
   readonly name: string
   /** @returns the machines that the fault cuts off from most others; writes sent to their nodes are allowed to fail */
-  begin (scene: Scene): readonly number[] | Promise<readonly number[]>
+  begin(scene: Scene): readonly number[] | Promise<readonly number[]>
 }
 
 const NOBODY: readonly number[] = []
 
-const plugs = (machines: readonly number[]): string => `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${plugOf(machine, network)}"`)).join(', ')} }`
+const plugs = (machines: readonly number[]): string =>
+  `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${plugOf(machine, network)}"`)).join(', ')} }`
 /** The beginning of an nftables rule for packets that these machines send (`from`) or receive (`to`). A rule must be on one line. */
 const from = (...machines: readonly number[]): string => `iifname ${plugs(machines)}`
 const to = (...machines: readonly number[]): string => `oifname ${plugs(machines)}`
@@ -30,20 +31,21 @@ const to = (...machines: readonly number[]): string => `oifname ${plugs(machines
 const silenced = (...machines: readonly number[]): string[] => [`${from(...machines)} drop`, `${to(...machines)} drop`]
 
 /** Rules that imitate a firewall that has lost its state: a matching TCP packet is dropped unless the firewall has seen its connection's SYN. */
-const forgetful = (...matches: readonly string[]): string[] => matches.flatMap((match) => [
-  `${match} tcp flags & (syn | ack) == syn add @known { ip saddr . tcp sport . ip daddr . tcp dport } accept`,
-  `${match} ip saddr . tcp sport . ip daddr . tcp dport @known accept`,
-  `${match} ip daddr . tcp dport . ip saddr . tcp sport @known accept`,
-  `${match} meta l4proto tcp drop`
-])
+const forgetful = (...matches: readonly string[]): string[] =>
+  matches.flatMap((match) => [
+    `${match} tcp flags & (syn | ack) == syn add @known { ip saddr . tcp sport . ip daddr . tcp dport } accept`,
+    `${match} ip saddr . tcp sport . ip daddr . tcp dport @known accept`,
+    `${match} ip daddr . tcp dport . ip saddr . tcp sport @known accept`,
+    `${match} meta l4proto tcp drop`
+  ])
 
-function isolate (lab: Lab, ...machines: readonly number[]): readonly number[] {
+function isolate(lab: Lab, ...machines: readonly number[]): readonly number[] {
   lab.filter(...silenced(...machines))
   return machines
 }
 
 /** Adds firewall rules and reports no machine as cut off. Only for rules that still let each machine reach most others. */
-function filter (lab: Lab, rules: readonly string[]): readonly number[] {
+function filter(lab: Lab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)
   return NOBODY
 }
@@ -53,7 +55,7 @@ const bothWays = (machine: number, next: number): string[] => [oneWay(machine, n
 const lost = (...matches: readonly string[]): string[] => matches.map((match) => `${match} drop`)
 
 /** Picks a machine other than `machine`, but never the one behind NAT. */
-const other = (machine: number): number => machine % (TRANSLATED - 1) + 1
+const other = (machine: number): number => (machine % (TRANSLATED - 1)) + 1
 
 const FLAPS = 3
 const FLAP_MS = 1000
@@ -61,7 +63,7 @@ const FLAP_MS = 1000
 export const FAULTS: readonly Fault[] = [
   // Some machines are cut off.
   {
-    name: 'a node\'s cables are pulled',
+    name: "a node's cables are pulled",
     begin: ({ lab, master }) => {
       for (const network of NETWORKS) lab.pull(other(master), network)
       return [other(master)]
@@ -69,7 +71,10 @@ export const FAULTS: readonly Fault[] = [
   },
   { name: 'the master is isolated without notice', begin: ({ lab, master }) => isolate(lab, master) },
   { name: 'the coordinator is isolated without notice', begin: ({ lab, coordinator }) => isolate(lab, coordinator) },
-  { name: 'two nodes are isolated, one of them the master', begin: ({ lab, master }) => isolate(lab, master, other(master)) },
+  {
+    name: 'two nodes are isolated, one of them the master',
+    begin: ({ lab, master }) => isolate(lab, master, other(master))
+  },
   {
     name: 'two nodes are cut off together, one of them the master',
     begin: ({ lab, master }) => {
@@ -103,23 +108,35 @@ export const FAULTS: readonly Fault[] = [
 
   // All machines still reach most others.
   {
-    name: 'one network\'s switch is off',
+    name: "one network's switch is off",
     begin: ({ lab }) => {
       lab.switchOff('red')
       return NOBODY
     }
   },
   {
-    name: 'the master\'s cable to one network is pulled',
+    name: "the master's cable to one network is pulled",
     begin: ({ lab, master }) => {
       lab.pull(master, 'blue')
       return NOBODY
     }
   },
-  { name: 'the master and a slave do not reach each other', begin: ({ lab, master }) => filter(lab, lost(...bothWays(master, other(master)))) },
-  { name: 'all packets from the master to one slave are lost', begin: ({ lab, master }) => filter(lab, lost(oneWay(master, other(master)))) },
-  { name: 'a firewall forgets the connections of a pair', begin: ({ lab, master }) => filter(lab, forgetful(...bothWays(master, other(master)))) },
-  { name: 'a firewall forgets the connections of the master', begin: ({ lab, master }) => filter(lab, forgetful(from(master), to(master))) },
+  {
+    name: 'the master and a slave do not reach each other',
+    begin: ({ lab, master }) => filter(lab, lost(...bothWays(master, other(master))))
+  },
+  {
+    name: 'all packets from the master to one slave are lost',
+    begin: ({ lab, master }) => filter(lab, lost(oneWay(master, other(master))))
+  },
+  {
+    name: 'a firewall forgets the connections of a pair',
+    begin: ({ lab, master }) => filter(lab, forgetful(...bothWays(master, other(master))))
+  },
+  {
+    name: 'a firewall forgets the connections of the master',
+    begin: ({ lab, master }) => filter(lab, forgetful(from(master), to(master)))
+  },
   { name: 'a firewall forgets all connections', begin: ({ lab }) => filter(lab, forgetful('')) },
   {
     name: 'the router of a node behind NAT restarts',
@@ -142,7 +159,14 @@ export const FAULTS: readonly Fault[] = [
       return NOBODY
     }
   },
-  { name: 'a tenth of the master\'s packets are lost', begin: ({ lab, master }) => filter(lab, [from(master), to(master)].map((match) => `${match} numgen random mod 10 == 0 drop`)) },
+  {
+    name: "a tenth of the master's packets are lost",
+    begin: ({ lab, master }) =>
+      filter(
+        lab,
+        [from(master), to(master)].map((match) => `${match} numgen random mod 10 == 0 drop`)
+      )
+  },
   {
     name: 'the master is cut off every other second',
     begin: async ({ lab, master }) => {
@@ -164,4 +188,3 @@ export const FAULTS: readonly Fault[] = [
     }
   }
 ]
-

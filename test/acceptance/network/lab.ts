@@ -6,7 +6,7 @@ export const MACHINES: readonly number[] = [1, 2, 3, 4, 5]
 export const TRANSLATED = 5
 /** The two networks. Each machine is connected to both. */
 export const NETWORKS = ['red', 'blue'] as const
-export type Network = typeof NETWORKS[number]
+export type Network = (typeof NETWORKS)[number]
 
 export const PEER_PORT = 9080
 const INNER_ADDRESS = '192.168.5.2'
@@ -35,7 +35,7 @@ export class Lab {
   readonly #mending: Array<() => void> = []
   #zone = 1
 
-  static async make (): Promise<Lab> {
+  static async make(): Promise<Lab> {
     const lab = new Lab()
     for (const network of NETWORKS) {
       ip('link', 'add', switchOf(network), 'type', 'bridge')
@@ -45,7 +45,7 @@ export class Lab {
     return lab
   }
 
-  async #add (machine: number): Promise<void> {
+  async #add(machine: number): Promise<void> {
     const outer = await Namespace.make()
     this.#outer.set(machine, outer)
     for (const network of NETWORKS) {
@@ -56,7 +56,7 @@ export class Lab {
   }
 
   /** Creates a machine that others reach only at its router's addresses. */
-  async #translate (router: Namespace): Promise<Namespace> {
+  async #translate(router: Namespace): Promise<Namespace> {
     const machine = await Namespace.make()
     router.ip('link', 'add', 'inside', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)
     router.ip('address', 'add', '192.168.5.1/24', 'dev', 'inside')
@@ -70,38 +70,46 @@ export class Lab {
   }
 
   /** The command prefix that runs a command on a machine. */
-  prefixOf (machine: number): readonly string[] {
+  prefixOf(machine: number): readonly string[] {
     return of(this.#inner, machine).prefix
   }
 
   /** Adds nftables rules for every packet between two machines; the rules can record connections in the nftables set `@known`. */
-  filter (...rules: readonly string[]): void {
-    run('nft', ['-f', '-'], `table bridge faults {
+  filter(...rules: readonly string[]): void {
+    run(
+      'nft',
+      ['-f', '-'],
+      `table bridge faults {
   set known { type ipv4_addr . inet_service . ipv4_addr . inet_service; size 65535; flags dynamic; }
   chain forward { type filter hook forward priority 0;
 ${rules.join('\n')}
   }
-}`)
-    this.#mending.push(() => { run('nft', ['delete', 'table', 'bridge', 'faults']) })
+}`
+    )
+    this.#mending.push(() => {
+      run('nft', ['delete', 'table', 'bridge', 'faults'])
+    })
   }
 
   /** Disconnects a machine's cable. The machine's interface then reports that it has no link. */
-  pull (machine: number, network: Network): void {
+  pull(machine: number, network: Network): void {
     this.#turnOff(plugOf(machine, network))
   }
 
   /** Turns a switch off, but the machines' interfaces still report a link. */
-  switchOff (network: Network): void {
+  switchOff(network: Network): void {
     this.#turnOff(switchOf(network))
   }
 
-  #turnOff (link: string): void {
+  #turnOff(link: string): void {
     ip('link', 'set', link, 'down')
-    this.#mending.push(() => { ip('link', 'set', link, 'up') })
+    this.#mending.push(() => {
+      ip('link', 'set', link, 'up')
+    })
   }
 
   /** Limits the rate of packets from and to a machine. Packets beyond the rate wait in a queue for up to a second, or are dropped. */
-  slowDown (machine: number, kilobitsPerSecond: number): void {
+  slowDown(machine: number, kilobitsPerSecond: number): void {
     const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', '1000ms']
     for (const network of NETWORKS) {
       const plug = plugOf(machine, network)
@@ -115,7 +123,7 @@ ${rules.join('\n')}
   }
 
   /** Gives a machine another address in a network, as DHCP does. Its old one no longer works. */
-  readdress (machine: number, network: Network): void {
+  readdress(machine: number, network: Network): void {
     const outer = of(this.#outer, machine)
     const former = `${addressOf(machine, network)}/24`
     const next = `${addressOf(machine + 100, network)}/24`
@@ -124,21 +132,23 @@ ${rules.join('\n')}
       outer.ip('address', 'add', another, 'dev', network)
     }
     replace(former, next)
-    this.#mending.push(() => { replace(next, former) })
+    this.#mending.push(() => {
+      replace(next, former)
+    })
   }
 
   /** Simulates a restart of the NAT router: it forgets all existing connections. */
-  restartRouter (): void {
+  restartRouter(): void {
     this.#zone++
     of(this.#outer, TRANSLATED).run('nft', ['-f', '-'], translation(this.#zone))
   }
 
   /** Removes all faults, the last one first. */
-  mend (): void {
+  mend(): void {
     for (let undo = this.#mending.pop(); undo !== undefined; undo = this.#mending.pop()) undo()
   }
 
-  end (): void {
+  end(): void {
     for (const namespace of new Set([...this.#inner.values(), ...this.#outer.values()])) namespace.end()
   }
 }
@@ -146,7 +156,7 @@ ${rules.join('\n')}
 const switchOf = (network: Network): string => `switch-${network}`
 
 /** The item for a machine, which must exist. */
-export function of<Item> (items: ReadonlyMap<number, Item>, machine: number): Item {
+export function of<Item>(items: ReadonlyMap<number, Item>, machine: number): Item {
   const item = items.get(machine)
   if (item === undefined) throw new Error(`there is no machine ${machine}`)
   return item

@@ -32,7 +32,7 @@ interface Outcome {
   readonly healedMs: number
 }
 
-async function suffer (fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): Promise<Outcome> {
+async function suffer(fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): Promise<Outcome> {
   const { master, coordinator } = watch
   watch.begin()
   const waiting = new Waiting(cluster.pids)
@@ -53,23 +53,27 @@ async function suffer (fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): 
   return { gap, factor, healedMs: performance.now() - mendedMs }
 }
 
-async function whole (watch: Watch): Promise<void> {
+async function whole(watch: Watch): Promise<void> {
   watch.begin()
-  await eventually('all nodes are healthy', () => {
-    if (watch.trouble !== undefined) throw new Error(watch.trouble)
-    return true
-  }, HEALED_MS_MAX)
+  await eventually(
+    'all nodes are healthy',
+    () => {
+      if (watch.trouble !== undefined) throw new Error(watch.trouble)
+      return true
+    },
+    HEALED_MS_MAX
+  )
 }
 
 const row = (fault: string, gap: string, factor: string, healed: string, verdict: string): string =>
   `${fault.padEnd(58)}${gap.padStart(8)}${factor.padStart(9)}${healed.padStart(11)}  ${verdict}`
 
-function keepLogs (cluster: Cluster, directory: string): void {
+function keepLogs(cluster: Cluster, directory: string): void {
   mkdirSync(directory, { recursive: true })
   for (const machine of MACHINES) writeFileSync(join(directory, `n${machine}.log`), cluster.logOf(machine))
 }
 
-async function main (faults: readonly Fault[], logs: string | undefined): Promise<number> {
+async function main(faults: readonly Fault[], logs: string | undefined): Promise<number> {
   const lab = await Lab.make()
   const cluster = new Cluster(lab)
   let failed = 0
@@ -81,7 +85,17 @@ async function main (faults: readonly Fault[], logs: string | undefined): Promis
     for (const fault of faults) {
       const { gap, factor, healedMs } = await suffer(fault, lab, cluster, watch)
       const isWell = gap.ms <= GAP_MS_MAX * factor
-      console.log(row(fault.name, gap.ms.toFixed(0), `${factor.toFixed(1)} ×`, healedMs.toFixed(0), isWell ? 'ok' : `FAILED: more than ${(GAP_MS_MAX * factor).toFixed(0)} ms through n${gap.machine}: ${gap.reason}`))
+      console.log(
+        row(
+          fault.name,
+          gap.ms.toFixed(0),
+          `${factor.toFixed(1)} ×`,
+          healedMs.toFixed(0),
+          isWell
+            ? 'ok'
+            : `FAILED: more than ${(GAP_MS_MAX * factor).toFixed(0)} ms through n${gap.machine}: ${gap.reason}`
+        )
+      )
       if (isWell) continue
       failed++
       if (logs !== undefined) keepLogs(cluster, join(logs, fault.name.replaceAll(' ', '-')))
@@ -94,9 +108,12 @@ async function main (faults: readonly Fault[], logs: string | undefined): Promis
   return failed === 0 ? 0 : 1
 }
 
-function lacking (): string | undefined {
+function lacking(): string | undefined {
   if (process.getuid?.() !== 0) return 'only root may'
-  for (const [command, word] of [['nft', '--version'], ['tc', '-Version']] as const) {
+  for (const [command, word] of [
+    ['nft', '--version'],
+    ['tc', '-Version']
+  ] as const) {
     const { error } = spawnSync(command, [word])
     if (error !== undefined) return error.message
   }

@@ -10,11 +10,11 @@ const FACTOR_MAX = 4
 export class Waiting {
   readonly #before: ReadonlyMap<number, Times>
 
-  constructor (pids: readonly number[]) {
+  constructor(pids: readonly number[]) {
     this.#before = new Map(pids.map((pid) => [pid, timesOf(pid)]))
   }
 
-  get factor (): number {
+  get factor(): number {
     let ran = 0
     let waited = 0
     for (const [pid, before] of this.#before) {
@@ -32,7 +32,7 @@ interface Times {
   readonly waited: number
 }
 
-function timesOf (pid: number): Times {
+function timesOf(pid: number): Times {
   try {
     const [ran = 0, waited = 0] = readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ').map(Number)
     return { ran, waited }

@@ -25,13 +25,13 @@ class Line {
   /** The reason of the last failure. */
   reason = ''
 
-  succeeded (): void {
+  succeeded(): void {
     this.longestMs = this.gapMs
     this.lastMs = performance.now()
   }
 
   /** The longest time without a success until now. */
-  get gapMs (): number {
+  get gapMs(): number {
     return Math.max(this.longestMs, performance.now() - this.lastMs)
   }
 }
@@ -50,16 +50,18 @@ export class Watch {
   readonly #statuses = new Map<number, Status>()
   #lines = linesFromNow()
 
-  constructor (lab: Lab) {
+  constructor(lab: Lab) {
     for (const machine of MACHINES) {
       const [command = '', ...words] = [...lab.prefixOf(machine), process.execPath, CLIENT, HTTP, ...KEYS]
       const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'inherit'] })
       endWithTests(child)
-      createInterface({ input: child.stdout }).on('line', (line) => { this.#see(machine, JSON.parse(line) as Sight) })
+      createInterface({ input: child.stdout }).on('line', (line) => {
+        this.#see(machine, JSON.parse(line) as Sight)
+      })
     }
   }
 
-  #see (machine: number, sight: Sight): void {
+  #see(machine: number, sight: Sight): void {
     if (sight.kind === 'status') {
       this.#statuses.set(machine, sight.status)
       return
@@ -70,26 +72,29 @@ export class Watch {
   }
 
   /** Starts to measure gaps. */
-  begin (): void {
+  begin(): void {
     this.#lines = linesFromNow()
     this.#statuses.clear()
   }
 
   /** The longest gap through any of these nodes since `begin`. */
-  gapThrough (machines: readonly number[]): Gap {
-    const gaps = machines.flatMap((machine) => [...of(this.#lines, machine).values()].map((line) => {
-      return { machine, ms: line.gapMs, isOpen: line.longestMs < line.gapMs, reason: line.reason }
-    }))
-    return gaps.reduce((longest, gap) => gap.ms > longest.ms ? gap : longest)
+  gapThrough(machines: readonly number[]): Gap {
+    const gaps = machines.flatMap((machine) =>
+      [...of(this.#lines, machine).values()].map((line) => {
+        return { machine, ms: line.gapMs, isOpen: line.longestMs < line.gapMs, reason: line.reason }
+      })
+    )
+    return gaps.reduce((longest, gap) => (gap.ms > longest.ms ? gap : longest))
   }
 
   /** Why the cluster is not healthy yet, or undefined if it is healthy. Only the clients' results since `begin` count. */
-  get trouble (): string | undefined {
+  get trouble(): string | undefined {
     for (const machine of MACHINES) {
       const status = this.#statuses.get(machine)
       if (status?.ready !== true) return `n${machine} is not ready`
       if (status.coordinator === null) return `n${machine} knows no coordinator`
-      if (status.failureTolerance < Math.floor((MACHINES.length - 1) / 2)) return `n${machine} says that ${status.failureTolerance} nodes may be lost`
+      if (status.failureTolerance < Math.floor((MACHINES.length - 1) / 2))
+        return `n${machine} says that ${status.failureTolerance} nodes may be lost`
       const waiting = [...of(this.#lines, machine).values()].find((line) => line.longestMs === 0)
       if (waiting !== undefined) return `no set through n${machine} succeeded: ${waiting.reason}`
     }
@@ -97,12 +102,12 @@ export class Watch {
   }
 
   /** The machine whose node is the master of the most partitions. */
-  get master (): number {
+  get master(): number {
     const mastered = (machine: number): number => this.#statuses.get(machine)?.partitions.masters ?? 0
-    return MACHINES.reduce((most, machine) => mastered(machine) > mastered(most) ? machine : most)
+    return MACHINES.reduce((most, machine) => (mastered(machine) > mastered(most) ? machine : most))
   }
 
-  get coordinator (): number {
+  get coordinator(): number {
     const name = [...this.#statuses.values()].find((status) => status.coordinator !== null)?.coordinator
     const machine = MACHINES.find((each) => `n${each}` === name)
     if (machine === undefined) throw new Error(`no machine has a coordinator "${name}"`)
@@ -110,4 +115,5 @@ export class Watch {
   }
 }
 
-const linesFromNow = (): ReadonlyMap<number, ReadonlyMap<string, Line>> => new Map(MACHINES.map((machine) => [machine, new Map(KEYS.map((key) => [key, new Line()]))]))
+const linesFromNow = (): ReadonlyMap<number, ReadonlyMap<string, Line>> =>
+  new Map(MACHINES.map((machine) => [machine, new Map(KEYS.map((key) => [key, new Line()]))]))

@@ -10,7 +10,10 @@ import { differences, installedVersions, lockedVersions } from './versions.js'
 /** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */
 export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 
-const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string, readonly exports: object }
+const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+  readonly version: string
+  readonly exports: object
+}
 const NODE_NAMES = ['node1', 'node2', 'node3']
 /** This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time. */
 const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
@@ -27,30 +30,42 @@ const EMBEDDING = `
 
 const packageOf = (stranger: Stranger): string => join(stranger.directory, 'node_modules/gokeydb')
 
-async function checkVersions (stranger: Stranger): Promise<void> {
+async function checkVersions(stranger: Stranger): Promise<void> {
   const locked = lockedVersions(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
-  const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set('node_modules/gokeydb', MANIFEST.version)
+  const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set(
+    'node_modules/gokeydb',
+    MANIFEST.version
+  )
   const found = differences(tested, installedVersions(stranger.directory))
   expect.is(found.length, 0, found.join('\n'))
   await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a dependency's installed version is not the required one.
 }
 
 /** Only this platform's native addon can run here, so check that our npm tarball has the same addon files as `classic-level` from the registry. */
-function checkAddons (stranger: Stranger): void {
-  const filesBelow = (root: string): string[] => ['prebuilds', 'deps']
-    .flatMap((folder) => readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' }))
-    .filter((path) => /\.(node|cc|h|gyp)$/.test(path)).sort()
+function checkAddons(stranger: Stranger): void {
+  const filesBelow = (root: string): string[] =>
+    ['prebuilds', 'deps']
+      .flatMap((folder) =>
+        readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' })
+      )
+      .filter((path) => /\.(node|cc|h|gyp)$/.test(path))
+      .sort()
   expect.equal(filesBelow(packageOf(stranger)), filesBelow(ROOT))
 }
 
-async function checkCommand (stranger: Stranger): Promise<void> {
-  expect.ok(existsSync(join(packageOf(stranger), 'dist/bundle/program.js')), 'the archive has no bundle; was a build running while it was packed?')
+async function checkCommand(stranger: Stranger): Promise<void> {
+  expect.ok(
+    existsSync(join(packageOf(stranger), 'dist/bundle/program.js')),
+    'the archive has no bundle; was a build running while it was packed?'
+  )
   expect.is(await stranger.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
 }
 
-async function readyUrl (node: Command): Promise<string> {
+async function readyUrl(node: Command): Promise<string> {
   let end: number | string | undefined
-  void node.ended.then((how) => { end = how })
+  void node.ended.then((how) => {
+    end = how
+  })
   const url = (): string => /^ready \S+ (\S+) /m.exec(node.out)?.[1] ?? ''
   await eventually('a node is ready', () => {
     if (end !== undefined) throw new Stop(`a node ended with ${end}:\n${node.err}`)
@@ -59,15 +74,20 @@ async function readyUrl (node: Command): Promise<string> {
   return url()
 }
 
-async function checkCluster (stranger: Stranger): Promise<void> {
+async function checkCluster(stranger: Stranger): Promise<void> {
   const firstPort = await freePorts(NODE_NAMES.length)
   const hosts = NODE_NAMES.map((name, i) => `${name}: /ip4/127.0.0.1/tcp/${firstPort + i}`)
-  writeFileSync(join(stranger.directory, 'config.yaml'), `
+  writeFileSync(
+    join(stranger.directory, 'config.yaml'),
+    `
 cluster: {nodes: 2, secret: known only to this test, master_slaves: [{master: node1, slaves: [node2, node3]}]}
 storage: {path: ./data}
 network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
-`)
-  const nodes = NODE_NAMES.map((name) => stranger.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn'))
+`
+  )
+  const nodes = NODE_NAMES.map((name) =>
+    stranger.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn')
+  )
   try {
     const [, second = '', third = ''] = await Promise.all(nodes.map(readyUrl))
     expect.is((await setKey(second, 'key', 'value')).status, 200)
@@ -78,12 +98,14 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
     await Promise.all(nodes.map(({ ended }) => ended))
   }
   await Promise.all(nodes.map(outputOf))
-  const warnings = nodes.flatMap(({ err }) => err.split('\n')).filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
+  const warnings = nodes
+    .flatMap(({ err }) => err.split('\n'))
+    .filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
   expect.is(warnings.length, 0, warnings.join('\n'))
 }
 
 /** `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory. */
-async function checkNpx (stranger: Stranger): Promise<void> {
+async function checkNpx(stranger: Stranger): Promise<void> {
   const node = stranger.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
   try {
     const url = await readyUrl(node)
@@ -97,7 +119,7 @@ async function checkNpx (stranger: Stranger): Promise<void> {
   await outputOf(node)
 }
 
-async function checkSimulator (stranger: Stranger): Promise<void> {
+async function checkSimulator(stranger: Stranger): Promise<void> {
   const words = ['sim', '--seed', '1', '--time', '2s']
   const hashIn = (out: string): string | undefined => /^trace hash (\w+)$/m.exec(out)?.[1]
   const installed = hashIn(await stranger.run('gokeydb', ...words))
@@ -105,7 +127,7 @@ async function checkSimulator (stranger: Stranger): Promise<void> {
   expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
 }
 
-async function checkExports (stranger: Stranger): Promise<void> {
+async function checkExports(stranger: Stranger): Promise<void> {
   const evaluate = (code: string): Promise<string> => stranger.run('node', '--input-type=module', '-e', code)
   for (const path of Object.keys(MANIFEST.exports)) {
     const attributes = path.endsWith('.json') ? "{ with: { type: 'json' } }" : '{}'

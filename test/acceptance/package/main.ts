@@ -22,7 +22,7 @@ let passed = 0
 let failed = 0
 
 /** Runs one step, and prints and counts its outcome. Returns the step's result, or undefined if it failed. */
-async function step<Result> (name: string, body: () => Result | Promise<Result>): Promise<Result | undefined> {
+async function step<Result>(name: string, body: () => Result | Promise<Result>): Promise<Result | undefined> {
   const startMs = performance.now()
   const line = (verdict: string): string => `${verdict} ${name}  ${((performance.now() - startMs) / 1000).toFixed(1)} s`
   try {
@@ -32,19 +32,26 @@ async function step<Result> (name: string, body: () => Result | Promise<Result>)
     return result
   } catch (error) {
     failed++
-    const text = error instanceof Error ? [error.message, 'details' in error && typeof error.details === 'string' ? error.details : ''].join('\n') : String(error)
+    const text =
+      error instanceof Error
+        ? [error.message, 'details' in error && typeof error.details === 'string' ? error.details : ''].join('\n')
+        : String(error)
     console.log(`${line('FAIL')}\n${text.trimEnd().replace(/^/gm, '     | ')}`)
     return undefined
   }
 }
 
-async function pack (): Promise<string> {
-  if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink()) throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
+async function pack(): Promise<string> {
+  if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
+    throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
   const directory = temporaryDirectory()
-  return join(directory, await outputOf(start(['npm', 'pack', '--ignore-scripts', '--loglevel=warn', '--pack-destination', directory], ROOT)))
+  return join(
+    directory,
+    await outputOf(start(['npm', 'pack', '--ignore-scripts', '--loglevel=warn', '--pack-destination', directory], ROOT))
+  )
 }
 
-async function install (setup: Setup, archive: string): Promise<Stranger> {
+async function install(setup: Setup, archive: string): Promise<Stranger> {
   const stranger = await Stranger.equip(setup)
   await stranger.run('npm', 'install', ...stranger.scope, archive)
   // npm checks the `engines` field of bundled packages against the Node.js version only from the second install on.
@@ -57,7 +64,9 @@ const archive = given === undefined ? await step('npm pack', pack) : resolve(giv
 if (archive !== undefined) {
   for (const setup of SETUPS) {
     console.log(`Node.js ${setup.node}, npm ${setup.npm}`)
-    const stranger = await step(`npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () => install(setup, archive))
+    const stranger = await step(`npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
+      install(setup, archive)
+    )
     if (stranger === undefined) continue
     for (const [name, check] of Object.entries(CHECKS)) await step(name, () => check(stranger))
   }

@@ -13,29 +13,49 @@ export interface Command {
   err: string
   /** Resolves with the exit code, the name of the signal that ended the command, or the reason why it could not be started. */
   readonly ended: Promise<number | string>
-  stop (): void
+  stop(): void
 }
 
 /** Starts a command. It is killed if it takes too long, and when this process ends. */
-export function start (words: readonly [string, ...string[]], cwd: string, env: NodeJS.ProcessEnv = process.env): Command {
-  const child = spawn(words[0], words.slice(1), { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], timeout: COMMAND_MS_MAX, killSignal: 'SIGKILL' })
+export function start(
+  words: readonly [string, ...string[]],
+  cwd: string,
+  env: NodeJS.ProcessEnv = process.env
+): Command {
+  const child = spawn(words[0], words.slice(1), {
+    cwd,
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: COMMAND_MS_MAX,
+    killSignal: 'SIGKILL'
+  })
   endWithTests(child)
   const command: Command = {
     out: '',
     err: '',
     ended: new Promise((resolve) => {
-      child.on('error', ({ message }) => { resolve(message) })
-      child.on('close', (code, signal) => { resolve(code ?? signal ?? 'nothing') })
+      child.on('error', ({ message }) => {
+        resolve(message)
+      })
+      child.on('close', (code, signal) => {
+        resolve(code ?? signal ?? 'nothing')
+      })
     }),
-    stop: () => { child.kill('SIGTERM') }
+    stop: () => {
+      child.kill('SIGTERM')
+    }
   }
-  child.stdout.setEncoding('utf8').on('data', (text: string) => { command.out += text })
-  child.stderr.setEncoding('utf8').on('data', (text: string) => { command.err += text })
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    command.out += text
+  })
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    command.err += text
+  })
   return command
 }
 
 /** Waits for the end of a command and returns its stdout. Throws an error unless the exit code is 0. */
-export async function outputOf (command: Command): Promise<string> {
+export async function outputOf(command: Command): Promise<string> {
   const end = await command.ended
   if (end !== 0) throw new Error(`ended with ${end}:\n${command.err === '' ? command.out : command.err}`)
   return command.out.trim()
@@ -61,7 +81,7 @@ export class Stranger {
   readonly scope: readonly string[]
   readonly #environment: NodeJS.ProcessEnv
 
-  private constructor ({ isGlobal }: Setup, tools: string) {
+  private constructor({ isGlobal }: Setup, tools: string) {
     const home = temporaryDirectory()
     this.directory = join(home, isGlobal ? 'lib' : 'project')
     this.scope = isGlobal ? ['--global'] : []
@@ -69,7 +89,9 @@ export class Stranger {
     if (!isGlobal) writeFileSync(join(this.directory, 'package.json'), '{ "private": true }\n')
     this.#environment = {
       HOME: home,
-      PATH: [tools, isGlobal ? join(home, 'bin') : join(this.directory, 'node_modules/.bin'), '/usr/bin', '/bin'].join(delimiter),
+      PATH: [tools, isGlobal ? join(home, 'bin') : join(this.directory, 'node_modules/.bin'), '/usr/bin', '/bin'].join(
+        delimiter
+      ),
       npm_config_prefix: home,
       npm_config_offline: 'true',
       npm_config_update_notifier: 'false'
@@ -77,9 +99,14 @@ export class Stranger {
   }
 
   /** Gets Node.js and npm from the registry, or from the cache of `npx`. */
-  static async equip (setup: Setup): Promise<Stranger> {
+  static async equip(setup: Setup): Promise<Stranger> {
     const firstOfPath = 'process.env.PATH.split(path.delimiter)[0]' // This is where `npx` puts the commands of its packages.
-    const tools = await outputOf(start(['npx', '-y', '-p', `node@${setup.node}`, '-p', `npm@${setup.npm}`, 'node', '-p', firstOfPath], temporaryDirectory()))
+    const tools = await outputOf(
+      start(
+        ['npx', '-y', '-p', `node@${setup.node}`, '-p', `npm@${setup.npm}`, 'node', '-p', firstOfPath],
+        temporaryDirectory()
+      )
+    )
     const stranger = new Stranger(setup, tools)
     for (const tool of ['node', 'npm'] as const) {
       const version = (await stranger.run(tool, '--version')).replace(/^v/, '')
@@ -88,12 +115,12 @@ export class Stranger {
     return stranger
   }
 
-  start (...words: [string, ...string[]]): Command {
+  start(...words: [string, ...string[]]): Command {
     return start(words, this.directory, this.#environment)
   }
 
   /** Runs a command and returns its stdout. Throws an error if the command fails or writes anything to stderr. */
-  async run (...words: [string, ...string[]]): Promise<string> {
+  async run(...words: [string, ...string[]]): Promise<string> {
     const command = this.start(...words)
     const out = await outputOf(command)
     if (command.err !== '') throw new Error(`${words.join(' ')} wrote to stderr:\n${command.err}`)

@@ -14,7 +14,7 @@ const LOCK = JSON.stringify({
   }
 })
 
-function differencesOf (installed: Readonly<Record<string, string>>): string[] {
+function differencesOf(installed: Readonly<Record<string, string>>): string[] {
   const root = temporaryDirectory()
   mkdirSync(join(root, 'node_modules/.bin'), { recursive: true })
   for (const [path, version] of Object.entries(installed)) {
@@ -27,10 +27,24 @@ function differencesOf (installed: Readonly<Record<string, string>>): string[] {
 suite('the comparison of installed packages with the lock file', ({ test }) => {
   for (const { name, installed, found } of [
     { name: 'accepts exactly the packages that the program needs', installed: NEEDED, found: [] },
-    { name: 'finds another version of a nested package', installed: { ...NEEDED, 'node_modules/@scope/a/node_modules/b': '2.0.1' }, found: ['node_modules/@scope/a/node_modules/b: tested 2.0.0, installed 2.0.1'] },
-    { name: 'finds a missing package', installed: { 'node_modules/@scope/a': '1.0.0' }, found: ['node_modules/@scope/a/node_modules/b: tested 2.0.0, installed none'] },
-    { name: 'finds a package for only one platform', installed: { ...NEEDED, 'node_modules/only-linux': '4.0.0' }, found: ['node_modules/only-linux: tested none, installed 4.0.0'] }
+    {
+      name: 'finds another version of a nested package',
+      installed: { ...NEEDED, 'node_modules/@scope/a/node_modules/b': '2.0.1' },
+      found: ['node_modules/@scope/a/node_modules/b: tested 2.0.0, installed 2.0.1']
+    },
+    {
+      name: 'finds a missing package',
+      installed: { 'node_modules/@scope/a': '1.0.0' },
+      found: ['node_modules/@scope/a/node_modules/b: tested 2.0.0, installed none']
+    },
+    {
+      name: 'finds a package for only one platform',
+      installed: { ...NEEDED, 'node_modules/only-linux': '4.0.0' },
+      found: ['node_modules/only-linux: tested none, installed 4.0.0']
+    }
   ]) {
-    test(name, () => { expect.equal(differencesOf(installed), found) })
+    test(name, () => {
+      expect.equal(differencesOf(installed), found)
+    })
   }
 })

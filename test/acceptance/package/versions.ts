@@ -15,14 +15,16 @@ interface LockedPackage {
  * Returns the program's runtime dependencies, as listed in a lock file. Optional packages are not among them: npm chooses those for one platform,
  * so they must not be in an archive for all platforms.
  */
-export function lockedVersions (lockText: string): Versions {
+export function lockedVersions(lockText: string): Versions {
   const { packages } = JSON.parse(lockText) as { readonly packages: Readonly<Record<string, LockedPackage>> }
-  const needed = Object.entries(packages).filter(([path, { dev, devOptional, optional }]) => path !== '' && ![dev, devOptional, optional].includes(true))
+  const needed = Object.entries(packages).filter(
+    ([path, { dev, devOptional, optional }]) => path !== '' && ![dev, devOptional, optional].includes(true)
+  )
   return new Map(needed.map(([path, { version }]) => [path, version]))
 }
 
 /** Returns all packages that are installed below a directory. It reads their own manifests, not what npm has recorded about them. */
-export function installedVersions (root: string): Versions {
+export function installedVersions(root: string): Versions {
   const versions = new Map<string, string>()
   const visit = (folder: string): void => {
     if (!existsSync(join(root, folder))) return
@@ -32,7 +34,10 @@ export function installedVersions (root: string): Versions {
         visit(path)
         continue
       }
-      versions.set(path, (JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as { readonly version: string }).version)
+      versions.set(
+        path,
+        (JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as { readonly version: string }).version
+      )
       visit(`${path}/node_modules`)
     }
   }
@@ -41,8 +46,9 @@ export function installedVersions (root: string): Versions {
 }
 
 /** Returns one line for each package that is missing, is not expected, or has another version. */
-export function differences (tested: Versions, installed: Versions): string[] {
-  return [...new Set([...tested.keys(), ...installed.keys()])].sort()
+export function differences(tested: Versions, installed: Versions): string[] {
+  return [...new Set([...tested.keys(), ...installed.keys()])]
+    .sort()
     .filter((path) => tested.get(path) !== installed.get(path))
     .map((path) => `${path}: tested ${tested.get(path) ?? 'none'}, installed ${installed.get(path) ?? 'none'}`)
 }

@@ -1,11 +1,23 @@
 import { expect } from '../../harness.js'
 import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { browserSuite, type Tab } from './browser.js'
-import { button, dialogButton, expectFocus, expectRows, OtherClient, row, sees, signIn, startGuardedNode } from './keys-helpers.js'
+import {
+  button,
+  dialogButton,
+  expectFocus,
+  expectRows,
+  OtherClient,
+  row,
+  sees,
+  signIn,
+  startGuardedNode
+} from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
 const isLeaving = async (client: OtherClient, member: string): Promise<boolean | undefined> =>
-  (await client.json<{ members: Array<{ name: string, leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(({ name }) => name === member)?.leaving
+  (await client.json<{ members: Array<{ name: string; leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(
+    ({ name }) => name === member
+  )?.leaving
 
 browserSuite('the page of a node that requires tokens', ({ before, after, test }, open) => {
   let url: string
@@ -14,33 +26,51 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   const nodes: NodeProcess[] = []
   before(async () => {
     const started = await startGuardedNode()
-    nodes.push(started.node);
-    ({ url, adminToken } = started)
+    nodes.push(started.node)
+    ;({ url, adminToken } = started)
     admin = new OtherClient(url, adminToken)
     for (const key of ['session:1', 'session:2', 'motd', 'secret']) await admin.set(1, key, `value of ${key}`)
     await admin.setMany(0, 128 * 40, (index) => `{${index >> 7}}${index}`, 'v'.repeat(200))
   })
-  after(async () => { for (const node of nodes) await node.kill() })
+  after(async () => {
+    for (const node of nodes) await node.kill()
+  })
 
-  const grant = async (request: object): Promise<string> => (await admin.json<{ token: string }>('POST', '/v1/tokens', request)).token
+  const grant = async (request: object): Promise<string> =>
+    (await admin.json<{ token: string }>('POST', '/v1/tokens', request)).token
 
-  async function startNode (name: string, args: readonly string[]): Promise<NodeProcess> {
+  async function startNode(name: string, args: readonly string[]): Promise<NodeProcess> {
     const port = await freePorts(2)
-    const node = new NodeProcess([...args, '--name', name, '--data', temporaryDirectory(), '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`])
+    const node = new NodeProcess([
+      ...args,
+      '--name',
+      name,
+      '--data',
+      temporaryDirectory(),
+      '--port',
+      String(port),
+      '--listen',
+      `/ip4/127.0.0.1/tcp/${port + 1}`
+    ])
     nodes.push(node)
     await node.ready()
     return node
   }
 
-  async function openWith (token: string, view: string): Promise<Tab> {
-    const tab = await open(`${url}/#/${view}`, (tab) => { tab.allow(/status of 401/) })
+  async function openWith(token: string, view: string): Promise<Tab> {
+    const tab = await open(`${url}/#/${view}`, (tab) => {
+      tab.allow(/status of 401/)
+    })
     await signIn(tab, token)
     return tab
   }
 
   test('a token for some keys begins at those, and is offered nothing else', async () => {
     const tab = await openWith(await grant({ name: 'web', write: ['session:*'], read: ['motd'], db: [1] }), 'keys')
-    await expectRows(tab, ['1', '2'].map((name) => `session:${name}`))
+    await expectRows(
+      tab,
+      ['1', '2'].map((name) => `session:${name}`)
+    )
     await row(tab, 'session:1').click()
     await button(tab, 'Edit').click()
     await tab.page.getByRole('textbox', { name: 'Value' }).fill('changed')
@@ -94,8 +124,16 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await tab.checkLooks('admin-secret')
     const secret = await page.evaluate(() => navigator.clipboard.readText())
     const shop = new OtherClient(url, secret)
-    expect.equal(await shop.json('GET', '/v1/rights'), { name: 'shop', admin: false, read: ['motd'], write: ['cart:*', 'order:*'], db: [1, 2] })
-    const listed = (await admin.json<{ tokens: Array<{ name: string, createdAt: number, expiresAt: number }> }>('GET', '/v1/tokens')).tokens.find(({ name }) => name === 'shop')!
+    expect.equal(await shop.json('GET', '/v1/rights'), {
+      name: 'shop',
+      admin: false,
+      read: ['motd'],
+      write: ['cart:*', 'order:*'],
+      db: [1, 2]
+    })
+    const listed = (
+      await admin.json<{ tokens: Array<{ name: string; createdAt: number; expiresAt: number }> }>('GET', '/v1/tokens')
+    ).tokens.find(({ name }) => name === 'shop')!
     expect.is(listed.expiresAt - listed.createdAt, 90 * 86_400_000)
     await dialogButton(tab, 'Done').click()
     await button(tab, 'Revoke shop').click()
@@ -108,7 +146,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
 
   test('scaling begins with a dry run, and is followed to its end', async () => {
     const tab = await openWith(adminToken, 'admin')
-    const partitionCount = async (): Promise<number> => (await admin.json<{ partitions: { count: number } }>('GET', '/status')).partitions.count
+    const partitionCount = async (): Promise<number> =>
+      (await admin.json<{ partitions: { count: number } }>('GET', '/status')).partitions.count
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     expect.is(await button(tab, /^Scale to/).count(), 0)
     await button(tab, 'Dry run').click()
@@ -170,32 +209,49 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   })
 
   // No member is removed while a partition has no master, which leaves time for Stay.
-  test('a member that is leaving can stay after all', async () => {
-    const join = ['--join', (await nodes[0]!.listening()).multiaddr]
-    await startNode('second', join)
-    const third = await startNode('third', join)
-    await eventually('each node has the only copy of a partition', async () => {
-      const { partitions } = await admin.json<{ partitions: Array<{ master: string | null, slaves: string[], arriving: string[] }> }>('GET', '/v1/overview')
-      return partitions.every(({ master, slaves, arriving }) => master !== null && slaves.length + arriving.length === 0) && new Set(partitions.map(({ master }) => master)).size === 3
-    }, 120_000, 200)
-    await third.kill()
-    const tab = await openWith(adminToken, 'admin')
-    await sees(tab, /^dead$/)
-    await button(tab, 'Let second leave').click()
-    await dialogButton(tab, 'Leave').click()
-    await button(tab, 'Let second stay').waitFor()
-    await tab.checkLooks('admin-members')
-    await button(tab, 'Let second stay').click()
-    expect.is(await isLeaving(admin, 'second'), true)
-    await dialogButton(tab, 'Stay').click()
-    await button(tab, 'Let second leave').waitFor()
-    expect.is(await isLeaving(admin, 'second'), false)
-  }, { limitMs: 300_000 })
+  test(
+    'a member that is leaving can stay after all',
+    async () => {
+      const join = ['--join', (await nodes[0]!.listening()).multiaddr]
+      await startNode('second', join)
+      const third = await startNode('third', join)
+      await eventually(
+        'each node has the only copy of a partition',
+        async () => {
+          const { partitions } = await admin.json<{
+            partitions: Array<{ master: string | null; slaves: string[]; arriving: string[] }>
+          }>('GET', '/v1/overview')
+          return (
+            partitions.every(
+              ({ master, slaves, arriving }) => master !== null && slaves.length + arriving.length === 0
+            ) && new Set(partitions.map(({ master }) => master)).size === 3
+          )
+        },
+        120_000,
+        200
+      )
+      await third.kill()
+      const tab = await openWith(adminToken, 'admin')
+      await sees(tab, /^dead$/)
+      await button(tab, 'Let second leave').click()
+      await dialogButton(tab, 'Leave').click()
+      await button(tab, 'Let second stay').waitFor()
+      await tab.checkLooks('admin-members')
+      await button(tab, 'Let second stay').click()
+      expect.is(await isLeaving(admin, 'second'), true)
+      await dialogButton(tab, 'Stay').click()
+      await button(tab, 'Let second leave').waitFor()
+      expect.is(await isLeaving(admin, 'second'), false)
+    },
+    { limitMs: 300_000 }
+  )
 })
 
 browserSuite('the administration of a local cluster, without a token', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  before(async () => { cluster = await startLocal(3, 2) })
+  before(async () => {
+    cluster = await startLocal(3, 2)
+  })
   after(() => cluster.stop())
 
   test('a refusal is shown, and a dead member is declared lost after a warning', async () => {
@@ -212,7 +268,13 @@ browserSuite('the administration of a local cluster, without a token', ({ before
     await sees(tab, 'it counts as lost for good')
     await dialogButton(tab, 'Leave').click()
     await tab.page.getByText('node3 is declared lost.').waitFor()
-    const { members } = await client.json<{ members: Array<{ name: string, peer: string | null }> }>('GET', '/v1/cluster/map')
-    expect.ok(members.some(({ name, peer }) => name === 'node3' && peer === null), 'its place waits for a new node')
+    const { members } = await client.json<{ members: Array<{ name: string; peer: string | null }> }>(
+      'GET',
+      '/v1/cluster/map'
+    )
+    expect.ok(
+      members.some(({ name, peer }) => name === 'node3' && peer === null),
+      'its place waits for a new node'
+    )
   })
 })

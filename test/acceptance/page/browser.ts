@@ -21,25 +21,31 @@ export class Tab {
   readonly #problems: string[] = []
   readonly #allowed: RegExp[] = []
 
-  constructor (page: Page, origin: string) {
+  constructor(page: Page, origin: string) {
     this.page = page
-    page.on('pageerror', (error) => { this.#problems.push(`exception: ${error.stack ?? error.message}`) })
+    page.on('pageerror', (error) => {
+      this.#problems.push(`exception: ${error.stack ?? error.message}`)
+    })
     // Chromium reports breaches of the content security policy in the console.
-    page.on('console', (message) => { if (message.type() === 'error') this.#problems.push(`${message.text()} ${message.location().url}`) })
-    page.on('request', (request) => { if (new URL(request.url()).origin !== origin) this.#problems.push(`a request elsewhere: ${request.url()}`) })
+    page.on('console', (message) => {
+      if (message.type() === 'error') this.#problems.push(`${message.text()} ${message.location().url}`)
+    })
+    page.on('request', (request) => {
+      if (new URL(request.url()).origin !== origin) this.#problems.push(`a request elsewhere: ${request.url()}`)
+    })
   }
 
-  get problems (): string[] {
+  get problems(): string[] {
     return this.#problems.filter((problem) => !this.#allowed.some((pattern) => pattern.test(problem)))
   }
 
   /** Chromium logs every failed request as an error, followed here by its URL. A test that provokes one says so: `allow(/status of 403/)`. */
-  allow (pattern: RegExp): void {
+  allow(pattern: RegExp): void {
     this.#allowed.push(pattern)
   }
 
   /** Follows a link of the navigation. */
-  async show (title: string): Promise<void> {
+  async show(title: string): Promise<void> {
     await this.page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: title }).click()
   }
 
@@ -47,40 +53,52 @@ export class Tab {
    * Begins to watch for a text that may be shown only for a moment.
    * @returns a function that waits for the first frame with the text, and gives its time in ms since 1970
    */
-  async watchFor (text: RegExp, selector = 'body'): Promise<() => Promise<number>> {
-    const watch = await this.page.evaluateHandle(([text, selector]) => ({
-      atMs: new Promise<number>((resolve) => {
-        new MutationObserver((_, observer) => {
-          if (!text.test(document.querySelector(selector)?.textContent ?? '')) return
-          observer.disconnect()
-          requestAnimationFrame(() => { resolve(Date.now()) })
-        }).observe(document.body, { subtree: true, childList: true, characterData: true })
-      })
-    }), [text, selector] as const)
+  async watchFor(text: RegExp, selector = 'body'): Promise<() => Promise<number>> {
+    const watch = await this.page.evaluateHandle(
+      ([text, selector]) => ({
+        atMs: new Promise<number>((resolve) => {
+          new MutationObserver((_, observer) => {
+            if (!text.test(document.querySelector(selector)?.textContent ?? '')) return
+            observer.disconnect()
+            requestAnimationFrame(() => {
+              resolve(Date.now())
+            })
+          }).observe(document.body, { subtree: true, childList: true, characterData: true })
+        })
+      }),
+      [text, selector] as const
+    )
     return () => watch.evaluate(({ atMs }) => atMs)
   }
 
-  async setLook (look: Look): Promise<void> {
+  async setLook(look: Look): Promise<void> {
     await this.page.emulateMedia({ colorScheme: LOOKS[look].colorScheme })
     await this.page.setViewportSize(LOOKS[look].size)
     await this.page.locator(`html[data-theme=${LOOKS[look].colorScheme}]`).waitFor()
   }
 
   /** Fails if axe-core finds anything but a minor flaw, or if the page is wider than the window. */
-  async checkAccessibility (what: string): Promise<void> {
-    const { violations } = await this.page.evaluate<AxeResults>(`if (window.axe === undefined) { ${AXE}\n}; axe.run({ preload: false, resultTypes: ['violations'] })`)
-    const found = violations.filter(({ impact }) => impact !== 'minor').flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`))
+  async checkAccessibility(what: string): Promise<void> {
+    const { violations } = await this.page.evaluate<AxeResults>(
+      `if (window.axe === undefined) { ${AXE}\n}; axe.run({ preload: false, resultTypes: ['violations'] })`
+    )
+    const found = violations
+      .filter(({ impact }) => impact !== 'minor')
+      .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`))
     expect.ok(found.length === 0, `${what}:\n${found.join('\n')}`)
-    expect.ok(await this.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${what} is wider than the window`)
+    expect.ok(
+      await this.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
+      `${what} is wider than the window`
+    )
   }
 
   /** Saves the whole page as `dist/screenshots/NAME.png`. */
-  async screenshot (name: string): Promise<void> {
+  async screenshot(name: string): Promise<void> {
     await this.page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true, caret: 'initial' })
   }
 
   /** A screenshot and `checkAccessibility` in each look: dark, on a phone, and light. */
-  async checkLooks (name: string): Promise<void> {
+  async checkLooks(name: string): Promise<void> {
     for (const look of ['dark', 'phone', 'light'] as const) {
       await this.setLook(look)
       await this.screenshot(`${name}-${look}`)
@@ -93,11 +111,13 @@ export class Tab {
 export type Open = (url: string, prepare?: (tab: Tab) => void | Promise<void>) => Promise<Tab>
 
 /** A suite whose cases open the page. Their tabs are checked and closed after each case. */
-export function browserSuite (name: string, define: (suite: Suite, open: Open) => void): void {
+export function browserSuite(name: string, define: (suite: Suite, open: Open) => void): void {
   suite(name, (cases) => {
     let browser: Browser
     const tabs: Tab[] = []
-    cases.before(async () => { browser = await launchChromium() })
+    cases.before(async () => {
+      browser = await launchChromium()
+    })
     cases.afterEach(async () => {
       const problems = tabs.flatMap((tab) => tab.problems)
       await Promise.all(tabs.splice(0).map(({ page }) => page.context().close()))

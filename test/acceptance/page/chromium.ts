@@ -3,4 +3,8 @@ import { type Browser, chromium } from 'playwright-core'
 export const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium'
 
 /** The sandbox needs rights that containers lack. */
-export const launchChromium = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu', '--disable-lcd-text'] })
+export const launchChromium = (): Promise<Browser> =>
+  chromium.launch({
+    executablePath: CHROMIUM,
+    args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu', '--disable-lcd-text']
+  })

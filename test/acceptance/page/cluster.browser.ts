@@ -6,7 +6,8 @@ import { Cluster } from '../store/cluster.js'
 import { browserSuite, type Tab } from './browser.js'
 import { button, row } from './keys-helpers.js'
 
-const events = (page: Page, text: string | RegExp): Promise<void> => page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
+const events = (page: Page, text: string | RegExp): Promise<void> =>
+  page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
 const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'All is well' }).waitFor()
 
 browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
@@ -20,123 +21,160 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   /** Opens the page of another node than a master. On a busy machine, that master is not the preferred one, and may hand over at any time. */
-  async function openBesideMaster (): Promise<{ tab: Tab, master: number, name: string }> {
+  async function openBesideMaster(): Promise<{ tab: Tab; master: number; name: string }> {
     for (;;) {
       const master = await cluster.masterOf(0)
       const name = `node${master + 1}`
       const tab = await open(cluster.urlsFrom(master)[1]!)
       await allIsWell(tab.page)
-      if (await tab.page.getByRole('row', { name: new RegExp(`^${name} alive [1-4] 4`) }).isVisible()) return { tab, master, name }
+      if (await tab.page.getByRole('row', { name: new RegExp(`^${name} alive [1-4] 4`) }).isVisible())
+        return { tab, master, name }
       await tab.page.close()
     }
   }
 
-  test('shows the death of a master within a second, then its successor, and its return', async () => {
-    const { tab, master, name } = await openBesideMaster()
-    const { page } = tab
-    const [noticed, replaced] = [await tab.watchFor(new RegExp(`${name} (does not answer|is declared dead)`)), await tab.watchFor(new RegExp(`node[^${master + 1}] became master`))]
-    const killedAtMs = Date.now()
-    await cluster.kill(master)
-    const [noticedMs, replacedMs] = [await noticed() - killedAtMs, await replaced() - killedAtMs]
-    console.log(`\nkill -9 of the master: on the page after ${noticedMs} ms, a new master after ${replacedMs} ms`)
-    expect.ok(noticedMs < 1000 * slowness(), `${noticedMs} ms`)
-    await page.locator(`.cluster-ring .down[data-node=${name}]`).waitFor()
-    await page.locator(`.cluster-ring :is(.master[data-node=${name}], .masterless)`).first().waitFor({ state: 'detached' })
-    await page.getByRole('region', { name: 'Health' }).getByText(name).first().waitFor()
-    await tab.checkLooks('failover')
-    await cluster.revive(master)
-    await events(page, `${name} is back`)
-    await allIsWell(page)
-  }, { limitMs: 300_000 })
+  test(
+    'shows the death of a master within a second, then its successor, and its return',
+    async () => {
+      const { tab, master, name } = await openBesideMaster()
+      const { page } = tab
+      const [noticed, replaced] = [
+        await tab.watchFor(new RegExp(`${name} (does not answer|is declared dead)`)),
+        await tab.watchFor(new RegExp(`node[^${master + 1}] became master`))
+      ]
+      const killedAtMs = Date.now()
+      await cluster.kill(master)
+      const [noticedMs, replacedMs] = [(await noticed()) - killedAtMs, (await replaced()) - killedAtMs]
+      console.log(`\nkill -9 of the master: on the page after ${noticedMs} ms, a new master after ${replacedMs} ms`)
+      expect.ok(noticedMs < 1000 * slowness(), `${noticedMs} ms`)
+      await page.locator(`.cluster-ring .down[data-node=${name}]`).waitFor()
+      await page
+        .locator(`.cluster-ring :is(.master[data-node=${name}], .masterless)`)
+        .first()
+        .waitFor({ state: 'detached' })
+      await page.getByRole('region', { name: 'Health' }).getByText(name).first().waitFor()
+      await tab.checkLooks('failover')
+      await cluster.revive(master)
+      await events(page, `${name} is back`)
+      await allIsWell(page)
+    },
+    { limitMs: 300_000 }
+  )
 
-  test('shows the rates of requests, and the key that most of them are for', async () => {
-    const tab = await open(`${url}/#/activity`)
-    const hot = tab.page.getByRole('region', { name: 'Hottest keys' }).getByRole('link', { name: 'hot\\key' })
-    const writes = tab.page.locator('.activity-figures .card', { hasText: 'Writes per second' }).locator('.value')
-    await eventually('the page shows the requests', async () => {
-      await Promise.all(Array.from({ length: 20 }, (_, at) => at % 2 === 0 ? setKey(url, 'hot\\key', 'its value') : getKey(url, 'hot\\key')))
-      return await hot.count() > 0 && /^[1-9]/.test(await writes.innerText())
-    })
-    await tab.checkLooks('activity')
-    await hot.click()
-    await tab.page.getByText('its value').waitFor()
-  }, { limitMs: 300_000 })
+  test(
+    'shows the rates of requests, and the key that most of them are for',
+    async () => {
+      const tab = await open(`${url}/#/activity`)
+      const hot = tab.page.getByRole('region', { name: 'Hottest keys' }).getByRole('link', { name: 'hot\\key' })
+      const writes = tab.page.locator('.activity-figures .card', { hasText: 'Writes per second' }).locator('.value')
+      await eventually('the page shows the requests', async () => {
+        await Promise.all(
+          Array.from({ length: 20 }, (_, at) =>
+            at % 2 === 0 ? setKey(url, 'hot\\key', 'its value') : getKey(url, 'hot\\key')
+          )
+        )
+        return (await hot.count()) > 0 && /^[1-9]/.test(await writes.innerText())
+      })
+      await tab.checkLooks('activity')
+      await hot.click()
+      await tab.page.getByText('its value').waitFor()
+    },
+    { limitMs: 300_000 }
+  )
 
-  test('says so when its own node is frozen or gone, leads to the others, and goes on by itself', async () => {
-    const tab = await open(url)
-    const { page } = tab
-    tab.allow(/net::ERR_|status of 503/)
-    await allIsWell(page)
-    process.kill(cluster.pids[0]!, 'SIGSTOP')
-    try {
-      await page.getByRole('alert').getByText('No contact with node1').waitFor()
-      await page.getByRole('heading', { name: 'The state of the cluster is not known' }).waitFor()
-      expect.is(await page.getByRole('alert').getByRole('link', { name: 'node3' }).getAttribute('href'), `${cluster.urls[2]}/`)
-      await tab.checkLooks('no-contact')
-    } finally {
-      process.kill(cluster.pids[0]!, 'SIGCONT')
-    }
-    await allIsWell(page)
-    await cluster.kill(0)
-    await page.getByRole('alert').getByText('This node does not answer').waitFor()
-    await cluster.revive(0)
-    await allIsWell(page)
-    expect.is(await page.getByRole('alert').count(), 0)
-  }, { limitMs: 300_000 })
+  test(
+    'says so when its own node is frozen or gone, leads to the others, and goes on by itself',
+    async () => {
+      const tab = await open(url)
+      const { page } = tab
+      tab.allow(/net::ERR_|status of 503/)
+      await allIsWell(page)
+      process.kill(cluster.pids[0]!, 'SIGSTOP')
+      try {
+        await page.getByRole('alert').getByText('No contact with node1').waitFor()
+        await page.getByRole('heading', { name: 'The state of the cluster is not known' }).waitFor()
+        expect.is(
+          await page.getByRole('alert').getByRole('link', { name: 'node3' }).getAttribute('href'),
+          `${cluster.urls[2]}/`
+        )
+        await tab.checkLooks('no-contact')
+      } finally {
+        process.kill(cluster.pids[0]!, 'SIGCONT')
+      }
+      await allIsWell(page)
+      await cluster.kill(0)
+      await page.getByRole('alert').getByText('This node does not answer').waitFor()
+      await cluster.revive(0)
+      await allIsWell(page)
+      expect.is(await page.getByRole('alert').count(), 0)
+    },
+    { limitMs: 300_000 }
+  )
 
   // Partitions merge only while all their replicas follow, so the plan stands still for as long as node3 is dead.
-  test('shows what a plan waits for, and cancels it by keyboard', async () => {
-    await cluster.kill(2)
-    // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the console.
-    await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
-    const tab = await open(`${url}/#/admin`)
-    const { page } = tab
-    await page.getByRole('row', { name: 'node3 dead' }).waitFor()
-    await page.getByLabel('Partitions', { exact: true }).selectOption('2')
-    await button(tab, 'Dry run').click()
-    await button(tab, 'Scale to 2 partitions').click()
-    await page.getByRole('progressbar', { name: 'Progress of the plan' }).waitFor()
-    await tab.show('Cluster')
-    await page.getByRole('region', { name: 'Health' }).getByText('Its copies are not moved to other nodes').waitFor()
-    const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
-    await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+ min/).waitFor()
-    await plan.getByText(/^0 of \d steps/).waitFor()
-    await plan.getByRole('row', { name: 'Merge partition 0' }).waitFor()
-    await tab.screenshot('plan-waiting')
-    await button(tab, 'Cancel the plan').press('Enter')
-    await button(tab, 'Cancel and revert').press('Enter')
-    await events(page, /partitions (is being reverted|was cancelled)/)
-    await cluster.revive(2)
-    await events(page, 'Scaling from 4 to 2 partitions was cancelled')
-    await allIsWell(page)
-    await page.locator('.card h2:focus').waitFor()
-    expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '3')
-    expect.is((await json(url, '/v1/cluster/plan') as { state: string }).state, 'cancelled')
-  }, { limitMs: 300_000 })
+  test(
+    'shows what a plan waits for, and cancels it by keyboard',
+    async () => {
+      await cluster.kill(2)
+      // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the console.
+      await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
+      const tab = await open(`${url}/#/admin`)
+      const { page } = tab
+      await page.getByRole('row', { name: 'node3 dead' }).waitFor()
+      await page.getByLabel('Partitions', { exact: true }).selectOption('2')
+      await button(tab, 'Dry run').click()
+      await button(tab, 'Scale to 2 partitions').click()
+      await page.getByRole('progressbar', { name: 'Progress of the plan' }).waitFor()
+      await tab.show('Cluster')
+      await page.getByRole('region', { name: 'Health' }).getByText('Its copies are not moved to other nodes').waitFor()
+      const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
+      await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+ min/).waitFor()
+      await plan.getByText(/^0 of \d steps/).waitFor()
+      await plan.getByRole('row', { name: 'Merge partition 0' }).waitFor()
+      await tab.screenshot('plan-waiting')
+      await button(tab, 'Cancel the plan').press('Enter')
+      await button(tab, 'Cancel and revert').press('Enter')
+      await events(page, /partitions (is being reverted|was cancelled)/)
+      await cluster.revive(2)
+      await events(page, 'Scaling from 4 to 2 partitions was cancelled')
+      await allIsWell(page)
+      await page.locator('.card h2:focus').waitFor()
+      expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '3')
+      expect.is(((await json(url, '/v1/cluster/plan')) as { state: string }).state, 'cancelled')
+    },
+    { limitMs: 300_000 }
+  )
 
-  test('sets a key, scales to 8 partitions, shows the splits and the end, and still finds the key', async () => {
-    const tab = await open(url)
-    const { page } = tab
-    await allIsWell(page)
-    await tab.show('Keys')
-    await button(tab, 'New key').click()
-    await page.getByLabel('Key', { exact: true }).fill('greeting')
-    await page.getByRole('textbox', { name: 'Value' }).fill('hello from the page')
-    await button(tab, 'Save').click()
-    await eventually('another node has the key', async () => (await getKey(cluster.urls[2]!, 'greeting')).body === 'hello from the page')
-    await tab.show('Administration')
-    await page.getByLabel('Partitions', { exact: true }).selectOption('8')
-    await button(tab, 'Dry run').click()
-    await button(tab, 'Scale to 8 partitions').click()
-    await tab.show('Cluster')
-    await events(page, /^Split /)
-    await events(page, 'Scaling from 4 to 8 partitions is done')
-    expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '7')
-    expect.is((await json(url, '/v1/cluster/plan') as { state: string }).state, 'done')
-    await tab.screenshot('scaled')
-    await tab.show('Keys')
-    await page.getByLabel('Find by prefix').fill('gree')
-    await row(tab, 'greeting').click()
-    await page.getByText('hello from the page').waitFor()
-  }, { limitMs: 300_000 })
+  test(
+    'sets a key, scales to 8 partitions, shows the splits and the end, and still finds the key',
+    async () => {
+      const tab = await open(url)
+      const { page } = tab
+      await allIsWell(page)
+      await tab.show('Keys')
+      await button(tab, 'New key').click()
+      await page.getByLabel('Key', { exact: true }).fill('greeting')
+      await page.getByRole('textbox', { name: 'Value' }).fill('hello from the page')
+      await button(tab, 'Save').click()
+      await eventually(
+        'another node has the key',
+        async () => (await getKey(cluster.urls[2]!, 'greeting')).body === 'hello from the page'
+      )
+      await tab.show('Administration')
+      await page.getByLabel('Partitions', { exact: true }).selectOption('8')
+      await button(tab, 'Dry run').click()
+      await button(tab, 'Scale to 8 partitions').click()
+      await tab.show('Cluster')
+      await events(page, /^Split /)
+      await events(page, 'Scaling from 4 to 8 partitions is done')
+      expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '7')
+      expect.is(((await json(url, '/v1/cluster/plan')) as { state: string }).state, 'done')
+      await tab.screenshot('scaled')
+      await tab.show('Keys')
+      await page.getByLabel('Find by prefix').fill('gree')
+      await row(tab, 'greeting').click()
+      await page.getByText('hello from the page').waitFor()
+    },
+    { limitMs: 300_000 }
+  )
 })

@@ -10,59 +10,79 @@ export interface StoredKey {
   readonly expiresAt: number | undefined
 }
 
-const escaped = (key: string): string => [...Buffer.from(key, 'latin1')].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
+const escaped = (key: string): string =>
+  [...Buffer.from(key, 'latin1')].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
 
 /** Another client of the node that the page talks to. Keys and values have one character for each byte. */
 export class OtherClient {
   readonly #url: string
   readonly #headers: Record<string, string>
 
-  constructor (url: string, token?: string) {
+  constructor(url: string, token?: string) {
     this.#url = url
     this.#headers = token === undefined ? {} : { Authorization: `Bearer ${token}` }
   }
 
-  async json<Answer> (method: string, path: string, body?: object): Promise<Answer> {
-    const response = await fetch(this.#url + path, { method, headers: this.#headers, body: body === undefined ? null : Buffer.isBuffer(body) ? new Uint8Array(body) : JSON.stringify(body) })
+  async json<Answer>(method: string, path: string, body?: object): Promise<Answer> {
+    const response = await fetch(this.#url + path, {
+      method,
+      headers: this.#headers,
+      body: body === undefined ? null : Buffer.isBuffer(body) ? new Uint8Array(body) : JSON.stringify(body)
+    })
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`)
-    return await response.json() as Answer
+    return (await response.json()) as Answer
   }
 
-  async set (db: number, key: string, value: string, more = ''): Promise<void> {
+  async set(db: number, key: string, value: string, more = ''): Promise<void> {
     await this.json('PUT', `/v1/kv?db=${db}&key=${escaped(key)}${more}`, Buffer.from(value, 'latin1'))
   }
 
-  async delete (db: number, key: string): Promise<void> {
+  async delete(db: number, key: string): Promise<void> {
     await this.json('DELETE', `/v1/kv?db=${db}&key=${escaped(key)}`)
   }
 
-  async get (db: number, key: string): Promise<StoredKey | undefined> {
+  async get(db: number, key: string): Promise<StoredKey | undefined> {
     const response = await fetch(`${this.#url}/v1/kv?db=${db}&key=${escaped(key)}`, { headers: this.#headers })
     const value = Buffer.from(await response.arrayBuffer()).toString('latin1')
     const expiresAt = response.headers.get('x-expires-at')
     if (response.status === 404) return undefined
-    return { value, revision: Number(JSON.parse(response.headers.get('etag') ?? '')), expiresAt: expiresAt === null ? undefined : Number(expiresAt) }
+    return {
+      value,
+      revision: Number(JSON.parse(response.headers.get('etag') ?? '')),
+      expiresAt: expiresAt === null ? undefined : Number(expiresAt)
+    }
   }
 
   /** In database 0, each 128 keys in a row need the same `{tag}`. */
-  async setMany (db: number, count: number, keyOf: (index: number) => string, value = 'v'): Promise<void> {
-    await each(Array.from({ length: Math.ceil(count / 128) }, (_, batch) => 128 * batch), 8, async (first) => {
-      const operations = Array.from({ length: Math.min(128, count - first) }, (_, at) => ({ op: 'set', key: keyOf(first + at), value }))
-      await this.json('POST', '/v1/batch?timeout=60000', { db, operations })
-    })
+  async setMany(db: number, count: number, keyOf: (index: number) => string, value = 'v'): Promise<void> {
+    await each(
+      Array.from({ length: Math.ceil(count / 128) }, (_, batch) => 128 * batch),
+      8,
+      async (first) => {
+        const operations = Array.from({ length: Math.min(128, count - first) }, (_, at) => ({
+          op: 'set',
+          key: keyOf(first + at),
+          value
+        }))
+        await this.json('POST', '/v1/batch?timeout=60000', { db, operations })
+      }
+    )
   }
 
-  async keyCount (db: number): Promise<number> {
+  async keyCount(db: number): Promise<number> {
     return (await this.json<{ keys: number }>('GET', `/v1/databases/${db}`)).keys
   }
 }
 
 /** A node with `require_token` whose cluster keeps one copy of each partition, and an administrator's token for it. */
-export async function startGuardedNode (): Promise<{ url: string, adminToken: string, node: NodeProcess }> {
+export async function startGuardedNode(): Promise<{ url: string; adminToken: string; node: NodeProcess }> {
   const directory = temporaryDirectory()
   const port = await freePorts(2)
   const environment = { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true', GOKEYDB_CLUSTER_REPLICAS: '1' }
-  const node = new NodeProcess(['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`], environment)
+  const node = new NodeProcess(
+    ['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`],
+    environment
+  )
   await node.ready()
   const url = `http://127.0.0.1:${port}`
   const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', directory, `127.0.0.1:${port}`])
@@ -72,24 +92,34 @@ export async function startGuardedNode (): Promise<{ url: string, adminToken: st
 
 export const button = ({ page }: Tab, name: string | RegExp): Locator => page.getByRole('button', { name, exact: true })
 
-export const dialogButton = ({ page }: Tab, name: string | RegExp): Locator => page.getByRole('dialog').getByRole('button', { name, exact: true })
+export const dialogButton = ({ page }: Tab, name: string | RegExp): Locator =>
+  page.getByRole('dialog').getByRole('button', { name, exact: true })
 
-export const sees = ({ page }: Tab, text: string | RegExp): Promise<void> => page.getByRole('main').getByText(text).first().waitFor()
+export const sees = ({ page }: Tab, text: string | RegExp): Promise<void> =>
+  page.getByRole('main').getByText(text).first().waitFor()
 
-export const row = ({ page }: Tab, name: string): Locator => page.getByRole('treeitem').filter({ has: page.getByText(name, { exact: true }) })
+export const row = ({ page }: Tab, name: string): Locator =>
+  page.getByRole('treeitem').filter({ has: page.getByText(name, { exact: true }) })
 
 /** Waits until the tree has exactly these rows, with a space for each level. */
-export async function expectRows ({ page }: Tab, expected: readonly string[]): Promise<void> {
+export async function expectRows({ page }: Tab, expected: readonly string[]): Promise<void> {
   await eventually(`the tree has ${JSON.stringify(expected)}`, async () => {
-    const rows = await page.getByRole('treeitem').evaluateAll((items) => items.map((item) => ' '.repeat(Number(item.ariaLevel) - 1) + (item.querySelector('bdi') ?? item).textContent))
+    const rows = await page
+      .getByRole('treeitem')
+      .evaluateAll((items) =>
+        items.map((item) => ' '.repeat(Number(item.ariaLevel) - 1) + (item.querySelector('bdi') ?? item).textContent)
+      )
     if (JSON.stringify(rows) !== JSON.stringify(expected)) throw new Error(`it has ${JSON.stringify(rows)}`)
     return true
   })
 }
 
-export const expectFocus = (locator: Locator): Promise<void> => eventually(`${String(locator)} has the focus`, () => locator.evaluate((element) => element === document.activeElement))
+export const expectFocus = (locator: Locator): Promise<void> =>
+  eventually(`${String(locator)} has the focus`, () =>
+    locator.evaluate((element) => element === document.activeElement)
+  )
 
-export async function signIn (tab: Tab, token: string): Promise<void> {
+export async function signIn(tab: Tab, token: string): Promise<void> {
   await tab.page.getByLabel('Token', { exact: true }).fill(token)
   await button(tab, 'Sign in').click()
 }

@@ -10,7 +10,7 @@ const shownValue = ({ page }: Tab): Locator => page.getByRole('group', { name: '
 const editor = ({ page }: Tab): Locator => page.getByRole('textbox', { name: 'Value' })
 const padded = (index: number): string => String(index).padStart(3, '0')
 
-async function save (tab: Tab): Promise<void> {
+async function save(tab: Tab): Promise<void> {
   await button(tab, 'Save').click()
   await button(tab, 'Edit').waitFor()
 }
@@ -25,14 +25,24 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   /** Each case has a database of its own. */
-  async function openKeys (query: string, prepare?: (tab: Tab) => void | Promise<void>): Promise<Tab> {
+  async function openKeys(query: string, prepare?: (tab: Tab) => void | Promise<void>): Promise<Tab> {
     const tab = await open(`${cluster.urls[0]}/#/keys?${query}`, prepare)
     await sees(tab, /^Live$/)
     return tab
   }
 
   test('a key is set, found by its prefix, and read as JSON with its numbers intact', async () => {
-    for (const key of ['config/flags', 'config/limits', 'motd', 'order:1001', 'order:1002', 'user/ada/avatar', 'user/ada/cart', 'user/grace/profile']) await other.set(0, key, 'x')
+    for (const key of [
+      'config/flags',
+      'config/limits',
+      'motd',
+      'order:1001',
+      'order:1002',
+      'user/ada/avatar',
+      'user/ada/cart',
+      'user/grace/profile'
+    ])
+      await other.set(0, key, 'x')
     await other.set(0, 'session:7f3a', 'ada', '&ttl=3600')
     const tab = await openKeys('')
     await expectRows(tab, ['config/', 'motd', 'order:', 'session:', 'user/'])
@@ -41,13 +51,26 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await button(tab, 'New key').click()
     await expectFocus(tab.page.getByLabel('Key', { exact: true }))
     await tab.page.keyboard.type('ada/profile')
-    const json = '{"id":12345678901234567890,"name":"Ada Lovelace","admin":false,"tags":["math","engines"],"balance":1.10}'
+    const json =
+      '{"id":12345678901234567890,"name":"Ada Lovelace","admin":false,"tags":["math","engines"],"balance":1.10}'
     await editor(tab).fill(json)
     await tab.page.getByLabel('Expires after').fill('2h')
     await tab.checkLooks('keys-new')
     await save(tab)
     expect.is((await other.get(0, 'user/ada/profile'))?.value, json)
-    await expectRows(tab, ['config/', 'motd', 'order:', 'session:', ' 7f3a', 'user/', ' ada/', '  avatar', '  cart', '  profile', ' grace/'])
+    await expectRows(tab, [
+      'config/',
+      'motd',
+      'order:',
+      'session:',
+      ' 7f3a',
+      'user/',
+      ' ada/',
+      '  avatar',
+      '  cart',
+      '  profile',
+      ' grace/'
+    ])
     expect.match(await shownValue(tab).innerText(), '{\n  "id": 12345678901234567890,\n')
     await tab.checkLooks('keys')
     await button(tab, 'Close').click()
@@ -145,7 +168,11 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.is((await other.get(4, 'k'))?.value, 'third')
     await other.set(4, 'k', 'fourth')
     await dialogButton(tab, 'Delete anyway').dispatchEvent('click', { detail: 2 })
-    expect.is(await dialogButton(tab, 'Delete anyway').getAttribute('aria-disabled'), 'false', 'the second half of a double click does nothing')
+    expect.is(
+      await dialogButton(tab, 'Delete anyway').getAttribute('aria-disabled'),
+      'false',
+      'the second half of a double click does nothing'
+    )
     expect.is((await other.get(4, 'k'))?.value, 'fourth')
     await dialogButton(tab, 'Delete anyway').click()
     await sees(tab, 'This database has no keys.')
@@ -162,7 +189,9 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await sees(tab, 'exists already')
     expect.is((await other.get(5, 'taken'))?.value, 'old')
     let questionCount = 0
-    tab.page.on('dialog', (dialog) => { void (++questionCount < 3 ? dialog.dismiss() : dialog.accept()) })
+    tab.page.on('dialog', (dialog) => {
+      void (++questionCount < 3 ? dialog.dismiss() : dialog.accept())
+    })
     await row(tab, 'taken').click()
     await tab.show('Cluster')
     expect.equal([questionCount, await editor(tab).inputValue()], [2, 'new'])
@@ -172,8 +201,16 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
 
   test('keys of any bytes are shown harmlessly, and can be read, changed and linked to', async () => {
     const keys = new Map([
-      ['\0\n', '\\x00\\x0a'], [' +%41&#?', '\\x20+%41&#?'], ['.', '.'], ['..', '..'], ['<img src=x onerror=alert(1)>', '<img src=x onerror=alert(1)>'], ['\\x41', '\\x5cx41'],
-      ['gr\xc3\xbcn', 'grün'], ['k'.repeat(1024), 'k'.repeat(1024)], ['\xe2\x80\xaegpj', '\\xe2\\x80\\xaegpj'], ['\xff\xfe', '\\xff\\xfe']
+      ['\0\n', '\\x00\\x0a'],
+      [' +%41&#?', '\\x20+%41&#?'],
+      ['.', '.'],
+      ['..', '..'],
+      ['<img src=x onerror=alert(1)>', '<img src=x onerror=alert(1)>'],
+      ['\\x41', '\\x5cx41'],
+      ['gr\xc3\xbcn', 'grün'],
+      ['k'.repeat(1024), 'k'.repeat(1024)],
+      ['\xe2\x80\xaegpj', '\\xe2\\x80\\xaegpj'],
+      ['\xff\xfe', '\\xff\\xfe']
     ])
     for (const key of keys.keys()) await other.set(6, key, '<b>old</b>')
     const tab = await openKeys('db=6')
@@ -203,8 +240,11 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await editor(tab).fill('00 fe\nff')
     await save(tab)
     expect.is((await other.get(7, 'bin'))?.value, '\0\xfe\xff')
-    const buffer = Buffer.from(Array.from({ length: 1024 * 1024 }, (_, at) => at * 7 % 251))
-    const upload = (buffer: Buffer): Promise<void> => tab.page.locator('input[type=file]').setInputFiles({ name: 'a.bin', mimeType: 'application/octet-stream', buffer })
+    const buffer = Buffer.from(Array.from({ length: 1024 * 1024 }, (_, at) => (at * 7) % 251))
+    const upload = (buffer: Buffer): Promise<void> =>
+      tab.page
+        .locator('input[type=file]')
+        .setInputFiles({ name: 'a.bin', mimeType: 'application/octet-stream', buffer })
     await button(tab, 'Edit').click()
     await upload(Buffer.concat([buffer, Buffer.of(0)]))
     await sees(tab, 'a.bin was not loaded')
@@ -218,9 +258,11 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.ok(readFileSync(await download.path()).equals(buffer))
   })
 
-  test('an expiry is set, counts down by the cluster\'s clock, is removed, and ends the key', async () => {
+  test("an expiry is set, counts down by the cluster's clock, is removed, and ends the key", async () => {
     await other.set(8, 'k', 'v')
-    const tab = await openKeys('db=8&key=k', async ({ page }) => { await page.addInitScript('const { now } = Date; Date.now = () => now() + 86_400_000') })
+    const tab = await openKeys('db=8&key=k', async ({ page }) => {
+      await page.addInitScript('const { now } = Date; Date.now = () => now() + 86_400_000')
+    })
     const expire = async (text: string): Promise<void> => {
       await button(tab, 'Expiry').click()
       await tab.page.getByLabel('Expires after').fill(text)
@@ -232,7 +274,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await expire('10m')
     await sees(tab, /^in [89] min \d+ s$/)
     const first = await tab.page.getByRole('timer').innerText()
-    await eventually('it counts down', async () => await tab.page.getByRole('timer').innerText() !== first)
+    await eventually('it counts down', async () => (await tab.page.getByRole('timer').innerText()) !== first)
     await row(tab, 'k').getByRole('img', { name: 'expires' }).waitFor()
     await expire('')
     await sees(tab, /^never$/)
@@ -248,7 +290,13 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     const tab = await openKeys('db=9')
     await row(tab, 'log/').click()
     await row(tab, 'Next 100').click()
-    await expectRows(tab, ['log/', ' Previous 100', ...Array.from({ length: 100 }, (_, at) => ` 00${padded(100 + at)}`), ' Next 100', 'logo'])
+    await expectRows(tab, [
+      'log/',
+      ' Previous 100',
+      ...Array.from({ length: 100 }, (_, at) => ` 00${padded(100 + at)}`),
+      ' Next 100',
+      'logo'
+    ])
     await button(tab, 'Delete by prefix').click()
     await dialogButton(tab, 'Delete 10,250 keys').waitFor()
     await tab.checkLooks('keys-delete')
@@ -265,10 +313,15 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await other.set(10, 'k', 'first')
     const watches = new Set<unknown>()
     const tab = await openKeys('db=10&key=k', ({ page }) => {
-      page.on('request', (request) => { if (request.url().includes('/v1/watch')) watches.add(request) })
+      page.on('request', (request) => {
+        if (request.url().includes('/v1/watch')) watches.add(request)
+      })
       page.on('requestfailed', (request) => watches.delete(request))
     })
-    const setHidden = (isHidden: boolean): Promise<unknown> => tab.page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`)
+    const setHidden = (isHidden: boolean): Promise<unknown> =>
+      tab.page.evaluate(
+        `Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`
+      )
     await other.set(10, 'k', 'second')
     await other.set(10, 'f/a', 'v')
     await sees(tab, 'second')
@@ -292,10 +345,14 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     const tab = await openKeys('db=11')
     // While the page's clock stands still, the changes come within one second on any machine, and the time without a watch does not end.
     await tab.page.evaluate('{ const nowMs = performance.now(); performance.now = () => nowMs }')
-    await eventually('the page has noticed the flood', async () => {
-      await other.setMany(11, 10_000, (index) => `k${String(index).padStart(5, '0')}`)
-      return await tab.page.getByText('Busy: read every few seconds').isVisible()
-    }, 100_000)
+    await eventually(
+      'the page has noticed the flood',
+      async () => {
+        await other.setMany(11, 10_000, (index) => `k${String(index).padStart(5, '0')}`)
+        return await tab.page.getByText('Busy: read every few seconds').isVisible()
+      },
+      100_000
+    )
     await other.set(11, 'a', 'v')
     await row(tab, 'a').waitFor()
     expect.is(await tab.page.getByRole('treeitem').count(), 101)

@@ -6,80 +6,104 @@ import { browserSuite } from './browser.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
 const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true })
-const shows = (page: Page, node: string, state: string): Promise<void> => page.locator(`.lab-nodes [data-node=${node}]`).getByText(state, { exact: true }).waitFor()
-const countOf = async (page: Page, field: string): Promise<number> => Number((await page.locator(`[data-count=${field}]`).innerText()).replace(/\D/g, ''))
+const shows = (page: Page, node: string, state: string): Promise<void> =>
+  page.locator(`.lab-nodes [data-node=${node}]`).getByText(state, { exact: true }).waitFor()
+const countOf = async (page: Page, field: string): Promise<number> =>
+  Number((await page.locator(`[data-count=${field}]`).innerText()).replace(/\D/g, ''))
 
-async function rises (page: Page, field: string, by: number): Promise<void> {
+async function rises(page: Page, field: string, by: number): Promise<void> {
   const before = await countOf(page, field)
-  await eventually(`${field} has risen by ${by}`, async () => await countOf(page, field) >= before + by, 60_000, 200)
+  await eventually(`${field} has risen by ${by}`, async () => (await countOf(page, field)) >= before + by, 60_000, 200)
 }
 
 browserSuite('the fault lab', ({ before, after, test }, open) => {
   let cluster: LocalCluster
   /** node1 is the preferred master, so the page comes from node2. */
   const labUrl = (): string => `${cluster.urls[1]}/#/lab`
-  before(async () => { cluster = await startLocal(3, 4) })
+  before(async () => {
+    cluster = await startLocal(3, 4)
+  })
   after(() => cluster.stop())
 
-  test('causes and repairs each fault while the promises hold, and its scenario passes in the simulator', async () => {
-    const tab = await open(labUrl())
-    const { page } = tab
-    await button(page, 'Start the check').waitFor()
-    await tab.checkLooks('lab-empty')
-    await button(page, 'Start the check').click()
-    await rises(page, 'acknowledged', 20)
+  test(
+    'causes and repairs each fault while the promises hold, and its scenario passes in the simulator',
+    async () => {
+      const tab = await open(labUrl())
+      const { page } = tab
+      await button(page, 'Start the check').waitFor()
+      await tab.checkLooks('lab-empty')
+      await button(page, 'Start the check').click()
+      await rises(page, 'acknowledged', 20)
 
-    await button(page, 'Kill node1').focus()
-    await page.keyboard.press('Enter')
-    await shows(page, 'node1', 'killed')
-    await page.getByRole('region', { name: 'Health' }).getByText(/node1/).first().waitFor()
-    await rises(page, 'acknowledged', 40)
-    await page.keyboard.press('Enter') // the same button has become "Restart"
-    await shows(page, 'node1', 'running')
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await button(page, 'Kill node1').focus()
+      await page.keyboard.press('Enter')
+      await shows(page, 'node1', 'killed')
+      await page.getByRole('region', { name: 'Health' }).getByText(/node1/).first().waitFor()
+      await rises(page, 'acknowledged', 40)
+      await page.keyboard.press('Enter') // the same button has become "Restart"
+      await shows(page, 'node1', 'running')
+      await page.getByRole('heading', { name: 'All is well' }).waitFor()
 
-    await page.getByLabel('A fault lasts').selectOption('3')
-    const frozen = await tab.watchFor(/frozen/, '.lab-nodes [data-node=node1]')
-    await button(page, 'Freeze node1').click()
-    await frozen()
-    await shows(page, 'node1', 'running')
-    await page.getByLabel('A fault lasts').selectOption('')
+      await page.getByLabel('A fault lasts').selectOption('3')
+      const frozen = await tab.watchFor(/frozen/, '.lab-nodes [data-node=node1]')
+      await button(page, 'Freeze node1').click()
+      await frozen()
+      await shows(page, 'node1', 'running')
+      await page.getByLabel('A fault lasts').selectOption('')
 
-    await button(page, 'Cut off node3').click()
-    await rises(page, 'refused', 5)
-    await button(page, 'Freeze node1').click()
-    await shows(page, 'node1', 'frozen')
-    await page.getByRole('heading', { name: 'Some requests may fail' }).waitFor()
-    await tab.checkLooks('lab-no-quorum')
-    await button(page, 'Thaw node1').click()
-    await shows(page, 'node1', 'running')
-    await button(page, 'Reconnect node3').click()
-    await shows(page, 'node3', 'running')
-    await button(page, 'Cut off node2').click()
-    await shows(page, 'node2', 'cut off')
-    await button(page, 'Heal all').click()
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
-    await rises(page, 'acknowledged', 40)
+      await button(page, 'Cut off node3').click()
+      await rises(page, 'refused', 5)
+      await button(page, 'Freeze node1').click()
+      await shows(page, 'node1', 'frozen')
+      await page.getByRole('heading', { name: 'Some requests may fail' }).waitFor()
+      await tab.checkLooks('lab-no-quorum')
+      await button(page, 'Thaw node1').click()
+      await shows(page, 'node1', 'running')
+      await button(page, 'Reconnect node3').click()
+      await shows(page, 'node3', 'running')
+      await button(page, 'Cut off node2').click()
+      await shows(page, 'node2', 'cut off')
+      await button(page, 'Heal all').click()
+      await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await rises(page, 'acknowledged', 40)
 
-    await button(page, 'Stop the check').click()
-    await button(page, 'Start the check').waitFor()
-    expect.equal(await page.locator('.lab-promises .badge').allInnerTexts(), ['holds', 'holds', 'holds'])
-    expect.equal(await page.locator('.lab-timeline tbody th').allInnerTexts(), ['node2 cut off', 'node1 frozen', 'node3 cut off', 'node1 frozen', 'node1 killed'])
-    await tab.checkLooks('lab')
+      await button(page, 'Stop the check').click()
+      await button(page, 'Start the check').waitFor()
+      expect.equal(await page.locator('.lab-promises .badge').allInnerTexts(), ['holds', 'holds', 'holds'])
+      expect.equal(await page.locator('.lab-timeline tbody th').allInnerTexts(), [
+        'node2 cut off',
+        'node1 frozen',
+        'node3 cut off',
+        'node1 frozen',
+        'node1 killed'
+      ])
+      await tab.checkLooks('lab')
 
-    const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download the scenario').click()])
-    const directory = temporaryDirectory()
-    await download.saveAs(join(directory, download.suggestedFilename()))
-    const simulator = new NodeProcess((await page.locator('.lab-command').innerText()).split(' ').slice(2), {}, directory)
-    expect.is((await simulator.exited).code, 0, simulator.out + simulator.err)
-    await button(page, 'Clear').click()
-    await page.getByText('Start the check, and then kill').waitFor()
-  }, { limitMs: 600_000 })
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        button(page, 'Download the scenario').click()
+      ])
+      const directory = temporaryDirectory()
+      await download.saveAs(join(directory, download.suggestedFilename()))
+      const simulator = new NodeProcess(
+        (await page.locator('.lab-command').innerText()).split(' ').slice(2),
+        {},
+        directory
+      )
+      expect.is((await simulator.exited).code, 0, simulator.out + simulator.err)
+      await button(page, 'Clear').click()
+      await page.getByText('Start the check, and then kill').waitFor()
+    },
+    { limitMs: 600_000 }
+  )
 
   test('comes back by itself when the node that serves it is frozen or killed', async () => {
     const tab = await open(labUrl())
     tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/) // a node listens before it has started
-    for (const [fault, state] of [['Freeze', 'frozen'], ['Kill', 'killed']] as const) {
+    for (const [fault, state] of [
+      ['Freeze', 'frozen'],
+      ['Kill', 'killed']
+    ] as const) {
       const away = await tab.watchFor(/until the lab brings node2 back/)
       await button(tab.page, `${fault} node2`).click()
       await away()
@@ -96,14 +120,25 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     await rises(tab.page, 'acknowledged', 10)
     await ask(cluster.urls[0], 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
     await button(tab.page, 'Stop the check').click()
-    await tab.page.getByRole('alert').getByText(/is missing, although node\d acknowledged/).first().waitFor()
+    await tab.page
+      .getByRole('alert')
+      .getByText(/is missing, although node\d acknowledged/)
+      .first()
+      .waitFor()
     expect.match(await tab.page.locator('.lab-promises .badge').first().innerText(), /^broken \d+ times$/)
     await tab.checkLooks('lab-broken')
   })
 
   test('says without an error that a single node has no lab', async () => {
     const port = await freePorts(2)
-    const node = new NodeProcess(['--data', temporaryDirectory(), '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`])
+    const node = new NodeProcess([
+      '--data',
+      temporaryDirectory(),
+      '--port',
+      String(port),
+      '--listen',
+      `/ip4/127.0.0.1/tcp/${port + 1}`
+    ])
     try {
       const tab = await open(`${(await node.ready()).http}/#/lab`)
       await tab.page.getByRole('heading', { name: 'This cluster has no fault lab' }).waitFor()

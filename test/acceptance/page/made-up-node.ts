@@ -12,10 +12,12 @@ export class MadeUpNode {
   readonly asked: string[] = []
   readonly streams = new Set<ServerResponse>()
   readonly #server: Server
-  readonly #keepAlive = setInterval(() => { this.#write(': alive\n\n') }, 1000)
+  readonly #keepAlive = setInterval(() => {
+    this.#write(': alive\n\n')
+  }, 1000)
   #event = ''
 
-  private constructor (nodeUrl: string) {
+  private constructor(nodeUrl: string) {
     this.#server = createServer((asking, response) => {
       const path = asking.url?.startsWith('/db/') === true ? asking.url.slice('/db'.length) : undefined
       if (path === undefined) {
@@ -27,35 +29,39 @@ export class MadeUpNode {
         this.asked.push(`${asking.method} ${path}`)
         response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(this.answers.get(path)))
       } else {
-        asking.pipe(request(nodeUrl + path, { method: asking.method, headers: asking.headers }, (answer) => {
-          answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
-        }).on('error', () => response.destroy()))
+        asking.pipe(
+          request(nodeUrl + path, { method: asking.method, headers: asking.headers }, (answer) => {
+            answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
+          }).on('error', () => response.destroy())
+        )
       }
     })
   }
 
-  static async start (nodeUrl: string): Promise<MadeUpNode> {
+  static async start(nodeUrl: string): Promise<MadeUpNode> {
     const node = new MadeUpNode(nodeUrl)
-    await new Promise<void>((resolve) => { node.#server.listen(0, '127.0.0.1', resolve) })
+    await new Promise<void>((resolve) => {
+      node.#server.listen(0, '127.0.0.1', resolve)
+    })
     return node
   }
 
-  get url (): string {
+  get url(): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/db/`
   }
 
   /** Sends an overview to all open pages, and to those that are opened later. */
-  publish (overview: unknown): void {
+  publish(overview: unknown): void {
     this.answers.set('/v1/overview', overview)
-    this.#write(this.#event = `data: ${JSON.stringify(overview)}\n\n`)
+    this.#write((this.#event = `data: ${JSON.stringify(overview)}\n\n`))
   }
 
-  stop (): void {
+  stop(): void {
     clearInterval(this.#keepAlive)
     this.#server.close().closeAllConnections()
   }
 
-  #write (text: string): void {
+  #write(text: string): void {
     for (const stream of this.streams) stream.write(text)
   }
 }

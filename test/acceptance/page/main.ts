@@ -10,10 +10,14 @@ import { endWithTests } from '../../process/processes.js'
 import { CHROMIUM } from './chromium.js'
 
 const filters = process.argv.slice(2)
-const names = readdirSync('test/acceptance/page').filter((name) => name.endsWith('.browser.ts') && (filters.length === 0 || filters.some((part) => name.includes(part))))
+const names = readdirSync('test/acceptance/page').filter(
+  (name) => name.endsWith('.browser.ts') && (filters.length === 0 || filters.some((part) => name.includes(part)))
+)
 const problem = !existsSync(CHROMIUM)
   ? `there is no ${CHROMIUM}: install Debian's package chromium, or set CHROMIUM to the path of the program`
-  : names.length === 0 ? `no file in test/acceptance/page has ${filters.join(' or ')} in its name` : undefined
+  : names.length === 0
+    ? `no file in test/acceptance/page has ${filters.join(' or ')} in its name`
+    : undefined
 if (problem !== undefined) {
   console.log(`${problem}\n0 passed, 1 failed`)
   process.exit(1)
@@ -24,14 +28,17 @@ let failed = 0
 for (const name of names.sort()) {
   console.log(`== ${name}`)
   const compiled = fileURLToPath(new URL(name.replace(/\.ts$/, '.js'), import.meta.url))
-  const child = spawn(process.execPath, [compiled], { stdio: ['ignore', 'pipe', 'inherit'], env: { ...process.env, NO_COLOR: '1' } })
+  const child = spawn(process.execPath, [compiled], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...process.env, NO_COLOR: '1' }
+  })
   endWithTests(child)
   let output = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text
     process.stdout.write(text)
   })
-  const [code] = await once(child, 'close') as [number | null]
+  const [code] = (await once(child, 'close')) as [number | null]
   const [, total = 0, good = 0] = /Total: +(\d+)\n +Passed: +(\d+)/.exec(output)?.map(Number) ?? []
   passed += good
   failed += Math.max(total - good, code === 0 && total > 0 ? 0 : 1)

@@ -13,7 +13,7 @@ const browser = await launchChromium()
 let isOver = false
 
 /** A shop's requests, in waves, with a few keys in much demand. */
-async function client (url: string): Promise<void> {
+async function client(url: string): Promise<void> {
   while (!isOver) {
     const key = `${['session', 'cart', 'product'][Math.floor(3 * Math.random() ** 2)]}:${Math.floor(1000 * Math.random() ** 6)}`
     await (Math.random() < 0.2 ? setKey(url, key, 'x'.repeat(200)) : getKey(url, key))

@@ -6,24 +6,35 @@ import { type LocalCluster, startLocal } from './local-cluster.js'
 
 browserSuite('the shell of the page', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  before(async () => { cluster = await startLocal(1, 2) })
+  before(async () => {
+    cluster = await startLocal(1, 2)
+  })
   after(() => cluster.stop())
 
-  test('leads to every view by keyboard, and each is accessible in every look', async () => {
-    const tab = await open(cluster.urls[0])
-    const { page } = tab
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
-    await tab.checkLooks('alone-cluster')
-    for (const [name, title] of [['activity', 'Activity'], ['keys', 'Keys'], ['admin', 'Administration'], ['lab', 'Fault lab']] as const) {
-      await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: title }).press('Enter')
-      await page.locator('h1:focus', { hasText: title }).waitFor()
-      await page.locator('main .card').first().waitFor()
-      expect.equal([new URL(page.url()).hash, await page.title()], [`#/${name}`, `${title} · GoKeyDB`])
-      await tab.checkLooks(`alone-${name}`)
-    }
-    await page.goBack()
-    await page.getByRole('heading', { name: 'Administration', level: 1 }).waitFor()
-  }, { limitMs: 300_000 })
+  test(
+    'leads to every view by keyboard, and each is accessible in every look',
+    async () => {
+      const tab = await open(cluster.urls[0])
+      const { page } = tab
+      await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await tab.checkLooks('alone-cluster')
+      for (const [name, title] of [
+        ['activity', 'Activity'],
+        ['keys', 'Keys'],
+        ['admin', 'Administration'],
+        ['lab', 'Fault lab']
+      ] as const) {
+        await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: title }).press('Enter')
+        await page.locator('h1:focus', { hasText: title }).waitFor()
+        await page.locator('main .card').first().waitFor()
+        expect.equal([new URL(page.url()).hash, await page.title()], [`#/${name}`, `${title} · GoKeyDB`])
+        await tab.checkLooks(`alone-${name}`)
+      }
+      await page.goBack()
+      await page.getByRole('heading', { name: 'Administration', level: 1 }).waitFor()
+    },
+    { limitMs: 300_000 }
+  )
 
   test('remembers the theme that the user has chosen', async () => {
     const { page } = await open(cluster.urls[0])
@@ -34,8 +45,11 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
 
   test('asks a stranger for a token, keeps it only in the tab, and shows nothing once it is revoked', async () => {
     const [url] = cluster.urls
-    const made = await fetch(`${url}/v1/tokens`, { method: 'POST', body: JSON.stringify({ name: 'viewer', read: ['*'] }) })
-    const { token } = await made.json() as { token: string }
+    const made = await fetch(`${url}/v1/tokens`, {
+      method: 'POST',
+      body: JSON.stringify({ name: 'viewer', read: ['*'] })
+    })
+    const { token } = (await made.json()) as { token: string }
     // A request that has come through a proxy does not count as one from the node's own machine.
     const tab = await open(url, ({ page }) => page.setExtraHTTPHeaders({ 'X-Forwarded-For': '192.0.2.1' }))
     const { page } = tab
@@ -67,7 +81,9 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
   test('opens by a link on another site', async () => {
     const { page } = await open(cluster.urls[0])
     const other = await page.context().newPage()
-    await other.route('http://wiki.example/', (route) => route.fulfill({ contentType: 'text/html', body: `<a href="${cluster.urls[0]}/">the cluster</a>` }))
+    await other.route('http://wiki.example/', (route) =>
+      route.fulfill({ contentType: 'text/html', body: `<a href="${cluster.urls[0]}/">the cluster</a>` })
+    )
     await other.goto('http://wiki.example/')
     await other.getByRole('link').click()
     await other.getByRole('heading', { name: 'All is well' }).waitFor()
@@ -75,11 +91,18 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
 
   test('can neither turn text into markup nor send anything elsewhere, and the harness notices an attempt', async () => {
     const tab = await open(cluster.urls[0])
-    const outcomes = await tab.page.evaluate(() => Promise.allSettled([
-      new Promise((resolve) => { resolve(document.body.innerHTML = '<b>') }), fetch(`http://localhost:${location.port}/livez`, { mode: 'no-cors' })
-    ]).then((all) => all.map(({ status }) => status)))
+    const outcomes = await tab.page.evaluate(() =>
+      Promise.allSettled([
+        new Promise((resolve) => {
+          resolve((document.body.innerHTML = '<b>'))
+        }),
+        fetch(`http://localhost:${location.port}/livez`, { mode: 'no-cors' })
+      ]).then((all) => all.map(({ status }) => status))
+    )
     expect.equal(outcomes, ['rejected', 'rejected'])
-    await eventually('the console has both', () => [/TrustedHTML/, /Content Security Policy/].every((pattern) => pattern.test(tab.problems.join())))
+    await eventually('the console has both', () =>
+      [/TrustedHTML/, /Content Security Policy/].every((pattern) => pattern.test(tab.problems.join()))
+    )
     tab.allow(/TrustedHTML|Content Security Policy/)
   })
 })

@@ -18,11 +18,15 @@ const LARGE_BYTES = 1024 * 1024
 const WIDTH = 24
 
 /** Writes each value that the clients will send to two files: one raw, one form-encoded. */
-function writeValues (directory: string): string {
+function writeValues(directory: string): string {
   mkdirSync(directory)
   const pattern = 'abc ü&=%+"' // no line feed, because Perl's LWP sends a line feed in a form as CR LF, as browsers do
   const large = pattern.repeat(Math.floor(LARGE_BYTES / Buffer.byteLength(pattern)))
-  const values = { plain: 'a plain value', umlaut: 'Grüße', large: large.padEnd(large.length + LARGE_BYTES - Buffer.byteLength(large), 'x') }
+  const values = {
+    plain: 'a plain value',
+    umlaut: 'Grüße',
+    large: large.padEnd(large.length + LARGE_BYTES - Buffer.byteLength(large), 'x')
+  }
   for (const [name, value] of Object.entries(values)) {
     writeFileSync(join(directory, name), value)
     writeFileSync(join(directory, `${name}.form`), encodeURIComponent(value))
@@ -33,20 +37,25 @@ function writeValues (directory: string): string {
 const APT = 'apt-get install '
 
 /** Installs everything that the clients and proxies need, unless it is installed already. */
-function install (clients: readonly Client[]): void {
-  const packages = clients.flatMap(({ origin }) => origin.startsWith(APT) ? origin.slice(APT.length).split(' ') : [])
+function install(clients: readonly Client[]): void {
+  const packages = clients.flatMap(({ origin }) => (origin.startsWith(APT) ? origin.slice(APT.length).split(' ') : []))
   const all = [...new Set([...packages, ...ALL_PROXIES.map(({ debianPackage }) => debianPackage)])]
   const environment = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
   for (const words of [['update'], ['install', '-y', '--no-install-recommends', ...all]]) {
-    const { status } = spawnSync('apt-get', ['-qq', ...words], { stdio: ['ignore', 'ignore', 'inherit'], env: environment })
+    const { status } = spawnSync('apt-get', ['-qq', ...words], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+      env: environment
+    })
     if (status !== 0) throw new UsageError(`apt-get ${words[0]} failed`)
   }
 }
 
-async function main (all: boolean, words: readonly string[]): Promise<number> {
+async function main(all: boolean, words: readonly string[]): Promise<number> {
   const directory = temporaryDirectory()
   const values = writeValues(join(directory, 'values'))
-  const clients = clientsIn(directory).filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
+  const clients = clientsIn(directory).filter(
+    ({ name }) => words.length === 0 || words.some((word) => name.includes(word))
+  )
   if (clients.length === 0) throw new UsageError(`no client has ${words.join(' or ')} in its name`)
   const missing: string[] = []
   const failures: string[] = []
@@ -69,7 +78,9 @@ async function main (all: boolean, words: readonly string[]): Promise<number> {
         continue
       }
       const verdicts = await runClient(client, values, ways)
-      console.log(`${client.name.padEnd(WIDTH)}${[...verdicts.values()].map((verdict) => (verdict === 'ok' ? 'ok' : 'FAIL').padEnd(10)).join('')}`)
+      console.log(
+        `${client.name.padEnd(WIDTH)}${[...verdicts.values()].map((verdict) => (verdict === 'ok' ? 'ok' : 'FAIL').padEnd(10)).join('')}`
+      )
       for (const [way, verdict] of verdicts) if (verdict !== 'ok') failures.push(`${client.name}, ${way}: ${verdict}`)
     }
   } finally {

@@ -14,47 +14,62 @@ export class Load {
   #requestCount = 0
   readonly #failures: string[] = []
 
-  constructor (url: string, token: string) {
+  constructor(url: string, token: string) {
     this.#url = url
     this.#headers = { authorization: `Bearer ${token}` }
     this.#clients = Array.from({ length: CLIENT_COUNT }, (_, i) => this.#run(`client ${i}`))
   }
 
-  get requestCount (): number {
+  get requestCount(): number {
     return this.#requestCount
   }
 
   /** Wrong and missing answers, with the time of each. */
-  get failures (): readonly string[] {
+  get failures(): readonly string[] {
     return this.#failures
   }
 
-  async #run (key: string): Promise<void> {
+  async #run(key: string): Promise<void> {
     for (let i = 0; !this.#isOver; i++) {
       const value = `value ${i}`
       const isSet = await this.#ask(`set of ${key}`, async () => {
-        const { status, body } = await ask(this.#url, 'POST', '/set', new URLSearchParams({ key, value }).toString(), this.#headers)
+        const { status, body } = await ask(
+          this.#url,
+          'POST',
+          '/set',
+          new URLSearchParams({ key, value }).toString(),
+          this.#headers
+        )
         return status === 200 ? undefined : `${status} ${body}`
       })
       if (isSet) {
         await this.#ask(`get of ${key}`, async () => {
-          const { status, body } = await ask(this.#url, 'GET', `/get?key=${encodeURIComponent(key)}`, undefined, this.#headers)
+          const { status, body } = await ask(
+            this.#url,
+            'GET',
+            `/get?key=${encodeURIComponent(key)}`,
+            undefined,
+            this.#headers
+          )
           return status === 200 && body === value ? undefined : `${status} ${body} in place of ${value}`
         })
       }
     }
   }
 
-  async #ask (what: string, request: () => Promise<string | undefined>): Promise<boolean> {
+  async #ask(what: string, request: () => Promise<string | undefined>): Promise<boolean> {
     const begunMs = performance.now() - this.#startedMs
     this.#requestCount++
     const failure = await request().catch((error: unknown) => String(error))
-    if (failure !== undefined) this.#failures.push(`after ${(begunMs / 1000).toFixed(2)} s, ${what}: ${failure.slice(0, 300)}`)
-    await new Promise((resolve) => { setTimeout(resolve, PAUSE_MS) })
+    if (failure !== undefined)
+      this.#failures.push(`after ${(begunMs / 1000).toFixed(2)} s, ${what}: ${failure.slice(0, 300)}`)
+    await new Promise((resolve) => {
+      setTimeout(resolve, PAUSE_MS)
+    })
     return failure === undefined
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#isOver = true
     await Promise.all(this.#clients)
   }

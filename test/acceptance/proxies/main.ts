@@ -14,19 +14,21 @@ const REQUESTS_MIN = 1000
 const FAILURES_SHOWN_MAX = 10
 
 /** The nodes trust their own machine here, so only the proxy's header keeps a stranger out. @returns the number of requests that were not refused */
-async function tryWithoutToken (kind: ProxyKind, url: string): Promise<number> {
+async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
   let count = 0
   for (const headers of [{}, { 'x-forwarded-for': '127.0.0.1' }, { 'x-forwarded-for': '' }]) {
     const { status } = await ask(url, 'GET', '/get?key=first', undefined, headers)
     if (status === 401) continue
     count++
-    console.log(`FAIL ${kind.name.padEnd(9)} a request without a token, with the headers ${JSON.stringify(headers)}, gets ${status}`)
+    console.log(
+      `FAIL ${kind.name.padEnd(9)} a request without a token, with the headers ${JSON.stringify(headers)}, gets ${status}`
+    )
   }
   return count
 }
 
 /** @returns the number of failed requests */
-async function restartBehind (kind: ProxyKind, nodes: Nodes, token: string): Promise<number> {
+async function restartBehind(kind: ProxyKind, nodes: Nodes, token: string): Promise<number> {
   const proxy = await startProxy(kind, nodes.ports)
   try {
     const admittedCount = await tryWithoutToken(kind, proxy.url)
@@ -40,7 +42,9 @@ async function restartBehind (kind: ProxyKind, nodes: Nodes, token: string): Pro
     await eventually('there were enough requests', () => load.requestCount >= REQUESTS_MIN)
     await load.stop()
     const { failures, requestCount } = load
-    console.log(`${failures.length === 0 ? 'ok  ' : 'FAIL'} ${kind.name.padEnd(9)} ${failures.length} of ${requestCount} requests failed; nodes were stopped after ${moments.join(', ')}`)
+    console.log(
+      `${failures.length === 0 ? 'ok  ' : 'FAIL'} ${kind.name.padEnd(9)} ${failures.length} of ${requestCount} requests failed; nodes were stopped after ${moments.join(', ')}`
+    )
     for (const failure of failures.slice(0, FAILURES_SHOWN_MAX)) console.log(`     ${failure}`)
     return failures.length + admittedCount
   } finally {
@@ -48,7 +52,7 @@ async function restartBehind (kind: ProxyKind, nodes: Nodes, token: string): Pro
   }
 }
 
-async function main (kinds: readonly ProxyKind[]): Promise<number> {
+async function main(kinds: readonly ProxyKind[]): Promise<number> {
   const missing = kinds.filter(({ program }) => !isInstalled(program))
   if (missing.length > 0) {
     console.error(`not installed: apt-get install ${missing.map(({ debianPackage }) => debianPackage).join(' ')}`)
@@ -68,7 +72,8 @@ async function main (kinds: readonly ProxyKind[]): Promise<number> {
 try {
   const words = new Options(process.argv.slice(2)).words()
   const unknown = words.find((word) => !PAGE_PROXIES.some(({ name }) => name === word))
-  if (unknown !== undefined) throw new UsageError(`there is no ${unknown} on the page, but ${PAGE_PROXIES.map(({ name }) => name).join(', ')}`)
+  if (unknown !== undefined)
+    throw new UsageError(`there is no ${unknown} on the page, but ${PAGE_PROXIES.map(({ name }) => name).join(', ')}`)
   process.exit(await main(PAGE_PROXIES.filter(({ name }) => words.length === 0 || words.includes(name))))
 } catch (error) {
   if (!(error instanceof UsageError)) throw error

@@ -11,13 +11,15 @@ export class Nodes {
   readonly #flags: readonly string[]
   readonly #running = new Map<number, NodeProcess>()
 
-  private constructor (firstPort: number, count: number, flags: readonly string[]) {
+  private constructor(firstPort: number, count: number, flags: readonly string[]) {
     this.#flags = flags
     const directory = temporaryDirectory()
     this.ports = Array.from({ length: count }, (_, i) => firstPort + i)
     this.#config = join(directory, 'config.yaml')
     const [master, ...slaves] = this.ports.map((port) => this.#nameOf(port))
-    writeFileSync(this.#config, `cluster:
+    writeFileSync(
+      this.#config,
+      `cluster:
   nodes: 4
   master_slaves:
     - master: ${master}
@@ -28,54 +30,72 @@ network:
   port: ${firstPort}
   p2p_port: ${firstPort + count}
   drain: 3s
-`)
+`
+    )
   }
 
   /** @param flags for every node */
-  static async start (count: number, flags: readonly string[] = []): Promise<Nodes> {
+  static async start(count: number, flags: readonly string[] = []): Promise<Nodes> {
     const nodes = new Nodes(await freePorts(2 * count), count, flags)
     for (const port of nodes.ports) nodes.#start(port)
     for (const port of nodes.ports) await nodes.#ready(port)
-    await eventually('the cluster writes', async () => (await setKey(urlOf(nodes.ports[0] as number), 'first', 'value')).status === 200)
+    await eventually(
+      'the cluster writes',
+      async () => (await setKey(urlOf(nodes.ports[0] as number), 'first', 'value')).status === 200
+    )
     return nodes
   }
 
   /** Makes a token that may write every key, and waits until all nodes know it. */
-  async token (): Promise<string> {
+  async token(): Promise<string> {
     const command = new NodeProcess(['token', 'create', 'load', '--write', '*', `127.0.0.1:${this.ports[0]}`])
     if ((await command.exited).code !== 0) throw new Error(command.err)
     const token = command.out.trim()
     for (const port of this.ports) {
-      await eventually('the token is known', async () => (await ask(urlOf(port), 'GET', '/status', undefined, { authorization: `Bearer ${token}` })).status === 200)
+      await eventually(
+        'the token is known',
+        async () =>
+          (await ask(urlOf(port), 'GET', '/status', undefined, { authorization: `Bearer ${token}` })).status === 200
+      )
     }
     return token
   }
 
-  #nameOf (port: number): string {
+  #nameOf(port: number): string {
     return `node${this.ports.indexOf(port) + 1}`
   }
 
-  #start (port: number): void {
+  #start(port: number): void {
     // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file applies.
-    this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn', ...this.#flags], { GOKEYDB_NETWORK_DRAIN: '' }))
+    this.#running.set(
+      port,
+      new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn', ...this.#flags], {
+        GOKEYDB_NETWORK_DRAIN: ''
+      })
+    )
   }
 
-  async #ready (port: number): Promise<void> {
+  async #ready(port: number): Promise<void> {
     await this.#running.get(port)?.listening()
-    await eventually(`${this.#nameOf(port)} is ready`, async () => (await ask(urlOf(port), 'GET', '/readyz')).status === 200, READY_MS_MAX)
+    await eventually(
+      `${this.#nameOf(port)} is ready`,
+      async () => (await ask(urlOf(port), 'GET', '/readyz')).status === 200,
+      READY_MS_MAX
+    )
   }
 
   /** Stops a node with SIGTERM, starts it again, and waits until it is ready. */
-  async restart (port: number): Promise<void> {
+  async restart(port: number): Promise<void> {
     const node = this.#running.get(port)
     node?.signal('SIGTERM')
     const exit = await node?.exited
-    if (exit?.code !== 0) throw new Error(`${this.#nameOf(port)} ended with ${JSON.stringify(exit)}: ${node?.err ?? ''}`)
+    if (exit?.code !== 0)
+      throw new Error(`${this.#nameOf(port)} ended with ${JSON.stringify(exit)}: ${node?.err ?? ''}`)
     this.#start(port)
     await this.#ready(port)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await Promise.all([...this.#running.values()].map((node) => node.kill()))
   }
 }

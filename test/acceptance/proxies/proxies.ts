@@ -24,7 +24,9 @@ export const PAGE_PROXIES: readonly ProxyKind[] = [
     program: 'nginx',
     args: (file, directory) => ['-p', directory, '-e', 'stderr', '-c', file],
     configuration: (port, nodePorts, directory) => {
-      const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${directory};`).join(' ')
+      const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+        .map((kind) => `${kind}_temp_path ${directory};`)
+        .join(' ')
       return `daemon off; master_process off; pid ${directory}/pid;\nevents {}\nhttp {\n${paths} access_log off;\n${configurationOnPage('nginx', port, nodePorts)}}\n`
     }
   },
@@ -46,7 +48,17 @@ export const PAGE_PROXIES: readonly ProxyKind[] = [
     name: 'varnish',
     debianPackage: 'varnish',
     program: 'varnishd',
-    args: (file, directory, port) => ['-F', '-j', 'none', '-a', `127.0.0.1:${port}`, '-n', join(directory, 'work'), '-f', file],
+    args: (file, directory, port) => [
+      '-F',
+      '-j',
+      'none',
+      '-a',
+      `127.0.0.1:${port}`,
+      '-n',
+      join(directory, 'work'),
+      '-f',
+      file
+    ],
     configuration: (port, nodePorts) => configurationOnPage('vcl', port, nodePorts)
   }
 ]
@@ -60,30 +72,51 @@ export const isInstalled = (program: string): boolean =>
 /** A running proxy. */
 export interface Proxy {
   readonly url: string
-  stop (): Promise<void>
+  stop(): Promise<void>
 }
 
 /** Starts a proxy on a free port of the loopback address, and waits until it forwards requests to one of the nodes. */
-export async function startProxy (kind: ProxyKind, nodePorts: readonly number[]): Promise<Proxy> {
+export async function startProxy(kind: ProxyKind, nodePorts: readonly number[]): Promise<Proxy> {
   const directory = temporaryDirectory()
   const port = await freePorts(1)
   const url = `http://127.0.0.1:${port}`
   const file = join(directory, 'configuration')
   writeFileSync(file, kind.configuration(port, nodePorts, directory))
   const child = spawn(kind.program, kind.args(file, directory, port), {
-    cwd: directory, env: { ...environment, HOME: directory, XDG_DATA_HOME: directory, XDG_CONFIG_HOME: directory }, stdio: ['ignore', 'pipe', 'pipe']
+    cwd: directory,
+    env: { ...environment, HOME: directory, XDG_DATA_HOME: directory, XDG_CONFIG_HOME: directory },
+    stdio: ['ignore', 'pipe', 'pipe']
   })
   endWithTests(child)
   let said = ''
   let ended = false
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-4000) })
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      said = (said + text).slice(-4000)
+    })
   const gone = new Promise<void>((resolve) => {
-    child.on('error', (error) => { said += error.message })
-    child.on('close', () => { ended = true; resolve() })
+    child.on('error', (error) => {
+      said += error.message
+    })
+    child.on('close', () => {
+      ended = true
+      resolve()
+    })
   })
-  await eventually(`${kind.name} answers`, async () => {
-    if (ended) throw new Stop(`${kind.name} ended: ${said}`)
-    return (await ask(url, 'GET', '/readyz')).status === 200
-  }, 30_000, 100)
-  return { url, stop: () => { child.kill('SIGTERM'); return gone } }
+  await eventually(
+    `${kind.name} answers`,
+    async () => {
+      if (ended) throw new Stop(`${kind.name} ended: ${said}`)
+      return (await ask(url, 'GET', '/readyz')).status === 200
+    },
+    30_000,
+    100
+  )
+  return {
+    url,
+    stop: () => {
+      child.kill('SIGTERM')
+      return gone
+    }
+  }
 }

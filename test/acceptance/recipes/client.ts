@@ -15,10 +15,14 @@ const token = process.env['GOKEYDB_TOKEN'] ?? ''
 const headers: Record<string, string> = token === '' ? {} : { authorization: `Bearer ${token}` }
 let at = 0
 
-async function request (path: string, init: RequestInit = {}): Promise<string | undefined> {
+async function request(path: string, init: RequestInit = {}): Promise<string | undefined> {
   for (const endMs = performance.now() + REQUEST_MS_MAX; performance.now() < endMs; at++) {
     try {
-      const response = await fetch(`http://${hosts[at % hosts.length]}:8080${path}`, { ...init, headers, signal: AbortSignal.timeout(ATTEMPT_MS_MAX) })
+      const response = await fetch(`http://${hosts[at % hosts.length]}:8080${path}`, {
+        ...init,
+        headers,
+        signal: AbortSignal.timeout(ATTEMPT_MS_MAX)
+      })
       const text = await response.text()
       if (response.ok || response.status === 404) return text
       if (response.status === 401) return undefined
@@ -30,19 +34,24 @@ async function request (path: string, init: RequestInit = {}): Promise<string | 
 }
 
 const stop = new AbortController()
-process.on('SIGTERM', () => { stop.abort() })
+process.on('SIGTERM', () => {
+  stop.abort()
+})
 const acknowledged: string[] = []
 let failedCount = 0
 let slowestMs = 0
 for (let number = 0; !stop.signal.aborted; number++) {
   const startMs = performance.now()
   const key = `key-${number}`
-  if (await request('/set', { method: 'POST', body: new URLSearchParams({ key, value: key }) }) === undefined) failedCount++
+  if ((await request('/set', { method: 'POST', body: new URLSearchParams({ key, value: key }) })) === undefined)
+    failedCount++
   else acknowledged.push(key)
   slowestMs = Math.max(slowestMs, performance.now() - startMs)
   if (number === 0) console.log('writing')
   await pause(SET_EVERY_MS)
 }
 let lostCount = 0
-for (const key of acknowledged) if (await request(`/get?key=${key}`) !== key) lostCount++
-console.log(`${acknowledged.length} writes, ${failedCount} failed, ${lostCount} lost, the slowest took ${slowestMs.toFixed(0)} ms`)
+for (const key of acknowledged) if ((await request(`/get?key=${key}`)) !== key) lostCount++
+console.log(
+  `${acknowledged.length} writes, ${failedCount} failed, ${lostCount} lost, the slowest took ${slowestMs.toFixed(0)} ms`
+)

@@ -4,12 +4,26 @@ import type { Step } from '../../process/followed-page.js'
 import { eventually } from '../../process/processes.js'
 import type { Recipe } from './recipe.js'
 import type { Site } from './site.js'
-import { configuredThree, copyFiles, editConfiguration, isWhole, restart, startThree, stepsOf, whileWriting } from './three.js'
+import {
+  configuredThree,
+  copyFiles,
+  editConfiguration,
+  isWhole,
+  restart,
+  startThree,
+  stepsOf,
+  whileWriting
+} from './three.js'
 
 /** For recipes with many restarts. Without this setting, a node waits three seconds at every stop, so that load balancers can notice. */
 const WITHOUT_DRAIN = { GOKEYDB_NETWORK_DRAIN: '0' }
 
-const [isNoticed, declareLost, startGamma, isReplaced] = stepsOf('replace-a-machine', 'With the same name') as [Step, Step, Step, Step]
+const [isNoticed, declareLost, startGamma, isReplaced] = stepsOf('replace-a-machine', 'With the same name') as [
+  Step,
+  Step,
+  Step,
+  Step
+]
 const [rename] = stepsOf('replace-a-machine', 'With another name') as [Step]
 const removeName = stepsOf('replace-a-machine', 'With another name and `master_slaves`')
 const [add, isAdded] = stepsOf('grow-and-shrink', 'Add a machine') as [Step, Step]
@@ -17,7 +31,7 @@ const scale = stepsOf('grow-and-shrink', 'Change the number of partitions')
 const remove = stepsOf('grow-and-shrink', 'Remove a machine')
 const makeSecret = stepsOf('the-secret', 'Make a secret')
 
-async function growAndShrink (site: Site): Promise<string> {
+async function growAndShrink(site: Site): Promise<string> {
   const [alpha] = await startThree(await configuredThree(site))
   return await whileWriting(site, alpha, async () => {
     const delta = await site.machine('delta', 4)
@@ -30,7 +44,7 @@ async function growAndShrink (site: Site): Promise<string> {
 }
 
 /** Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address, started before `leave`. */
-async function replaceWithSameName (site: Site): Promise<string> {
+async function replaceWithSameName(site: Site): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
   return await whileWriting(site, alpha, async () => {
     await first.lose()
@@ -42,13 +56,21 @@ async function replaceWithSameName (site: Site): Promise<string> {
     editConfiguration(alpha, (text) => text.replace('10.0.0.3', '10.0.0.5'))
     const third = await site.machine('gamma', 5)
     copyFiles(alpha, third)
-    await third.follow(startGamma, { ...isReplaced, prints: `a new node waits to replace gamma, …: ${declareLost.commands}` }, declareLost, isReplaced)
+    await third.follow(
+      startGamma,
+      { ...isReplaced, prints: `a new node waits to replace gamma, …: ${declareLost.commands}` },
+      declareLost,
+      isReplaced
+    )
   })
 }
 
-async function replaceWithAnotherName (site: Site, hasGroups: boolean): Promise<string> {
+async function replaceWithAnotherName(site: Site, hasGroups: boolean): Promise<string> {
   const three = await configuredThree(site, WITHOUT_DRAIN)
-  for (const machine of hasGroups ? three : []) editConfiguration(machine, (text) => text.replace('network:', '  master_slaves: [{master: alpha, slaves: [beta, gamma]}]\nnetwork:'))
+  for (const machine of hasGroups ? three : [])
+    editConfiguration(machine, (text) =>
+      text.replace('network:', '  master_slaves: [{master: alpha, slaves: [beta, gamma]}]\nnetwork:')
+    )
   const [alpha, beta, gamma] = await startThree(three)
   return await whileWriting(site, alpha, async () => {
     await gamma.lose()
@@ -67,23 +89,32 @@ async function replaceWithAnotherName (site: Site, hasGroups: boolean): Promise<
 }
 
 /** Reads one row of the table in `docs/the-secret.md`, and returns the `config.yaml` lines for each of its three rounds. */
-function roundsOf (row: string): ReadonlyArray<readonly string[]> {
-  const cells = readFileSync('docs/the-secret.md', 'utf8').split('\n').find((line) => line.startsWith(`| ${row} |`))?.split('|').slice(2, -1) ?? []
+function roundsOf(row: string): ReadonlyArray<readonly string[]> {
+  const cells =
+    readFileSync('docs/the-secret.md', 'utf8')
+      .split('\n')
+      .find((line) => line.startsWith(`| ${row} |`))
+      ?.split('|')
+      .slice(2, -1) ?? []
   expect.is(cells.length, 3, `the table has three rounds to ${row}`)
   return cells.map((cell) => [...cell.matchAll(/`(.*?)`/g)].map(([, line = '']) => line))
 }
 
-const withSecretLines = (lines: readonly string[]) => (text: string): string =>
-  text.replace(/^ {2}\w*secret\w*: .*\n/gm, '').replace('network:', `${lines.map((line) => `  ${line}\n`).join('')}network:`)
+const withSecretLines =
+  (lines: readonly string[]) =>
+  (text: string): string =>
+    text
+      .replace(/^ {2}\w*secret\w*: .*\n/gm, '')
+      .replace('network:', `${lines.map((line) => `  ${line}\n`).join('')}network:`)
 
 /** The warning that a node must log at startup if its `config.yaml` has these lines. */
-function warningOf (lines: readonly string[]): string | undefined {
+function warningOf(lines: readonly string[]): string | undefined {
   if (!lines.some((line) => line.startsWith('secret_file'))) return 'no cluster.secret is set'
   if (lines.includes('fallback_without_secret: true')) return 'cluster.fallback_without_secret is set'
   return lines.length > 1 ? 'a fallback secret is set' : undefined
 }
 
-async function followRow (site: Site, row: string, hasSecret: boolean): Promise<string> {
+async function followRow(site: Site, row: string, hasSecret: boolean): Promise<string> {
   const three = await configuredThree(site, WITHOUT_DRAIN)
   const [alpha, ...others] = three
   for (const machine of hasSecret ? [] : three) editConfiguration(machine, withSecretLines([]))
@@ -110,6 +141,9 @@ export const CLUSTER_RECIPES: readonly Recipe[] = [
   { name: 'remove the secret', follow: (site) => followRow(site, 'remove it', true) },
   { name: 'replace a machine, with the same name', follow: replaceWithSameName },
   { name: 'replace a machine, with another name', follow: (site) => replaceWithAnotherName(site, false) },
-  { name: 'replace a machine, with another name and master_slaves', follow: (site) => replaceWithAnotherName(site, true) },
+  {
+    name: 'replace a machine, with another name and master_slaves',
+    follow: (site) => replaceWithAnotherName(site, true)
+  },
   { name: 'grow and shrink', follow: growAndShrink }
 ]

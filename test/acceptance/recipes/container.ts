@@ -8,7 +8,10 @@ import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
-const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = stepsOf('run-it-for-good', 'In a container') as [Step, Step, Step, Step, Step, Step, Step]
+const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = stepsOf(
+  'run-it-for-good',
+  'In a container'
+) as [Step, Step, Step, Step, Step, Step, Step]
 const BASE_IMAGE = /^FROM (\S+)/m.exec(readFileSync('docs/deploy/Containerfile', 'utf8'))?.[1] ?? ''
 
 /** Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need no cgroups or systemd. */
@@ -43,7 +46,9 @@ cp -r "$(dirname "$(realpath "$(command -v npm)")")/.." $root/usr/local/lib/node
 cp -r ${cache} $root/root/.npm
 printf 'root:x:0:0::/root:/bin/sh\\nnode:x:1000:1000::/home/node:/bin/sh\\n' > $root/etc/passwd
 tar -C $root -cf ${scratch}/root.tar .
-podman import --quiet ${Object.entries({ ...offline, PATH: '/usr/local/bin:/usr/bin:/bin' }).map(([name, value]) => `--change 'ENV ${name}=${value}'`).join(' ')} ${scratch}/root.tar ${image}
+podman import --quiet ${Object.entries({ ...offline, PATH: '/usr/local/bin:/usr/bin:/bin' })
+  .map(([name, value]) => `--change 'ENV ${name}=${value}'`)
+  .join(' ')} ${scratch}/root.tar ${image}
 rm -r $root ${scratch}/root.tar
 `
 
@@ -60,14 +65,27 @@ export const CONTAINER_RECIPE: Recipe = {
     await alpha.follow(build, copyFiles, runContainer)
     for (const machine of others) await machine.follow(start)
     await others[0].follow(isWhole)
-    await eventually('the command in the container lists the members', () => alpha.follow(isRunning).then(() => true), 60_000, 1000)
-    expect.match(await alpha.paste('curl -s localhost:8080/status'), '"unauthorized"', 'the image does not trust its own machine')
+    await eventually(
+      'the command in the container lists the members',
+      () => alpha.follow(isRunning).then(() => true),
+      60_000,
+      1000
+    )
+    expect.match(
+      await alpha.paste('curl -s localhost:8080/status'),
+      '"unauthorized"',
+      'the image does not trust its own machine'
+    )
     await alpha.follow(makeToken)
     return await whileWriting(site, alpha, async () => {
       await alpha.paste(remove.commands.replace('\n', '\ndocker logs gokeydb >> gokeydb.log 2>&1\n'))
       await alpha.follow(runContainer, isBack)
       expect.match(alpha.log, /"stopping".*SIGTERM[^]*"stopped"/)
-      expect.match(await alpha.paste('curl -s -H "Authorization: Bearer $TOKEN" localhost:8080/status'), '"generation":2', 'the new container has the data of the old one')
+      expect.match(
+        await alpha.paste('curl -s -H "Authorization: Bearer $TOKEN" localhost:8080/status'),
+        '"generation":2',
+        'the new container has the data of the old one'
+      )
     })
   }
 }

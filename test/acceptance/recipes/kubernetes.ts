@@ -31,7 +31,14 @@ const ADDRESSES = [1, 2, 3, 4, 5, 6].map((number) => `10.0.0.${number}`)
 
 export const KUBERNETES_RECIPE: Recipe = {
   name: 'run in Kubernetes',
-  lacking: () => firstFailure('kube-apiserver --version', 'kube-controller-manager --version', 'kubectl version --client', 'etcd --version', 'openssl version'),
+  lacking: () =>
+    firstFailure(
+      'kube-apiserver --version',
+      'kube-controller-manager --version',
+      'kubectl version --client',
+      'etcd --version',
+      'openssl version'
+    ),
   follow: async (site) => {
     const home = temporaryDirectory()
     const environment = { HOME: home, KUBECONFIG: join(home, 'kubeconfig') }
@@ -46,7 +53,10 @@ export const KUBERNETES_RECIPE: Recipe = {
       await operator.paste('kubectl wait --for=jsonpath={.status.disruptionsAllowed}=1 poddisruptionbudget/gokeydb')
       kubelet.events.length = 0
       const report = await whileWriting(site, operator, () => operator.follow(restart), ADDRESSES)
-      expect.equal(kubelet.events, [2, 1, 0].flatMap((number) => [`stop gokeydb-${number}`, `ready gokeydb-${number}`]))
+      expect.equal(
+        kubelet.events,
+        [2, 1, 0].flatMap((number) => [`stop gokeydb-${number}`, `ready gokeydb-${number}`])
+      )
       expect.match(await kubelet.exec(pod, 'curl -s localhost:8080/status'), '"unauthorized"')
       expect.match(await kubelet.exec(pod, `gokeydb members --data /data/${pod}`), 'any one node may be lost')
       return report

@@ -24,14 +24,25 @@ const NOTHING_UNREAD: Recipe = {
   name: 'every block of commands on these pages belongs to a recipe',
   follow: () => {
     const unread = [...pages].flatMap(([file, page]) => page.unread.map((commands) => `${file}: ${commands}`))
-    return unread.length === 0 ? Promise.resolve(`${pages.size} pages`) : Promise.reject(new Error(`no test runs\n${unread.join('')}`))
+    return unread.length === 0
+      ? Promise.resolve(`${pages.size} pages`)
+      : Promise.reject(new Error(`no test runs\n${unread.join('')}`))
   }
 }
-const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...SECURITY_RECIPES, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, KUBERNETES_RECIPE, NOTHING_UNREAD]
+const RECIPES = [
+  ...PACKAGE_RECIPES,
+  TOUR_RECIPE,
+  ...SECURITY_RECIPES,
+  ...CLUSTER_RECIPES,
+  SERVICE_RECIPE,
+  CONTAINER_RECIPE,
+  KUBERNETES_RECIPE,
+  NOTHING_UNREAD
+]
 
 const totals = { passed: 0, failed: 0 }
 
-async function followAndTell ({ name, lacking, follow }: Recipe): Promise<void> {
+async function followAndTell({ name, lacking, follow }: Recipe): Promise<void> {
   const lack = lacking?.()
   if (lack !== undefined) return console.log(`skipped: ${name}: ${lack}`)
   const startMs = performance.now()
@@ -43,7 +54,9 @@ async function followAndTell ({ name, lacking, follow }: Recipe): Promise<void> 
     console.log(`ok   ${timed()}  ${remark}`.trimEnd())
   } catch (error) {
     totals.failed++
-    console.log(`FAIL ${timed()}\n${`${error instanceof Error ? error.stack : String(error)}\n${site.logs}`.replace(/^/gm, '     | ')}`)
+    console.log(
+      `FAIL ${timed()}\n${`${error instanceof Error ? error.stack : String(error)}\n${site.logs}`.replace(/^/gm, '     | ')}`
+    )
   } finally {
     await site.end()
   }
@@ -53,22 +66,48 @@ async function followAndTell ({ name, lacking, follow }: Recipe): Promise<void> 
  * Runs this program again, with its temporary files in memory and with a PID namespace of its own, and returns its exit code. That way the recipes'
  * installations (tens of thousands of files) do not slow down the disk for other tests, and neither a file nor a process can be left behind.
  */
-function runInMemory (): Promise<number> {
-  const command = ['--pid', '--kill-child', '--mount-proc', 'sh', '-c', 'mount -t tmpfs none "$TMPDIR" && exec "$@"', 'sh', process.execPath, ...process.argv.slice(1)]
-  const child = spawn('unshare', command, { stdio: 'inherit', env: { ...process.env, [INSIDE]: '1', TMPDIR: temporaryDirectory() } })
+function runInMemory(): Promise<number> {
+  const command = [
+    '--pid',
+    '--kill-child',
+    '--mount-proc',
+    'sh',
+    '-c',
+    'mount -t tmpfs none "$TMPDIR" && exec "$@"',
+    'sh',
+    process.execPath,
+    ...process.argv.slice(1)
+  ]
+  const child = spawn('unshare', command, {
+    stdio: 'inherit',
+    env: { ...process.env, [INSIDE]: '1', TMPDIR: temporaryDirectory() }
+  })
   endWithTests(child)
-  return new Promise((resolve) => { child.on('close', (code) => { resolve(code ?? 1) }) })
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      resolve(code ?? 1)
+    })
+  })
 }
 
 const words = process.argv.slice(2)
 const chosen = RECIPES.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
 if (chosen.length === 0) {
-  console.error(`no recipe has ${words.join(' or ')} in its name; the recipes are:\n${RECIPES.map(({ name }) => name).join('\n')}`)
+  console.error(
+    `no recipe has ${words.join(' or ')} in its name; the recipes are:\n${RECIPES.map(({ name }) => name).join('\n')}`
+  )
   process.exit(2)
 }
-const lack = process.getuid?.() === 0
-  ? firstFailure('unshare --net --pid --fork --mount-proc true', 'nsenter --version', 'ip -Version', 'curl --version', 'setsid --version')
-  : 'only root may make namespaces'
+const lack =
+  process.getuid?.() === 0
+    ? firstFailure(
+        'unshare --net --pid --fork --mount-proc true',
+        'nsenter --version',
+        'ip -Version',
+        'curl --version',
+        'setsid --version'
+      )
+    : 'only root may make namespaces'
 if (lack !== undefined) console.log(`skipped: no machines can be made here: ${lack}`)
 else if (process.env[INSIDE] === undefined) process.exit(await runInMemory())
 else await each(chosen, CONCURRENCY, followAndTell)

@@ -12,11 +12,18 @@ const isUpgraded = stepsOf('upgrade', 'Check')
 const develop = [...stepsOf('change-the-code', 'While you work'), ...stepsOf('change-the-code', 'Before you commit')]
 
 /** The machines share one installation, so the new version is installed once, while all three nodes run. */
-async function installAndUpgrade (site: Site): Promise<string> {
+async function installAndUpgrade(site: Site): Promise<string> {
   const { archives, prefix: original, cache, offline } = await installed()
   const prefix = temporaryDirectory()
   cpSync(original, prefix, { recursive: true, verbatimSymlinks: true })
-  const three = await startThree(await configuredThree(site, { ...offline, npm_config_cache: cache, npm_config_prefix: prefix, PATH: `${prefix}/bin:${process.env['PATH'] ?? ''}` }))
+  const three = await startThree(
+    await configuredThree(site, {
+      ...offline,
+      npm_config_cache: cache,
+      npm_config_prefix: prefix,
+      PATH: `${prefix}/bin:${process.env['PATH'] ?? ''}`
+    })
+  )
   const [alpha] = three
   expect.match(await alpha.paste(isWhole.commands), /^gamma .* 0\.1\.0 /m)
   copyFileSync(join(archives, 'gokeydb-0.2.0.tgz'), join(alpha.directory, 'gokeydb-0.2.0.tgz'))
@@ -27,9 +34,13 @@ async function installAndUpgrade (site: Site): Promise<string> {
   })
 }
 
-async function changeTheCode (): Promise<string> {
-  const rows = readFileSync('docs/change-the-code.md', 'utf8').split('\n').filter((line) => line.startsWith('|')).join('\n')
-  for (const [, command = ''] of rows.matchAll(/`(npm .*?)`/g)) expect.ok(readFileSync('.ci/run', 'utf8').includes(command), `.ci/run runs ${command}`)
+async function changeTheCode(): Promise<string> {
+  const rows = readFileSync('docs/change-the-code.md', 'utf8')
+    .split('\n')
+    .filter((line) => line.startsWith('|'))
+    .join('\n')
+  for (const [, command = ''] of rows.matchAll(/`(npm .*?)`/g))
+    expect.ok(readFileSync('.ci/run', 'utf8').includes(command), `.ci/run runs ${command}`)
   const shell = copyOfCheckout()
   try {
     await shell.follow(...develop)

@@ -11,7 +11,7 @@ export interface Recipe {
 }
 
 /** Says which of these shell commands fails first, and why. Returns undefined if all succeed. */
-export function firstFailure (...commands: readonly string[]): string | undefined {
+export function firstFailure(...commands: readonly string[]): string | undefined {
   for (const command of commands) {
     const { status, stderr, error } = spawnSync('sh', ['-c', command], { encoding: 'utf8' })
     if (status !== 0) return `"${command}" fails: ${error?.message ?? stderr.trim()}`

@@ -10,7 +10,13 @@ import type { Machine, Site } from './site.js'
 import { isWhole } from './three.js'
 import { startedLaptop } from './tour.js'
 
-const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [Step, Step, Step, Step, Step]
+const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [
+  Step,
+  Step,
+  Step,
+  Step,
+  Step
+]
 
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 
@@ -18,17 +24,26 @@ const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 const statusOf = async (machine: Machine, url: string, flags = ''): Promise<string> =>
   (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
 
-async function untilAllAnswer (client: Machine, status: string, hosts = HOSTS): Promise<void> {
+async function untilAllAnswer(client: Machine, status: string, hosts = HOSTS): Promise<void> {
   const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
-  for (const host of hosts) await eventually(`${host} answers ${status}`, async () => await statusOf(client, `https://${host}:8080/status`, flags) === status)
+  for (const host of hosts)
+    await eventually(
+      `${host} answers ${status}`,
+      async () => (await statusOf(client, `https://${host}:8080/status`, flags)) === status
+    )
 }
 
-async function expectRefused (outsider: Machine): Promise<void> {
+async function expectRefused(outsider: Machine): Promise<void> {
   for (const host of HOSTS) {
     expect.is(await statusOf(outsider, `https://${host}:8080/v1/kv/session:7`, '--insecure'), '401')
-    expect.match((await outsider.attempt(`redis-cli --tls --insecure -h ${host} -p 8080 get session:7`)).output, /^NOAUTH /)
+    expect.match(
+      (await outsider.attempt(`redis-cli --tls --insecure -h ${host} -p 8080 get session:7`)).output,
+      /^NOAUTH /
+    )
   }
-  const { status, output } = await outsider.attempt('NODE_TLS_REJECT_UNAUTHORIZED=0 gokeydb token create mine --admin https://10.0.0.1:8080')
+  const { status, output } = await outsider.attempt(
+    'NODE_TLS_REJECT_UNAUTHORIZED=0 gokeydb token create mine --admin https://10.0.0.1:8080'
+  )
   expect.is(status, 1)
   expect.match(output, 'need a token')
   await outsider.paste('gokeydb --name outsider --join /ip4/10.0.0.1/tcp/9080 >> gokeydb.log 2>&1 &')
@@ -36,20 +51,28 @@ async function expectRefused (outsider: Machine): Promise<void> {
 }
 
 /** A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is revoked. */
-async function inviteAndRevoke (site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
+async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
   const delta = await site.machine('delta', 4, { GOKEYDB_NETWORK_DRAIN: '0' })
-  const isListed = (line: RegExp): Promise<unknown> => eventually(`the members have ${line}`, async () => line.test(await alpha.paste('gokeydb members')), 60_000, 500)
-  await delta.paste(`gokeydb join ${(await alpha.paste('gokeydb invite 2> /dev/null')).trim()} --name delta >> gokeydb.log 2>&1 &`)
+  const isListed = (line: RegExp): Promise<unknown> =>
+    eventually(`the members have ${line}`, async () => line.test(await alpha.paste('gokeydb members')), 60_000, 500)
+  await delta.paste(
+    `gokeydb join ${(await alpha.paste('gokeydb invite 2> /dev/null')).trim()} --name delta >> gokeydb.log 2>&1 &`
+  )
   await isListed(/^delta +alive .* yes .* 1\.\d+ .* 10\.0\.0\.4:8080 +\/ip4\/10\.0\.0\.4\//m)
   await delta.paste('kill $!; wait $!; gokeydb >> gokeydb.log 2>&1 &')
   await isListed(/^delta +alive .* yes .* 2\.\d+ .* 10\.0\.0\.4:8080 /m)
   await eventually('gamma is revoked', () => alpha.paste('gokeydb revoke gamma').then(() => true), 60_000, 500)
   await eventually('gamma ends', () => gamma.log.includes('this node was revoked'))
   await isListed(/^gamma +revoked [^]*any one node may be lost/m)
-  expect.is((await client.paste('curl -sS -H "Authorization: Bearer $(cat web.token)" http://10.0.0.4:8080/v1/kv/session:7')).trim(), 'alice')
+  expect.is(
+    (
+      await client.paste('curl -sS -H "Authorization: Bearer $(cat web.token)" http://10.0.0.4:8080/v1/kv/session:7')
+    ).trim(),
+    'alice'
+  )
 }
 
-async function followReadme (site: Site): Promise<string> {
+async function followReadme(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
   await laptop.follow(tryToken)
   await laptop.end()
@@ -81,5 +104,9 @@ async function followReadme (site: Site): Promise<string> {
 }
 
 export const SECURITY_RECIPES: readonly Recipe[] = [
-  { name: 'the security section of the README', lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'), follow: followReadme }
+  {
+    name: 'the security section of the README',
+    lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'),
+    follow: followReadme
+  }
 ]

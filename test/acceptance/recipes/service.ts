@@ -51,12 +51,18 @@ sudo systemctl is-system-running --wait
 `
 
 /** Control groups outlive their processes, so the test removes its own. */
-function removeGroup (group: string): void {
+function removeGroup(group: string): void {
   const groups = temporaryDirectory()
-  run('unshare', ['--cgroup', '--mount', 'sh', '-c', `mount -t cgroup2 none ${groups} && if test -d ${groups}/${group}; then find ${groups}/${group} -type d -delete; fi`])
+  run('unshare', [
+    '--cgroup',
+    '--mount',
+    'sh',
+    '-c',
+    `mount -t cgroup2 none ${groups} && if test -d ${groups}/${group}; then find ${groups}/${group} -type d -delete; fi`
+  ])
 }
 
-async function followAsService (site: Site, alpha: Machine, others: readonly Machine[]): Promise<string> {
+async function followAsService(site: Site, alpha: Machine, others: readonly Machine[]): Promise<string> {
   await alpha.follow(setUp)
   expect.is((await alpha.paste('sudo systemctl is-enabled gokeydb')).trim(), 'enabled')
   for (const machine of others) await machine.follow(start)
@@ -66,15 +72,29 @@ async function followAsService (site: Site, alpha: Machine, others: readonly Mac
     await alpha.follow(restart)
     const log = await alpha.paste('sudo journalctl -o cat')
     expect.match(log, /"stopping".*SIGTERM[^]*"stopped"/)
-    expect.not.match(log, /gokeydb\.service:\d+:|Failed with result/, 'systemd understands every line of the unit, and the node stops without an error')
-    await alpha.paste('sudo systemctl kill --signal KILL gokeydb\nuntil sudo systemctl show gokeydb | grep -qx NRestarts=1; do sleep 0.5; done')
+    expect.not.match(
+      log,
+      /gokeydb\.service:\d+:|Failed with result/,
+      'systemd understands every line of the unit, and the node stops without an error'
+    )
+    await alpha.paste(
+      'sudo systemctl kill --signal KILL gokeydb\nuntil sudo systemctl show gokeydb | grep -qx NRestarts=1; do sleep 0.5; done'
+    )
     await alpha.follow(isWhole)
   })
 }
 
 export const SERVICE_RECIPE: Recipe = {
   name: 'run as a service',
-  lacking: () => firstFailure(`${SYSTEMD} --version`, 'journalctl --version', 'useradd --help', 'pgrep --version', 'grep -w overlay /proc/filesystems', 'unshare --cgroup --mount sh -c "mount -t cgroup2 none /mnt && test -w /mnt"'),
+  lacking: () =>
+    firstFailure(
+      `${SYSTEMD} --version`,
+      'journalctl --version',
+      'useradd --help',
+      'pgrep --version',
+      'grep -w overlay /proc/filesystems',
+      'unshare --cgroup --mount sh -c "mount -t cgroup2 none /mnt && test -w /mnt"'
+    ),
   follow: async (site) => {
     const { prefix } = await installed()
     const [alpha, ...others] = await configuredThree(site)
@@ -88,7 +108,15 @@ export const SERVICE_RECIPE: Recipe = {
       return await followAsService(site, alpha, others)
     } finally {
       await alpha.end()
-      await eventually('the control group is removed', () => { removeGroup(group); return true }, 10_000, 200)
+      await eventually(
+        'the control group is removed',
+        () => {
+          removeGroup(group)
+          return true
+        },
+        10_000,
+        200
+      )
     }
   }
 }

@@ -25,44 +25,57 @@ export class Shell {
   #output = ''
 
   /** @param prefix a command that runs the shell elsewhere, such as in a network namespace */
-  constructor (environment: Environment, prefix: readonly string[] = [], directory = temporaryDirectory()) {
+  constructor(environment: Environment, prefix: readonly string[] = [], directory = temporaryDirectory()) {
     this.directory = directory
     const [command, ...words] = [...prefix, 'unshare', '--pid', '--kill-child', '--mount-proc', 'bash', '--norc']
     this.#bash = spawn(command, words, { cwd: directory, env: environment })
     endWithTests(this.#bash)
-    this.#closed = new Promise((resolve) => { this.#bash.on('close', resolve) })
-    for (const stream of [this.#bash.stdout, this.#bash.stderr]) stream.setEncoding('utf8').on('data', (text: string) => { this.#output += text })
+    this.#closed = new Promise((resolve) => {
+      this.#bash.on('close', resolve)
+    })
+    for (const stream of [this.#bash.stdout, this.#bash.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        this.#output += text
+      })
     this.#bash.stdin.on('error', () => {}) // `attempt` reports that the shell has ended
-    this.#bash.stdin.write('exec 2>&1; trap \'block_status=$?\' ERR\n')
+    this.#bash.stdin.write("exec 2>&1; trap 'block_status=$?' ERR\n")
   }
 
   /** Runs commands. The status is 0 only if none of them failed. */
-  async attempt (commands: string): Promise<{ readonly status: number, readonly output: string }> {
+  async attempt(commands: string): Promise<{ readonly status: number; readonly output: string }> {
     this.#output = ''
     writeFileSync(this.#block, commands)
-    this.#bash.stdin.write(`block_status=0; . ${this.#block} </dev/null; printf '\\nend of the block, status %s\\n' $block_status\n`)
-    await eventually(`"${commands.trim()}" has ended`, () => {
-      if (this.#bash.exitCode !== null || this.#bash.signalCode !== null) throw new Stop(`the shell has ended: ${this.#output}`)
-      if (!END.test(this.#output)) throw new Error(`it has printed: ${this.#output}`)
-      return true
-    }, BLOCK_MS_MAX, 50)
+    this.#bash.stdin.write(
+      `block_status=0; . ${this.#block} </dev/null; printf '\\nend of the block, status %s\\n' $block_status\n`
+    )
+    await eventually(
+      `"${commands.trim()}" has ended`,
+      () => {
+        if (this.#bash.exitCode !== null || this.#bash.signalCode !== null)
+          throw new Stop(`the shell has ended: ${this.#output}`)
+        if (!END.test(this.#output)) throw new Error(`it has printed: ${this.#output}`)
+        return true
+      },
+      BLOCK_MS_MAX,
+      50
+    )
     return { status: Number(END.exec(this.#output)?.[1]), output: this.#output.replace(END, '\n') }
   }
 
   /** Runs commands and returns their output. @throws {Error} if one of them fails */
-  async paste (commands: string): Promise<string> {
+  async paste(commands: string): Promise<string> {
     const { status, output } = await this.attempt(commands)
     if (status !== 0) throw new Error(`"${commands.trim()}" fails with status ${status}, and prints\n${output.trim()}`)
     return output
   }
 
   /** Pastes the blocks of a page, and compares their output with what the page shows. */
-  async follow (...steps: readonly Step[]): Promise<void> {
+  async follow(...steps: readonly Step[]): Promise<void> {
     for (const step of steps) await followStep(step, (commands) => this.paste(commands))
   }
 
   /** Kills the shell, and everything that it has started. */
-  async end (): Promise<void> {
+  async end(): Promise<void> {
     this.#bash.kill('SIGKILL')
     await this.#closed
   }

@@ -6,10 +6,11 @@ import { Shell } from './shell.js'
 import type { Environment } from './shell.js'
 
 /** A directory for `PATH` with the given shell scripts. */
-export function programs (scripts: Readonly<Record<string, string>>): string {
+export function programs(scripts: Readonly<Record<string, string>>): string {
   const directory = temporaryDirectory()
   chmodSync(directory, 0o755)
-  for (const [name, script] of Object.entries(scripts)) writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   return directory
 }
 
@@ -24,7 +25,7 @@ export class Machine extends Shell {
   readonly #namespace: Namespace
   readonly #unplug: () => void
 
-  constructor (name: string, namespace: Namespace, environment: Environment, unplug: () => void) {
+  constructor(name: string, namespace: Namespace, environment: Environment, unplug: () => void) {
     super(environment, namespace.prefix)
     this.name = name
     this.#namespace = namespace
@@ -32,18 +33,18 @@ export class Machine extends Shell {
   }
 
   /** The file to which the recipes send a node's output. */
-  get log (): string {
+  get log(): string {
     const file = join(this.directory, 'gokeydb.log')
     return existsSync(file) ? readFileSync(file, 'utf8') : ''
   }
 
   /** The machine falls silent, as after a power failure: no connection is closed or refused. */
-  async lose (): Promise<void> {
+  async lose(): Promise<void> {
     this.#unplug()
     await this.end()
   }
 
-  override async end (): Promise<void> {
+  override async end(): Promise<void> {
     await super.end()
     this.#namespace.end()
   }
@@ -55,33 +56,52 @@ export class Site {
   readonly #machines: Machine[] = []
   #plugCount = 0
 
-  private constructor (namespace: Namespace) {
+  private constructor(namespace: Namespace) {
     this.#switch = namespace
     namespace.ip('link', 'add', 'switch', 'up', 'type', 'bridge')
   }
 
-  static async make (): Promise<Site> {
+  static async make(): Promise<Site> {
     return new Site(await Namespace.make())
   }
 
   /** A new machine with an empty disk. @param number the last part of its address */
-  async machine (name: string, number: number, environment: Environment = {}): Promise<Machine> {
+  async machine(name: string, number: number, environment: Environment = {}): Promise<Machine> {
     const plug = `plug${this.#plugCount++}`
     const namespace = await Namespace.make()
-    this.#switch.ip('link', 'add', plug, 'up', 'master', 'switch', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', namespace.id)
+    this.#switch.ip(
+      'link',
+      'add',
+      plug,
+      'up',
+      'master',
+      'switch',
+      'type',
+      'veth',
+      'peer',
+      'name',
+      'eth0',
+      'netns',
+      namespace.id
+    )
     namespace.ip('address', 'add', `10.0.0.${number}/24`, 'dev', 'eth0')
     namespace.ip('link', 'set', 'eth0', 'up')
-    const machine = new Machine(name, namespace, { PATH, ...environment }, () => { this.#switch.ip('link', 'set', plug, 'nomaster') })
+    const machine = new Machine(name, namespace, { PATH, ...environment }, () => {
+      this.#switch.ip('link', 'set', plug, 'nomaster')
+    })
     this.#machines.push(machine)
     return machine
   }
 
   /** The end of every node's log. */
-  get logs (): string {
-    return this.#machines.filter(({ log }) => log !== '').map(({ name, log }) => `${name}:\n${log.trimEnd().split('\n').slice(-LOG_LINES_SHOWN).join('\n')}`).join('\n')
+  get logs(): string {
+    return this.#machines
+      .filter(({ log }) => log !== '')
+      .map(({ name, log }) => `${name}:\n${log.trimEnd().split('\n').slice(-LOG_LINES_SHOWN).join('\n')}`)
+      .join('\n')
   }
 
-  async end (): Promise<void> {
+  async end(): Promise<void> {
     await Promise.all(this.#machines.map((machine) => machine.end()))
     this.#switch.end()
   }

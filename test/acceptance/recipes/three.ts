@@ -12,7 +12,7 @@ const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 export const pages = new Map<string, Page>()
 
 /** The steps in a section of a page in `docs`. */
-export function stepsOf (name: string, heading: string): readonly Step[] {
+export function stepsOf(name: string, heading: string): readonly Step[] {
   const file = `docs/${name}.md`
   const page = pages.get(file) ?? new Page(file)
   pages.set(file, page)
@@ -28,18 +28,22 @@ export { admit, isWhole, restart, start }
 
 export type Three = readonly [alpha: Machine, beta: Machine, gamma: Machine]
 
-export function copyFiles (from: Machine, to: Machine, files: readonly string[] = ['config.yaml', 'secret']): void {
+export function copyFiles(from: Machine, to: Machine, files: readonly string[] = ['config.yaml', 'secret']): void {
   for (const file of files) copyFileSync(join(from.directory, file), join(to.directory, file))
 }
 
-export function editConfiguration ({ directory }: Machine, edit: (text: string) => string): void {
+export function editConfiguration({ directory }: Machine, edit: (text: string) => string): void {
   const file = join(directory, 'config.yaml')
   writeFileSync(file, edit(readFileSync(file, 'utf8')))
 }
 
 /** The machines of the page "Three machines", with their files and with `NODE` set. No node runs yet. */
-export async function configuredThree (site: Site, environment: Environment = {}): Promise<Three> {
-  const three = [await site.machine('alpha', 1, environment), await site.machine('beta', 2, environment), await site.machine('gamma', 3, environment)] as const
+export async function configuredThree(site: Site, environment: Environment = {}): Promise<Three> {
+  const three = [
+    await site.machine('alpha', 1, environment),
+    await site.machine('beta', 2, environment),
+    await site.machine('gamma', 3, environment)
+  ] as const
   const [alpha, ...others] = three
   await alpha.follow(configure)
   for (const machine of others) copyFiles(alpha, machine)
@@ -48,7 +52,7 @@ export async function configuredThree (site: Site, environment: Environment = {}
 }
 
 /** Starts the nodes. Afterwards alpha's shell has a token in `TOKEN`. */
-export async function startThree (three: Three): Promise<Three> {
+export async function startThree(three: Three): Promise<Three> {
   for (const machine of three) await machine.follow(start)
   await three[0].follow(isWhole, ...admit)
   return three
@@ -62,9 +66,18 @@ let clientCount = 0
  * @param issuer the client presents what this machine's shell has in `TOKEN`, if anything
  * @throws {Error} if a write has failed or is lost
  */
-export async function whileWriting (site: Site, issuer: Machine, work: () => Promise<void>, hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3']): Promise<string> {
-  const client = await site.machine('client', 100 + clientCount++, { GOKEYDB_TOKEN: (await issuer.paste('echo "$TOKEN"')).trim() })
-  await client.paste(`"${process.execPath}" "${CLIENT}" ${hosts.join(' ')} > client.log 2>&1 &\nuntil grep -qs writing client.log; do sleep 0.2; done`)
+export async function whileWriting(
+  site: Site,
+  issuer: Machine,
+  work: () => Promise<void>,
+  hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
+): Promise<string> {
+  const client = await site.machine('client', 100 + clientCount++, {
+    GOKEYDB_TOKEN: (await issuer.paste('echo "$TOKEN"')).trim()
+  })
+  await client.paste(
+    `"${process.execPath}" "${CLIENT}" ${hosts.join(' ')} > client.log 2>&1 &\nuntil grep -qs writing client.log; do sleep 0.2; done`
+  )
   await work()
   const report = (await client.paste('kill $!; wait $!; tail -n 1 client.log')).trim()
   if (!report.includes(' 0 failed, 0 lost')) throw new Error(`the client reports: ${report}`)

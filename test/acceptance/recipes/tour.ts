@@ -8,11 +8,20 @@ import type { Machine, Site } from './site.js'
 const READY_MS_MAX = 120_000
 
 const isReady = (laptop: Machine, port: string): Promise<unknown> =>
-  eventually(`the node at ${port} is ready`, async () => (await laptop.attempt(`curl --fail http://localhost:${port}/readyz`)).status === 0, READY_MS_MAX, 250)
+  eventually(
+    `the node at ${port} is ready`,
+    async () => (await laptop.attempt(`curl --fail http://localhost:${port}/readyz`)).status === 0,
+    READY_MS_MAX,
+    250
+  )
 
 /** A machine with a checkout, in which `npm start` runs. */
-export async function startedLaptop (site: Site): Promise<Machine> {
-  const laptop = await site.machine('laptop', 50, { ...QUIET_NPM, HOME: temporaryDirectory(), npm_config_ignore_scripts: 'true' })
+export async function startedLaptop(site: Site): Promise<Machine> {
+  const laptop = await site.machine('laptop', 50, {
+    ...QUIET_NPM,
+    HOME: temporaryDirectory(),
+    npm_config_ignore_scripts: 'true'
+  })
   copyCheckoutTo(laptop.directory)
   await laptop.paste('npm start > gokeydb.log 2>&1 &')
   for (const port of ['8080', '8085']) await isReady(laptop, port)
@@ -20,16 +29,20 @@ export async function startedLaptop (site: Site): Promise<Machine> {
 }
 
 /** Pastes the commands of the README's tour one at a time. Each must succeed, and each get must return the value that was set last. */
-async function followTour (site: Site): Promise<string> {
+async function followTour(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
-  const lines = new Page('README.md').steps('A tour in five minutes').flatMap(({ commands }) => commands.split('\n')).filter((line) => /^\w/.test(line))
+  const lines = new Page('README.md')
+    .steps('A tour in five minutes')
+    .flatMap(({ commands }) => commands.split('\n'))
+    .filter((line) => /^\w/.test(line))
   let value: string | undefined
   for (const line of lines) {
     const output = await laptop.paste(line.endsWith('&') ? `{ ${line} } >> gokeydb.log` : line)
     value = /&value=(.*)'/.exec(line)?.[1] ?? value
     if (line.includes('/set')) expect.match(output, /"revision":/)
     if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
-    if (line.includes('-X PUT')) expect.match(output, line.endsWith('bob') ? /"condition_failed"/ : /^\{"key":.*"revision":/m)
+    if (line.includes('-X PUT'))
+      expect.match(output, line.endsWith('bob') ? /"condition_failed"/ : /^\{"key":.*"revision":/m)
     if (line.includes('/v1/batch')) expect.match(output, '"results":[{"value":"1"},')
     if (line.includes('/v1/kv?prefix=')) expect.match(output, /"shop\/owner".*"alice".*\/last".*\/orders"/)
     if (line.endsWith('&')) await isReady(laptop, /--port (\d+)/.exec(line)?.[1] ?? '8080')

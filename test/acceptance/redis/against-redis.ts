@@ -13,12 +13,19 @@ import { RespClient } from '../../redis/resp-client.js'
 
 const COMMAND_COUNT = 200
 /** In database 0, only keys with a common tag can be in one transaction. */
-const KEYS = [['{t}a', '{t}b', '{t}\xff\r\n'], ['a', 'b', '\xff\r\n']] as const
+const KEYS = [
+  ['{t}a', '{t}b', '{t}\xff\r\n'],
+  ['a', 'b', '\xff\r\n']
+] as const
 const SHOWN_COUNT = 8
 
-async function startRedisServer (): Promise<{ readonly port: number, stop (): void }> {
+async function startRedisServer(): Promise<{ readonly port: number; stop(): void }> {
   const port = await freePorts(1)
-  const child = spawn('redis-server', ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', temporaryDirectory()], { stdio: 'ignore' })
+  const child = spawn(
+    'redis-server',
+    ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', temporaryDirectory()],
+    { stdio: 'ignore' }
+  )
   child.on('error', (error) => {
     console.log(`redis-server cannot be started: ${error.message}`)
     process.exit(1)
@@ -26,15 +33,20 @@ async function startRedisServer (): Promise<{ readonly port: number, stop (): vo
   endWithTests(child)
   await eventually('Redis answers', async () => {
     const client = new RespClient(port)
-    return await client.ask('PING').finally(() => client.socket.destroy()) === '+PONG'
+    return (await client.ask('PING').finally(() => client.socket.destroy())) === '+PONG'
   })
-  return { port, stop: () => { child.kill() } }
+  return {
+    port,
+    stop: () => {
+      child.kill()
+    }
+  }
 }
 
 /** The replies as bytes. One round in eight is sent command by command, and the others as a pipeline. */
-async function repliesOf (port: number, round: number, commands: readonly Command[]): Promise<string[]> {
+async function repliesOf(port: number, round: number, commands: readonly Command[]): Promise<string[]> {
   const client = new RespClient(port)
-  await client.pipeline([['HELLO', 2 + (round >> 1) % 2], ['SELECT', round % 2], ['FLUSHDB']])
+  await client.pipeline([['HELLO', 2 + ((round >> 1) % 2)], ['SELECT', round % 2], ['FLUSHDB']])
   const isPipelined = (round >> 2) % 8 !== 0
   if (isPipelined) client.send(...commands)
   const replies: string[] = []
@@ -48,19 +60,33 @@ const [redis, node] = await Promise.all([startRedisServer(), startRealNode('node
 const kinds = new Set<string>()
 let [commandCount, failedCount] = [0, 0]
 for (let round = firstRound; round < firstRound + roundCount; round++) {
-  const random = new RandomCommands(`round ${round}`, { keys: KEYS[round % 2] ?? [], timeMs: Date.now(), isForRedis: true })
+  const random = new RandomCommands(`round ${round}`, {
+    keys: KEYS[round % 2] ?? [],
+    timeMs: Date.now(),
+    isForRedis: true
+  })
   const commands = [...random.take(COMMAND_COUNT), ...random.inspection]
-  const [theirs, ours] = await Promise.all([repliesOf(redis.port, round, commands), repliesOf(Number(new URL(node.http).port), round, commands)])
+  const [theirs, ours] = await Promise.all([
+    repliesOf(redis.port, round, commands),
+    repliesOf(Number(new URL(node.http).port), round, commands)
+  ])
   commandCount += commands.length
   const differing = [...commands.keys()].filter((at) => !isSameReply(ours[at] as string, theirs[at] as string))
   const [at] = differing
   if (at === undefined) continue
   failedCount++
-  const kind = `${String(commands[at]?.[0]).toLowerCase()} ${ours[at]?.slice(0, 20)} ${theirs[at]?.slice(0, 20)}`.replace(/\d+/g, '')
+  const kind =
+    `${String(commands[at]?.[0]).toLowerCase()} ${ours[at]?.slice(0, 20)} ${theirs[at]?.slice(0, 20)}`.replace(
+      /\d+/g,
+      ''
+    )
   if (kinds.has(kind)) continue
   kinds.add(kind)
   console.log(`round ${round}:`)
-  for (let index = Math.max(0, at - SHOWN_COUNT); index <= at; index++) console.log(`  ${shownCommand(commands[index] ?? []).slice(0, 150)} → ${JSON.stringify(theirs[index]?.slice(0, 200))}`)
+  for (let index = Math.max(0, at - SHOWN_COUNT); index <= at; index++)
+    console.log(
+      `  ${shownCommand(commands[index] ?? []).slice(0, 150)} → ${JSON.stringify(theirs[index]?.slice(0, 200))}`
+    )
   console.log(`  but GoKeyDB → ${JSON.stringify(ours[at]?.slice(0, 200))}`)
 }
 console.log(`${commandCount} commands in ${roundCount} rounds; ${failedCount} rounds differ`)

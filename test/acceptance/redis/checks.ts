@@ -18,12 +18,12 @@ export interface Check {
 /** The addresses in turn. */
 export const addressAt = ({ addresses }: Target, index: number): string => addresses[index % addresses.length] as string
 
-export function hostAndPort (address: string): [host: string, port: string] {
+export function hostAndPort(address: string): [host: string, port: string] {
   const colon = address.lastIndexOf(':')
   return [address.slice(0, colon), address.slice(colon + 1)]
 }
 
-export function clusterOf ({ cluster }: Target): Cluster {
+export function clusterOf({ cluster }: Target): Cluster {
   if (cluster === undefined) throw new Error('this check needs a cluster of its own: leave out --address')
   return cluster
 }

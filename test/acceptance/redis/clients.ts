@@ -5,33 +5,35 @@ import type { Check, Target } from './checks.js'
 import { refusal, withConnections } from './connections.js'
 
 const BURST_COUNT = 2000
-const SCANNED_KEYS = upTo(300).map((number) => `scanned:${number}`).sort()
+const SCANNED_KEYS = upTo(300)
+  .map((number) => `scanned:${number}`)
+  .sort()
 /** The largest value, with every byte in it. */
 const LARGE = Buffer.alloc(1024 * 1024, Buffer.from(upTo(256).map((number) => number - 1)))
 
-async function distinct (pages: AsyncIterable<string[]>): Promise<string[]> {
+async function distinct(pages: AsyncIterable<string[]>): Promise<string[]> {
   const keys = new Set<string>()
   for await (const page of pages) for (const key of page) keys.add(key)
   return [...keys].sort()
 }
 
 /** Writes through one node and reads through another. */
-function useIoredis (target: Target, name: 'ioredis' | 'ioredis-5', protocol: number): Promise<string> {
+function useIoredis(target: Target, name: 'ioredis' | 'ioredis-5', protocol: number): Promise<string> {
   return withConnections(async (connections) => {
     const client = await connections.ioredis(addressAt(target, 0), name)
     const other = await connections.ioredis(addressAt(target, 2), name)
     const inDatabase = await connections.ioredis(`${addressAt(target, 2)}/2`, name)
-    const hello = Object.entries(await client.call('hello') as object).flat()
+    const hello = Object.entries((await client.call('hello')) as object).flat()
     expect.ok(hello.includes(protocol), `the connection speaks RESP${protocol}: ${JSON.stringify(hello)}`)
     await client.flushall()
 
     expect.equal([await client.set('a', 'Grüße', 'EX', 100, 'NX'), await other.set('a', 'b', 'NX')], ['OK', null])
     expect.equal([await other.get('a'), await inDatabase.get('a')], ['Grüße', null])
-    expect.ok(await other.ttl('a') > 80)
+    expect.ok((await other.ttl('a')) > 80)
     await client.set('large', LARGE)
     expect.ok((await other.getBuffer('large'))?.equals(LARGE))
     await client.set('brief', '1', 'PX', 50)
-    await eventually('the key has ended', async () => await other.exists('brief') === 0)
+    await eventually('the key has ended', async () => (await other.exists('brief')) === 0)
 
     await client.mset(...SCANNED_KEYS.flatMap((key) => [key, key]))
     expect.equal(await other.mget(...SCANNED_KEYS, 'absent'), [...SCANNED_KEYS, null])
@@ -39,9 +41,16 @@ function useIoredis (target: Target, name: 'ioredis' | 'ioredis-5', protocol: nu
     expect.is(await other.del(...SCANNED_KEYS, 'absent'), SCANNED_KEYS.length)
 
     const pipeline = upTo(BURST_COUNT).reduce((queue) => queue.incr('burst').get('burst'), client.pipeline())
-    expect.equal((await pipeline.exec())?.map(([error, reply]) => error ?? reply), upTo(BURST_COUNT).flatMap((sum) => [sum, String(sum)]))
+    expect.equal(
+      (await pipeline.exec())?.map(([error, reply]) => error ?? reply),
+      upTo(BURST_COUNT).flatMap((sum) => [sum, String(sum)])
+    )
 
-    expect.equal(await inDatabase.multi().set('x', '1').incr('y').get('x').exec(), [[null, 'OK'], [null, 1], [null, '1']])
+    expect.equal(await inDatabase.multi().set('x', '1').incr('y').get('x').exec(), [
+      [null, 'OK'],
+      [null, 1],
+      [null, '1']
+    ])
     await client.watch('{t}x')
     await other.set('{t}x', 'theirs')
     expect.is(await client.multi().set('{t}x', 'mine').incr('{t}y').exec(), null)
@@ -54,12 +63,12 @@ function useIoredis (target: Target, name: 'ioredis' | 'ioredis-5', protocol: nu
 }
 
 /** Writes through one node and reads through another. */
-function useNodeRedis (target: Target, name: 'redis' | 'redis-5', protocol: number): Promise<string> {
+function useNodeRedis(target: Target, name: 'redis' | 'redis-5', protocol: number): Promise<string> {
   return withConnections(async (connections) => {
     const client = await connections.nodeRedis(addressAt(target, 2), name)
     const other = await connections.nodeRedis(addressAt(target, 1), name)
     const inDatabase = await connections.nodeRedis(`${addressAt(target, 0)}/2`, name)
-    const hello = Object.entries(await client.sendCommand(['HELLO']) as object).flat()
+    const hello = Object.entries((await client.sendCommand(['HELLO'])) as object).flat()
     expect.ok(hello.includes(protocol), `the connection speaks RESP${protocol}: ${JSON.stringify(hello)}`)
     await client.flushAll()
 
@@ -67,7 +76,7 @@ function useNodeRedis (target: Target, name: 'redis' | 'redis-5', protocol: numb
     expect.equal([await client.set('a', 'Grüße', options), await other.set('a', 'b', options)], ['OK', null])
     expect.equal([await other.get('a'), await inDatabase.get('a')], ['Grüße', null])
     expect.is(await other.expire('a', 500), 1)
-    expect.ok(await client.ttl('a') > 480)
+    expect.ok((await client.ttl('a')) > 480)
     await client.set('a', 'b', { expiration: { type: 'PXAT', value: Date.now() - 10_000 } })
     expect.is(await other.exists('a'), 0)
 

@@ -10,9 +10,10 @@ interface IoRedisQueue extends Record<'set' | 'get' | 'incr' | 'decr', (...words
 }
 
 /** What we use of ioredis. The packages are not there when this is compiled, so their own types cannot be used. */
-export interface IoRedis extends
-  Record<'set' | 'get' | 'mset' | 'watch' | 'flushall' | 'quit', Command<string | null>>,
-  Record<'incr' | 'append' | 'expire' | 'ttl' | 'pttl' | 'del' | 'exists', Command<number>> {
+export interface IoRedis
+  extends
+    Record<'set' | 'get' | 'mset' | 'watch' | 'flushall' | 'quit', Command<string | null>>,
+    Record<'incr' | 'append' | 'expire' | 'ttl' | 'pttl' | 'del' | 'exists', Command<number>> {
   call: Command<unknown>
   getBuffer: Command<Buffer | null>
   mget: Command<Array<string | null>>
@@ -29,9 +30,10 @@ interface NodeRedisQueue extends Record<'set' | 'get' | 'incr', (...words: Word[
 }
 
 /** What we use of node-redis. */
-export interface NodeRedis extends
-  Record<'get' | 'watch' | 'flushAll' | 'clientGetName', Command<string | null>>,
-  Record<'incr' | 'expire' | 'ttl' | 'del' | 'exists', Command<number>> {
+export interface NodeRedis
+  extends
+    Record<'get' | 'watch' | 'flushAll' | 'clientGetName', Command<string | null>>,
+    Record<'incr' | 'expire' | 'ttl' | 'del' | 'exists', Command<number>> {
   set: (key: string, value: Word, options?: object) => Promise<string | null>
   mSet: (values: Record<string, string>) => Promise<string>
   mGet: (keys: string[]) => Promise<Array<string | null>>
@@ -50,28 +52,32 @@ export class Connections {
   readonly troubles: string[] = []
   readonly #closers: Array<() => void> = []
 
-  async ioredis (address: string, name: 'ioredis' | 'ioredis-5' = 'ioredis'): Promise<IoRedis> {
+  async ioredis(address: string, name: 'ioredis' | 'ioredis-5' = 'ioredis'): Promise<IoRedis> {
     const { Redis } = await load<{ Redis: new (url: string) => IoRedis }>(name)
     const client = new Redis(`redis://${address}`)
-    this.#closers.push(() => { client.disconnect() })
+    this.#closers.push(() => {
+      client.disconnect()
+    })
     await this.#ready(client)
     return client
   }
 
-  async nodeRedis (address: string, name: 'redis' | 'redis-5' = 'redis'): Promise<NodeRedis> {
+  async nodeRedis(address: string, name: 'redis' | 'redis-5' = 'redis'): Promise<NodeRedis> {
     const { createClient } = await load<{ createClient: (options: { url: string }) => NodeRedis }>(name)
     const client = createClient({ url: `redis://${address}` })
-    this.#closers.push(() => { client.destroy() })
+    this.#closers.push(() => {
+      client.destroy()
+    })
     await Promise.all([this.#ready(client), client.connect()])
     return client
   }
 
-  close (): void {
+  close(): void {
     for (const close of this.#closers) close()
   }
 
   /** Rejects at the first trouble, because the clients themselves would try again for ever. */
-  #ready (client: IoRedis | NodeRedis): Promise<unknown> {
+  #ready(client: IoRedis | NodeRedis): Promise<unknown> {
     return new Promise((resolve, reject) => {
       client.on('ready', resolve)
       for (const event of ['error', 'reconnecting']) {
@@ -85,9 +91,15 @@ export class Connections {
 }
 
 /** Closes all clients afterwards. @throws {Error} also if one of them had an error event or reconnected */
-export async function withConnections<Result> (use: (connections: Connections) => Promise<Result>): Promise<Result> {
+export async function withConnections<Result>(use: (connections: Connections) => Promise<Result>): Promise<Result> {
   const connections = new Connections()
-  const expectNoTrouble = (): void => { expect.is(connections.troubles.length, 0, `clients had these events: ${connections.troubles.slice(0, 5).join('; ')}`) }
+  const expectNoTrouble = (): void => {
+    expect.is(
+      connections.troubles.length,
+      0,
+      `clients had these events: ${connections.troubles.slice(0, 5).join('; ')}`
+    )
+  }
   try {
     const result = await use(connections).catch((error: unknown) => {
       expectNoTrouble() // it is the likelier cause
@@ -101,6 +113,11 @@ export async function withConnections<Result> (use: (connections: Connections) =
 }
 
 /** The message with which a command is refused. @throws {Error} if it is not refused */
-export function refusal (reply: Promise<unknown>): Promise<string> {
-  return reply.then((value) => { throw new Error(`not refused: ${JSON.stringify(value)}`) }, (error: unknown) => (error as Error).message)
+export function refusal(reply: Promise<unknown>): Promise<string> {
+  return reply.then(
+    (value) => {
+      throw new Error(`not refused: ${JSON.stringify(value)}`)
+    },
+    (error: unknown) => (error as Error).message
+  )
 }

@@ -20,24 +20,26 @@ class Loops {
   #running = true
   readonly #ended: Promise<unknown>
 
-  constructor (bodies: ReadonlyArray<() => Promise<void>>) {
-    this.#ended = Promise.all(bodies.map(async (body) => {
-      for (; this.#running; this.roundCount++) await body()
-    })).catch((error: unknown) => {
+  constructor(bodies: ReadonlyArray<() => Promise<void>>) {
+    this.#ended = Promise.all(
+      bodies.map(async (body) => {
+        for (; this.#running; this.roundCount++) await body()
+      })
+    ).catch((error: unknown) => {
       this.#running = false
       return error
     })
   }
 
   /** Waits for `count` more rounds. @throws what a loop has thrown */
-  async rounds (count: number): Promise<void> {
+  async rounds(count: number): Promise<void> {
     const goal = this.roundCount + count
     await until(`${count} more rounds`, () => this.roundCount >= goal || !this.#running)
     if (!this.#running) await this.stop()
   }
 
   /** @throws what a loop has thrown */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#running = false
     const result = await this.#ended
     if (result instanceof Error) throw result
@@ -45,7 +47,7 @@ class Loops {
 }
 
 /** The master that confirms a read of the counter, and its term: the read's own trace says so. */
-async function masterOfCounter (url: string): Promise<{ master: string | undefined, term: number }> {
+async function masterOfCounter(url: string): Promise<{ master: string | undefined; term: number }> {
   const response = await fetch(`${url}/get?key=${COUNTER}`, { headers: { 'x-timing': '1' } })
   expect.is(response.status, 200, await response.text())
   const timing = response.headers.get('server-timing') ?? ''
@@ -56,7 +58,7 @@ async function masterOfCounter (url: string): Promise<{ master: string | undefin
  * The counter's master is node2, which gets its masterships back after each start. If an acknowledged increment were lost, its sum would be
  * answered a second time; if one were applied twice, the counter would end too high.
  */
-async function countThroughKills (target: Target, killCount: number): Promise<string> {
+async function countThroughKills(target: Target, killCount: number): Promise<string> {
   const cluster = clusterOf(target)
   const [url = ''] = cluster.urls
   return withConnections(async (connections) => {
@@ -65,26 +67,36 @@ async function countThroughKills (target: Target, killCount: number): Promise<st
     const sums: number[] = []
     let unknownCount = 0
     let longestMs = 0
-    const loops = new Loops(clients.map((client) => async () => {
-      const startMs = performance.now()
-      try {
-        sums.push(await client.incr(COUNTER))
-      } catch (error) {
-        if (!(error as Error).message.startsWith('UNKNOWN ')) throw error
-        unknownCount++
-      }
-      longestMs = Math.max(longestMs, performance.now() - startMs)
-    }))
+    const loops = new Loops(
+      clients.map((client) => async () => {
+        const startMs = performance.now()
+        try {
+          sums.push(await client.incr(COUNTER))
+        } catch (error) {
+          if (!(error as Error).message.startsWith('UNKNOWN ')) throw error
+          unknownCount++
+        }
+        longestMs = Math.max(longestMs, performance.now() - startMs)
+      })
+    )
     try {
       for (let kill = 0; kill < killCount; kill++) {
-        await eventually('node2 is the master of the counter', async () => (await masterOfCounter(url)).master === 'node2', 90_000, 200)
+        await eventually(
+          'node2 is the master of the counter',
+          async () => (await masterOfCounter(url)).master === 'node2',
+          90_000,
+          200
+        )
         await loops.rounds(INCREMENTS_PER_PHASE)
         const before = await masterOfCounter(url)
         expect.is(before.master, 'node2')
         await cluster.kill(1)
         await loops.rounds(INCREMENTS_PER_PHASE)
         const after = await masterOfCounter(url)
-        expect.ok(after.master !== 'node2' && after.term > before.term, `no election: ${JSON.stringify({ before, after })}`)
+        expect.ok(
+          after.master !== 'node2' && after.term > before.term,
+          `no election: ${JSON.stringify({ before, after })}`
+        )
         await cluster.revive(1)
       }
     } finally {
@@ -94,41 +106,57 @@ async function countThroughKills (target: Target, killCount: number): Promise<st
     const highest = sums.reduce((a, b) => Math.max(a, b))
     for (const address of target.addresses) {
       const end = Number(await (await connections.ioredis(address)).get(COUNTER))
-      expect.ok(end >= highest && end <= sums.length + unknownCount, `${address} has ${end} after ${sums.length} acknowledged and ${unknownCount} unknown`)
+      expect.ok(
+        end >= highest && end <= sums.length + unknownCount,
+        `${address} has ${end} after ${sums.length} acknowledged and ${unknownCount} unknown`
+      )
     }
     return `${sums.length} acknowledged, ${unknownCount} unknown, ${killCount} masters killed; the slowest took ${Math.round(longestMs)} ms`
   })
 }
 
 /** One user of a shop, who checks every answer: a session, a counter, a cart with a tag, and an account in database 1. */
-function shopper (name: string, client: IoRedis, accounts: IoRedis): () => Promise<void> {
+function shopper(name: string, client: IoRedis, accounts: IoRedis): () => Promise<void> {
   let round = 0
   return async () => {
     const [session, before, text] = [`session:${name}:${++round}`, `session:${name}:${round - 1}`, String(round)]
-    expect.equal(await Promise.all([client.set(session, text, 'EX', 600), client.get(session), client.expire(session, 900)]), ['OK', text, 1])
+    expect.equal(
+      await Promise.all([client.set(session, text, 'EX', 600), client.get(session), client.expire(session, 900)]),
+      ['OK', text, 1]
+    )
     expect.equal(await client.mget(before, session), [round === 1 ? null : String(round - 1), text])
     expect.is(await client.incr(`views:${name}`), round)
     expect.is(await client.append(`trail:${name}`, '.'), round)
-    expect.equal(await client.multi().incr(`{${name}}:items`).set(`{${name}}:last`, text).exec(), [[null, round], [null, 'OK']])
+    expect.equal(await client.multi().incr(`{${name}}:items`).set(`{${name}}:last`, text).exec(), [
+      [null, round],
+      [null, 'OK']
+    ])
     expect.is(await accounts.watch(`${name}:spent`), 'OK')
-    expect.equal(await accounts.multi().incr(`${name}:spent`).decr(`${name}:left`).exec(), [[null, round], [null, -round]])
+    expect.equal(await accounts.multi().incr(`${name}:spent`).decr(`${name}:left`).exec(), [
+      [null, round],
+      [null, -round]
+    ])
   }
 }
 
-async function partitionCountAt (url: string): Promise<number> {
-  return (await json(url, '/v1/partitions') as { partitions: unknown[] }).partitions.length
+async function partitionCountAt(url: string): Promise<number> {
+  return ((await json(url, '/v1/partitions')) as { partitions: unknown[] }).partitions.length
 }
 
-async function runThroughScaling (target: Target): Promise<string> {
+async function runThroughScaling(target: Target): Promise<string> {
   const [url = ''] = clusterOf(target).urls
   const countBefore = await partitionCountAt(url)
   return withConnections(async (connections) => {
     const first = await connections.ioredis(addressAt(target, 0))
     await first.flushall()
-    const loops = new Loops(await Promise.all(upTo(WORKER_COUNT).map(async (number) => {
-      const address = addressAt(target, number)
-      return shopper(`user${number}`, await connections.ioredis(address), await connections.ioredis(`${address}/1`))
-    })))
+    const loops = new Loops(
+      await Promise.all(
+        upTo(WORKER_COUNT).map(async (number) => {
+          const address = addressAt(target, number)
+          return shopper(`user${number}`, await connections.ioredis(address), await connections.ioredis(`${address}/1`))
+        })
+      )
+    )
     const roundsMeanwhile: number[] = []
     try {
       for (const count of [8, countBefore]) {
@@ -148,8 +176,14 @@ async function runThroughScaling (target: Target): Promise<string> {
   })
 }
 
-export const SCALING_CHECK: Check = { claim: 'an ioredis application runs through "gokeydb scale 8" and back without an error or a reconnect', run: runThroughScaling }
+export const SCALING_CHECK: Check = {
+  claim: 'an ioredis application runs through "gokeydb scale 8" and back without an error or a reconnect',
+  run: runThroughScaling
+}
 
-export function failoverCheck (killCount: number): Check {
-  return { claim: 'no acknowledged increment through node1 is lost while masters are killed', run: (target) => countThroughKills(target, killCount) }
+export function failoverCheck(killCount: number): Check {
+  return {
+    claim: 'no acknowledged increment through node1 is lost while masters are killed',
+    run: (target) => countThroughKills(target, killCount)
+  }
 }

@@ -14,17 +14,24 @@ const NODE_FLAGS = '-p 8080'
 const LISTEN = '.listen(3000)'
 
 /** The code blocks of the README's section "Redis", each by the last heading before it. */
-function readExamples (): Map<string, string> {
-  const section = readFileSync('README.md', 'utf8').split(/^## /m).find((each) => each.startsWith('Redis\n')) ?? ''
-  return new Map(section.split(/^### /m).flatMap((part) => {
-    const blocks = [...part.matchAll(/^```\w*\n(.*?)^```$/gms)].map(([, code = '']) => [part.slice(0, part.indexOf('\n')), code] as const)
-    expect.ok(blocks.length <= 1, 'only one example under each heading is run')
-    return blocks
-  }))
+function readExamples(): Map<string, string> {
+  const section =
+    readFileSync('README.md', 'utf8')
+      .split(/^## /m)
+      .find((each) => each.startsWith('Redis\n')) ?? ''
+  return new Map(
+    section.split(/^### /m).flatMap((part) => {
+      const blocks = [...part.matchAll(/^```\w*\n(.*?)^```$/gms)].map(
+        ([, code = '']) => [part.slice(0, part.indexOf('\n')), code] as const
+      )
+      expect.ok(blocks.length <= 1, 'only one example under each heading is run')
+      return blocks
+    })
+  )
 }
 
 /** Saves an example as a program that uses one of the nodes, and returns the arguments for Node.js. */
-async function save (code: string, target: Target, nodeIndex: number): Promise<string[]> {
+async function save(code: string, target: Target, nodeIndex: number): Promise<string[]> {
   expect.match(code, NODE_ADDRESS)
   const file = join(await packagesFolder(), `example-${nodeIndex}.mjs`)
   writeFileSync(file, code.replaceAll(NODE_ADDRESS, addressAt(target, nodeIndex)))
@@ -32,7 +39,7 @@ async function save (code: string, target: Target, nodeIndex: number): Promise<s
 }
 
 /** Runs an example to its end, and returns the lines that it prints. */
-async function printed (code: string, target: Target, nodeIndex: number): Promise<string[]> {
+async function printed(code: string, target: Target, nodeIndex: number): Promise<string[]> {
   const { out, output } = await run(process.execPath, await save(code, target, nodeIndex))
   expect.is(output, out, 'the example has written to stderr')
   return out.trimEnd().split('\n')
@@ -42,18 +49,31 @@ async function printed (code: string, target: Target, nodeIndex: number): Promis
 const promised = (code: string): string[] => [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line = '']) => line)
 
 /** Runs an example three times as a web server, each with another node. */
-async function withServers (code: string, target: Target, use: (urls: string[]) => Promise<void>): Promise<void> {
+async function withServers(code: string, target: Target, use: (urls: string[]) => Promise<void>): Promise<void> {
   expect.match(code, LISTEN)
   const firstPort = await freePorts(target.addresses.length)
-  const servers = await Promise.all(target.addresses.map(async (_, index) => {
-    const announcing = code.replace(LISTEN, `.listen(${firstPort + index}, '127.0.0.1', () => console.log('listening'))`)
-    return new Program(process.execPath, await save(announcing, target, index), { environment: { SESSION_SECRET: 'only for this test' } })
-  }))
+  const servers = await Promise.all(
+    target.addresses.map(async (_, index) => {
+      const announcing = code.replace(
+        LISTEN,
+        `.listen(${firstPort + index}, '127.0.0.1', () => console.log('listening'))`
+      )
+      return new Program(process.execPath, await save(announcing, target, index), {
+        environment: { SESSION_SECRET: 'only for this test' }
+      })
+    })
+  )
   try {
-    await Promise.all(servers.map((server) => Promise.race([
-      eventually('the example listens', () => server.out !== ''),
-      server.exited.then(() => { throw new Error(`the example has ended: ${server.output}`) })
-    ])))
+    await Promise.all(
+      servers.map((server) =>
+        Promise.race([
+          eventually('the example listens', () => server.out !== ''),
+          server.exited.then(() => {
+            throw new Error(`the example has ended: ${server.output}`)
+          })
+        ])
+      )
+    )
     await use(servers.map((_, index) => `http://127.0.0.1:${firstPort + index}/`))
     for (const { output } of servers) expect.is(output, 'listening\n')
   } finally {
@@ -62,17 +82,20 @@ async function withServers (code: string, target: Target, use: (urls: string[]) 
 }
 
 /** The cluster of the test stands for `npm start`. */
-async function firstCommands (code: string, target: Target): Promise<string> {
+async function firstCommands(code: string, target: Target): Promise<string> {
   const [start = '', command = '', ...more] = code.trimEnd().split('\n')
   expect.equal([start.replace(/ *#.*/, ''), more], ['npm ci && npm start', []])
   expect.match(command, NODE_FLAGS)
   requireProgram('redis-cli')
-  const { output } = await run('sh', ['-c', command.replace(NODE_FLAGS, `-h ${hostAndPort(addressAt(target, 0)).join(' -p ')}`)])
+  const { output } = await run('sh', [
+    '-c',
+    command.replace(NODE_FLAGS, `-h ${hostAndPort(addressAt(target, 0)).join(' -p ')}`)
+  ])
   expect.is(output, '1\n')
   return command.replace(/ *#.*/, '')
 }
 
-async function sessions (code: string, target: Target): Promise<string> {
+async function sessions(code: string, target: Target): Promise<string> {
   await withServers(code, target, async (urls) => {
     let cookie = ''
     for (const [index, url] of [...urls, ...urls].entries()) {
@@ -85,22 +108,25 @@ async function sessions (code: string, target: Target): Promise<string> {
   return 'one session through three servers and nodes'
 }
 
-async function rateLimits (code: string, target: Target): Promise<string> {
+async function rateLimits(code: string, target: Target): Promise<string> {
   const limit = Number(/limit: (\d+)/.exec(code)?.[1])
   await withServers(code, target, async (urls) => {
     const statuses = await Promise.all(upTo(limit).flatMap(() => urls.map(async (url) => (await fetch(url)).status)))
-    expect.equal(ascending(statuses), statuses.map((_, index) => index < limit ? 200 : 429))
+    expect.equal(
+      ascending(statuses),
+      statuses.map((_, index) => (index < limit ? 200 : 429))
+    )
   })
   return `three servers allow ${limit} requests together`
 }
 
-async function printsAsPromised (code: string, target: Target): Promise<string> {
+async function printsAsPromised(code: string, target: Target): Promise<string> {
   const lines = await printed(code, target, 0)
   expect.equal(lines, promised(code))
   return `prints ${lines.join('; ')}`
 }
 
-async function locks (code: string, target: Target): Promise<string> {
+async function locks(code: string, target: Target): Promise<string> {
   const lines = await Promise.all(target.addresses.map((_, index) => printed(code, target, index)))
   expect.equal(lines.flat().sort(), ['invoice 1', 'invoice 2', 'invoice 3'])
   return 'three processes at once get three numbers'
@@ -117,7 +143,7 @@ const TRIALS = new Map<string, (code: string, target: Target) => Promise<string>
 
 export const GUIDE_CHECKS: readonly Check[] = [...TRIALS].map(([heading, trial]) => ({
   claim: `the README's example "${heading}"`,
-  async run (target) {
+  async run(target) {
     const examples = readExamples()
     expect.equal([...examples.keys()], [...TRIALS.keys()], 'each example has its trial')
     await withConnections(async (connections) => (await connections.ioredis(addressAt(target, 0))).flushall())

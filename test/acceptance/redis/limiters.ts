@@ -9,7 +9,10 @@ const HITS_PER_NODE = 100
 const LIMIT = 120
 const WINDOW_MS = 600_000
 
-interface Hits { readonly totalHits: number, readonly resetTime: Date }
+interface Hits {
+  readonly totalHits: number
+  readonly resetTime: Date
+}
 
 interface HitStore {
   init: (options: { windowMs: number }) => unknown
@@ -19,7 +22,10 @@ interface HitStore {
   resetKey: (key: string) => Promise<void>
 }
 
-interface Points { readonly consumedPoints: number, readonly msBeforeNext: number }
+interface Points {
+  readonly consumedPoints: number
+  readonly msBeforeNext: number
+}
 
 interface Limiter extends Record<'consume' | 'reward' | 'penalty', (key: string, points?: number) => Promise<Points>> {
   get: (key: string) => Promise<Points | null>
@@ -29,11 +35,11 @@ interface Limiter extends Record<'consume' | 'reward' | 'penalty', (key: string,
 
 type Three<Item> = [Item, Item, Item]
 
-function expectWindow (leftMs: number): void {
+function expectWindow(leftMs: number): void {
   expect.ok(leftMs > WINDOW_MS - 60_000 && leftMs <= WINDOW_MS, `${leftMs} ms are left of ${WINDOW_MS}`)
 }
 
-function useRateLimitRedis (target: Target): Promise<string> {
+function useRateLimitRedis(target: Target): Promise<string> {
   return withConnections(async (connections) => {
     const { RedisStore } = await load<{ RedisStore: new (options: object) => HitStore }>('rate-limit-redis')
     const open = async (address: string, windowMs: number): Promise<HitStore> => {
@@ -42,7 +48,7 @@ function useRateLimitRedis (target: Target): Promise<string> {
       await store.init({ windowMs })
       return store
     }
-    const stores = await Promise.all(target.addresses.map((address) => open(address, WINDOW_MS))) as Three<HitStore>
+    const stores = (await Promise.all(target.addresses.map((address) => open(address, WINDOW_MS)))) as Three<HitStore>
     await stores[0].resetKey('ann')
     const hits = await Promise.all(upTo(HITS_PER_NODE).flatMap(() => stores.map((store) => store.increment('ann'))))
     expect.equal(ascending(hits.map(({ totalHits }) => totalHits)), upTo(hits.length))
@@ -56,23 +62,35 @@ function useRateLimitRedis (target: Target): Promise<string> {
 
     const brief = await open(target.addresses[0], 300)
     await brief.increment('bob')
-    await eventually('a new window begins, although hits go on', async () => (await brief.increment('bob')).totalHits === 1)
+    await eventually(
+      'a new window begins, although hits go on',
+      async () => (await brief.increment('bob')).totalHits === 1
+    )
     return `${hits.length} hits at once, each count given once`
   })
 }
 
 /** A limiter rejects with its result if the limit is reached, and with an Error if the server has failed. */
-function consume (limiter: Limiter, key: string): Promise<Points & { allowed: boolean }> {
-  const verdict = ({ consumedPoints, msBeforeNext }: Points, allowed: boolean): Points & { allowed: boolean } => ({ consumedPoints, msBeforeNext, allowed })
-  return limiter.consume(key).then((points) => verdict(points, true), (reason: unknown) => {
-    if (reason instanceof Error) throw reason
-    return verdict(reason as Points, false)
+function consume(limiter: Limiter, key: string): Promise<Points & { allowed: boolean }> {
+  const verdict = ({ consumedPoints, msBeforeNext }: Points, allowed: boolean): Points & { allowed: boolean } => ({
+    consumedPoints,
+    msBeforeNext,
+    allowed
   })
+  return limiter.consume(key).then(
+    (points) => verdict(points, true),
+    (reason: unknown) => {
+      if (reason instanceof Error) throw reason
+      return verdict(reason as Points, false)
+    }
+  )
 }
 
-function useRateLimiterFlexible (target: Target): Promise<string> {
+function useRateLimiterFlexible(target: Target): Promise<string> {
   return withConnections(async (connections) => {
-    const { RateLimiterRedis } = await load<{ RateLimiterRedis: new (options: object) => Limiter }>('rate-limiter-flexible')
+    const { RateLimiterRedis } = await load<{ RateLimiterRedis: new (options: object) => Limiter }>(
+      'rate-limiter-flexible'
+    )
     const [first, second, third] = target.addresses
     const options = { points: LIMIT, duration: WINDOW_MS / 1000 }
     const limiters: Three<Limiter> = [
@@ -81,7 +99,9 @@ function useRateLimiterFlexible (target: Target): Promise<string> {
       new RateLimiterRedis({ ...options, storeClient: await connections.nodeRedis(third), useRedisPackage: true })
     ]
     await limiters[0].delete('ann')
-    const results = await Promise.all(upTo(HITS_PER_NODE).flatMap(() => limiters.map((limiter) => consume(limiter, 'ann'))))
+    const results = await Promise.all(
+      upTo(HITS_PER_NODE).flatMap(() => limiters.map((limiter) => consume(limiter, 'ann')))
+    )
     expect.equal(ascending(results.map(({ consumedPoints }) => consumedPoints)), upTo(results.length))
     expect.is(results.filter(({ allowed }) => allowed).length, LIMIT)
     for (const { msBeforeNext } of results) expectWindow(msBeforeNext)

@@ -20,34 +20,36 @@ interface Lock {
 
 type Redlock = new (clients: IoRedis[], options: object) => { acquire: (keys: string[], ms: number) => Promise<Lock> }
 
-async function release (lock: Lock): Promise<void> {
-  await (lock.release ?? lock.unlock as () => Promise<unknown>).call(lock)
+async function release(lock: Lock): Promise<void> {
+  await (lock.release ?? (lock.unlock as () => Promise<unknown>)).call(lock)
 }
 
 /** Contenders on all nodes raise a counter by reading and then writing it, which loses updates unless the lock excludes. */
-async function contend (Redlock: Redlock, clients: readonly IoRedis[]): Promise<void> {
+async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<void> {
   let holderCount = 0
-  await Promise.all(clients.map(async (client) => {
-    const redlock = new Redlock([client], PATIENT)
-    for (let turn = 0; turn < TURN_COUNT; turn++) {
-      const lock = await redlock.acquire(['lock'], LONG_MS)
-      expect.is(++holderCount, 1, 'two hold the lock')
-      await client.set('guarded', Number(await client.get('guarded')) + 1)
-      holderCount--
-      await release(lock)
-    }
-  }))
+  await Promise.all(
+    clients.map(async (client) => {
+      const redlock = new Redlock([client], PATIENT)
+      for (let turn = 0; turn < TURN_COUNT; turn++) {
+        const lock = await redlock.acquire(['lock'], LONG_MS)
+        expect.is(++holderCount, 1, 'two hold the lock')
+        await client.set('guarded', Number(await client.get('guarded')) + 1)
+        holderCount--
+        await release(lock)
+      }
+    })
+  )
   expect.is(await clients[0]?.get('guarded'), String(clients.length * TURN_COUNT))
 }
 
 /** A lock on several keys takes all or none; only its holder extends or releases it; it ends by itself. */
-async function holdAndLose (Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Promise<void> {
+async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Promise<void> {
   const [me, them] = [new Redlock([mine], ONCE), new Redlock([theirs], ONCE)]
   const both = await me.acquire(['{r}a', '{r}b'], LONG_MS)
   await refusal(them.acquire(['{r}c', '{r}b'], LONG_MS))
   expect.equal([await theirs.exists('{r}a', '{r}b'), await theirs.exists('{r}c')], [2, 0])
   const extended = await both.extend(10 * LONG_MS)
-  for (const key of ['{r}a', '{r}b']) expect.ok(await theirs.pttl(key) > LONG_MS, `${key} is extended`)
+  for (const key of ['{r}a', '{r}b']) expect.ok((await theirs.pttl(key)) > LONG_MS, `${key} is extended`)
   await release(extended)
   expect.is(await theirs.exists('{r}a', '{r}b'), 0)
 
@@ -61,10 +63,12 @@ async function holdAndLose (Redlock: Redlock, mine: IoRedis, theirs: IoRedis): P
   await release(await new Redlock([theirs], PATIENT).acquire(['brief'], LONG_MS))
 }
 
-function useLocks (target: Target, name: string, exported: string): Promise<string> {
+function useLocks(target: Target, name: string, exported: string): Promise<string> {
   return withConnections(async (connections) => {
     const Redlock = (await load<Record<string, Redlock>>(name))[exported] as Redlock
-    const clients = await Promise.all(upTo(CONTENDER_COUNT).map((number) => connections.ioredis(addressAt(target, number))))
+    const clients = await Promise.all(
+      upTo(CONTENDER_COUNT).map((number) => connections.ioredis(addressAt(target, number)))
+    )
     const [mine, theirs] = clients as [IoRedis, IoRedis]
     await mine.flushall()
     await contend(Redlock, clients)
@@ -75,5 +79,8 @@ function useLocks (target: Target, name: string, exported: string): Promise<stri
 
 export const LOCK_CHECKS: readonly Check[] = [
   { claim: 'redlock excludes through three nodes', run: (target) => useLocks(target, 'redlock', 'default') },
-  { claim: '@sesamecare-oss/redlock excludes through three nodes', run: (target) => useLocks(target, '@sesamecare-oss/redlock', 'Redlock') }
+  {
+    claim: '@sesamecare-oss/redlock excludes through three nodes',
+    run: (target) => useLocks(target, '@sesamecare-oss/redlock', 'Redlock')
+  }
 ]

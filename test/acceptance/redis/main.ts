@@ -23,7 +23,7 @@ const USAGE = `npm run test:redis -- [redis-tests] [keyv] [sessions] [clients] [
 const PARTITION_COUNT = 4
 const CHECK_LIMIT_MS = 600_000
 
-function readChecks (options: Options, hasCluster: boolean): Check[] {
+function readChecks(options: Options, hasCluster: boolean): Check[] {
   const parts = new Map<string, readonly Check[]>([
     ['redis-tests', REDIS_TESTS],
     ['keyv', [KEYV_CHECK]],
@@ -47,22 +47,32 @@ function readChecks (options: Options, hasCluster: boolean): Check[] {
 }
 
 /** The master is node2, so that node1, which most clients use, has to forward, and survives the kills. */
-async function startCluster (): Promise<Target> {
+async function startCluster(): Promise<Target> {
   const cluster = await Cluster.start(3, PARTITION_COUNT, 1)
   return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }
 }
 
 /** Runs a check and prints its verdict. Redis clients wait for ever, so it has a time limit. */
-async function passes ({ claim, run }: Check, target: Target): Promise<boolean> {
+async function passes({ claim, run }: Check, target: Target): Promise<boolean> {
   const startMs = performance.now()
-  const late = new Promise<never>((_, reject) => { setTimeout(() => { reject(new Error(`not over after ${CHECK_LIMIT_MS} ms`)) }, CHECK_LIMIT_MS) })
+  const late = new Promise<never>((_, reject) => {
+    setTimeout(() => {
+      reject(new Error(`not over after ${CHECK_LIMIT_MS} ms`))
+    }, CHECK_LIMIT_MS)
+  })
   try {
     const seen = await Promise.race([run(target), late])
     console.log(`ok      ${claim}: ${seen}  (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
     return true
   } catch (error) {
     const { stack, details = '' } = error as Error & { details?: string }
-    console.log(`FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${details.split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
+    console.log(
+      `FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${details
+        .split('\n')
+        .filter((line) => !line.includes('··'))
+        .slice(0, 40)
+        .join('\n')}`
+    )
     if (target.cluster !== undefined) console.log(target.cluster.describe())
     return false
   }
@@ -72,11 +82,16 @@ try {
   const options = new Options(process.argv.slice(2))
   const address = options.text('--address')
   const checks = readChecks(options, address === undefined)
-  const target: Target = address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
+  const target: Target =
+    address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
   const { cluster } = target
-  if (cluster !== undefined) checks.push({ claim: 'no node has ended by itself', run: () => cluster.stop().then(() => 'all three ran to the end') })
+  if (cluster !== undefined)
+    checks.push({
+      claim: 'no node has ended by itself',
+      run: () => cluster.stop().then(() => 'all three ran to the end')
+    })
   let failed = 0
-  for (const check of checks) if (!await passes(check, target)) failed++
+  for (const check of checks) if (!(await passes(check, target))) failed++
   console.log(`${checks.length - failed} passed, ${failed} failed`)
   process.exit(failed === 0 ? 0 : 1)
 } catch (error) {

@@ -10,7 +10,7 @@ const INSTALLED = join(CACHE, 'packages')
 
 let installed: Promise<string> | undefined
 
-async function install (): Promise<string> {
+async function install(): Promise<string> {
   const mark = join(INSTALLED, 'node_modules/.installed-from')
   const lock = readFileSync(join(SOURCE, 'package-lock.json'), 'utf8')
   cpSync(SOURCE, INSTALLED, { recursive: true })
@@ -21,10 +21,12 @@ async function install (): Promise<string> {
 }
 
 /** The folder in which the npm clients can be imported. The first call installs them. */
-export const packagesFolder = (): Promise<string> => installed ??= install()
+export const packagesFolder = (): Promise<string> => (installed ??= install())
 
 /** Imports one of the npm clients. */
-export async function load<Module> (name: string): Promise<Module> {
-  const importHere = createRequire(join(await packagesFolder(), 'package.json'))('./import.cjs') as (name: string) => Promise<Module>
+export async function load<Module>(name: string): Promise<Module> {
+  const importHere = createRequire(join(await packagesFolder(), 'package.json'))('./import.cjs') as (
+    name: string
+  ) => Promise<Module>
   return importHere(name)
 }

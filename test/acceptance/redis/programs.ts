@@ -4,7 +4,11 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { endWithTests } from '../../process/processes.js'
 
-const DEBIAN_PACKAGES: Readonly<Record<string, string>> = { 'redis-cli': 'redis-tools', 'redis-benchmark': 'redis-tools', tclsh: 'tcl' }
+const DEBIAN_PACKAGES: Readonly<Record<string, string>> = {
+  'redis-cli': 'redis-tools',
+  'redis-benchmark': 'redis-tools',
+  tclsh: 'tcl'
+}
 const SHOWN_CHARACTERS_MAX = 4000
 
 export interface RunOptions {
@@ -14,9 +18,13 @@ export interface RunOptions {
 }
 
 /** @throws {Error} that says what to install, if one of Debian's programs is missing */
-export function requireProgram (name: string): void {
+export function requireProgram(name: string): void {
   const debianPackage = DEBIAN_PACKAGES[name]
-  if (debianPackage === undefined || (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)))) return
+  if (
+    debianPackage === undefined ||
+    (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)))
+  )
+    return
   throw new Error(`${name} is not installed: apt-get install ${debianPackage}`)
 }
 
@@ -29,28 +37,42 @@ export class Program {
   readonly exited: Promise<number | null>
   readonly #child: ChildProcessWithoutNullStreams
 
-  constructor (name: string, args: readonly string[], { input = '', cwd, environment }: RunOptions = {}) {
+  constructor(name: string, args: readonly string[], { input = '', cwd, environment }: RunOptions = {}) {
     requireProgram(name)
-    const child = this.#child = spawn(name, args, { cwd, env: { ...process.env, NO_COLOR: '1', TERM: 'dumb', ...environment } })
+    const child = (this.#child = spawn(name, args, {
+      cwd,
+      env: { ...process.env, NO_COLOR: '1', TERM: 'dumb', ...environment }
+    }))
     endWithTests(child)
-    child.stdout.setEncoding('utf8').on('data', (text: string) => { this.out += text })
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => { this.output += text })
-    for (const emitter of [child, child.stdin]) emitter.on('error', (error: Error) => { this.output += `${error.message}\n` })
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      this.out += text
+    })
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        this.output += text
+      })
+    for (const emitter of [child, child.stdin])
+      emitter.on('error', (error: Error) => {
+        this.output += `${error.message}\n`
+      })
     if (input === '') child.stdin.destroy()
     else child.stdin.end(input)
-    this.exited = new Promise((resolve) => { child.on('close', resolve) })
+    this.exited = new Promise((resolve) => {
+      child.on('close', resolve)
+    })
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.exited
   }
 }
 
 /** Runs a program to its end. @throws {Error} with the end of its output, unless it exits with 0 */
-export async function run (name: string, args: readonly string[], options: RunOptions = {}): Promise<Program> {
+export async function run(name: string, args: readonly string[], options: RunOptions = {}): Promise<Program> {
   const program = new Program(name, args, options)
   const code = await program.exited
-  if (code !== 0) throw new Error(`${name} ${args.join(' ')} ended with ${code}:\n${program.output.slice(-SHOWN_CHARACTERS_MAX)}`)
+  if (code !== 0)
+    throw new Error(`${name} ${args.join(' ')} ended with ${code}:\n${program.output.slice(-SHOWN_CHARACTERS_MAX)}`)
   return program
 }

@@ -10,15 +10,23 @@ import { Program, requireProgram } from './programs.js'
 const FOLDER = resolve('test/acceptance/redis/redis-tests')
 
 /** Redis' own tests, from Debian's source package. Those that pass must be exactly the listed ones, so that none is skipped unnoticed. */
-function stage (number: number, testCount: number, nodeIndex: number, via: string): Check {
+function stage(number: number, testCount: number, nodeIndex: number, via: string): Check {
   return {
     claim: `Redis 7.0.15's own tests, stage ${number}, through ${via}`,
-    async run (target) {
+    async run(target) {
       requireProgram('tclsh')
-      const listed = readFileSync(join(FOLDER, `redis-7.0.15-pass-stage${number}.txt`), 'utf8').trimEnd().split('\n')
+      const listed = readFileSync(join(FOLDER, `redis-7.0.15-pass-stage${number}.txt`), 'utf8')
+        .trimEnd()
+        .split('\n')
       expect.is(listed.length, testCount)
-      const basePort = await freePorts(1) + 32 // Redis' runner listens 32 ports below its base
-      const args = [String(number), ...hostAndPort(addressAt(target, nodeIndex)), join(CACHE, 'redis-source'), '--baseport', String(basePort)]
+      const basePort = (await freePorts(1)) + 32 // Redis' runner listens 32 ports below its base
+      const args = [
+        String(number),
+        ...hostAndPort(addressAt(target, nodeIndex)),
+        join(CACHE, 'redis-source'),
+        '--baseport',
+        String(basePort)
+      ]
       const tests = new Program(join(FOLDER, 'run'), args)
       const code = await tests.exited
       const rest = tests.output.split('\n').filter((line) => !/^\[(ok|skip|ignore|ready)\]/.test(line))

@@ -8,21 +8,35 @@ import { packagesFolder } from './packages.js'
 import { run } from './programs.js'
 
 /** Runs a library's own tests with Vitest; `packages/vitest.config.js` says where they are. */
-function upstreamSuite (claim: string, file: string, testCount: number): Check {
+function upstreamSuite(claim: string, file: string, testCount: number): Check {
   return {
     claim,
-    async run (target) {
+    async run(target) {
       const cwd = await packagesFolder()
       const report = join(temporaryDirectory(), 'report.json')
-      const args = ['node_modules/vitest/vitest.mjs', 'run', file, '--reporter=default', '--reporter=json', `--outputFile=${report}`]
+      const args = [
+        'node_modules/vitest/vitest.mjs',
+        'run',
+        file,
+        '--reporter=default',
+        '--reporter=json',
+        `--outputFile=${report}`
+      ]
       await run(process.execPath, args, { cwd, environment: { REDIS_ADDRESS: addressAt(target, 0) } })
-      const { numPassedTests, numTotalTests } = JSON.parse(readFileSync(report, 'utf8')) as { numPassedTests: number, numTotalTests: number }
+      const { numPassedTests, numTotalTests } = JSON.parse(readFileSync(report, 'utf8')) as {
+        numPassedTests: number
+        numTotalTests: number
+      }
       expect.equal([numPassedTests, numTotalTests], [testCount, testCount])
       return `${numPassedTests} of ${numTotalTests}`
     }
   }
 }
 
-export const KEYV_CHECK = upstreamSuite('@keyv/test-suite 2.1.2 passes on @keyv/redis 5.1.6, in database 1', 'keyv.test.js', 42)
+export const KEYV_CHECK = upstreamSuite(
+  '@keyv/test-suite 2.1.2 passes on @keyv/redis 5.1.6, in database 1',
+  'keyv.test.js',
+  42
+)
 /** Earlier versions count four tests: they start and stop the server in tests, and this one in hooks. */
 export const SESSION_CHECK = upstreamSuite('the tests of connect-redis 11.0.0 pass', 'index_test.ts', 2)

@@ -11,7 +11,9 @@ try {
   const minutes = options.number('--minutes', 10)
   const restarts = options.number('--restarts', 0)
   options.end()
-  const say = (line: string): void => { console.log(line) }
+  const say = (line: string): void => {
+    console.log(line)
+  }
   const problems = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
   for (const problem of problems) console.log(`not as it should be: ${problem}`)
   console.log(problems.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')

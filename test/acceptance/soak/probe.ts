@@ -20,6 +20,9 @@ const collect = runInNewContext('gc') as () => void
 process.on('SIGUSR2', () => {
   collect()
   const { heapUsed, external } = process.memoryUsage()
-  const holdings: Holdings = { heapMib: (heapUsed + external) / 1024 ** 2, timers: process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length }
+  const holdings: Holdings = {
+    heapMib: (heapUsed + external) / 1024 ** 2,
+    timers: process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
+  }
   process.stderr.write(`${PROBE_MARK}${JSON.stringify(holdings)}\n`)
 })

@@ -10,7 +10,7 @@ const SAY_EVERY = 10
  * Kills and restarts one of two nodes again and again, as fast as it starts. Measures the other node's memory and data after each restart, and
  * returns a line for each figure that grew (`docs/measured.md`, "Memory after restarts of other nodes").
  */
-export async function restart (count: number, say: (line: string) => void): Promise<string[]> {
+export async function restart(count: number, say: (line: string) => void): Promise<string[]> {
   const nodes = new JoinedNodes(4, PROBED)
   const samples: Figures[] = []
   try {
@@ -18,7 +18,9 @@ export async function restart (count: number, say: (line: string) => void): Prom
     while (samples.length < count) {
       await nodes.processOf('b').kill()
       await nodes.start('b')
-      await eventually('both nodes are ready', async () => (await Promise.all(nodes.urls.map((url) => ask(url, 'GET', '/readyz')))).every(({ status }) => status === 200))
+      await eventually('both nodes are ready', async () =>
+        (await Promise.all(nodes.urls.map((url) => ask(url, 'GET', '/readyz')))).every(({ status }) => status === 200)
+      )
       const figures = await measure(nodes, 'a', 0)
       samples.push(figures)
       if (samples.length % SAY_EVERY === 0) say(`${samples.length} restarts: the other node holds ${textOf(figures)}`)

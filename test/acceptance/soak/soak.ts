@@ -28,7 +28,11 @@ const REPLACED_MINUTES_MIN = 30
 export const PROBED = { NODE_OPTIONS: `--import ${new URL('probe.js', import.meta.url).href}` }
 
 /** How an operator handles a lost machine: declares it gone and starts a replacement, in either order, or declares it gone only much later. */
-const WAYS = ['declared gone, then replaced', 'replaced, then declared gone', 'replaced, and declared gone much later'] as const
+const WAYS = [
+  'declared gone, then replaced',
+  'replaced, then declared gone',
+  'replaced, and declared gone much later'
+] as const
 
 /**
  * Runs real nodes under a steady load. One node after another is lost for good and replaced, and each time the cluster has to restore all copies by
@@ -36,12 +40,12 @@ const WAYS = ['declared gone, then replaced', 'replaced, then declared gone', 'r
  * @param say gets the output for the user, line by line
  * @returns the targets that were missed
  */
-export async function soak (minutes: number, say: (line: string) => void): Promise<string[]> {
+export async function soak(minutes: number, say: (line: string) => void): Promise<string[]> {
   const nodes = new JoinedNodes(PARTITIONS, PROBED)
   const problems: string[] = []
   const samples: Figures[] = []
   const endMs = performance.now() + minutes * 60_000
-  const everyMs = Math.min(LOSS_EVERY_MS, minutes * 60_000 / LOSSES_MIN)
+  const everyMs = Math.min(LOSS_EVERY_MS, (minutes * 60_000) / LOSSES_MIN)
   const ways = WAYS.slice(0, minutes < REPLACED_MINUTES_MIN ? 2 : undefined)
   let count = 0
   let losses = 0
@@ -57,11 +61,13 @@ export async function soak (minutes: number, say: (line: string) => void): Promi
     const [veteran = ''] = nodes.names
     const ledger = new Ledger(KEYS)
     await writeKeys(nodes.urls, ledger)
-    say(`${NODES} nodes, ${PARTITIONS} partitions, ${KEYS} keys; ${PER_SECOND} sets and gets per second for ${minutes} minutes, and every ${Math.round(everyMs / 1000)} s a node is lost for good`)
+    say(
+      `${NODES} nodes, ${PARTITIONS} partitions, ${KEYS} keys; ${PER_SECOND} sets and gets per second for ${minutes} minutes, and every ${Math.round(everyMs / 1000)} s a node is lost for good`
+    )
     const load = new SteadyLoad({ ledger, perSecond: PER_SECOND, targets: () => nodes.urls, refuges: () => nodes.urls })
     while (performance.now() < endMs) {
       const begunMs = performance.now()
-      const way = ways[losses % ways.length] as typeof WAYS[number]
+      const way = ways[losses % ways.length] as (typeof WAYS)[number]
       // The first node is never lost: it shows whether lost nodes leave memory or data behind. All others are lost in turn.
       const lost = nodes.names[1] as string
       const phase = load.begin(`${lost} is lost, ${way}`)
@@ -79,14 +85,20 @@ export async function soak (minutes: number, say: (line: string) => void): Promi
       samples.push(figures)
       requests += phase.latenciesMs.length
       const { failedFirst, failedTwice, wrong } = phase
-      say(`${phase.name}: whole after ${Math.round(wholeMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${textOf(figures)}`)
+      say(
+        `${phase.name}: whole after ${Math.round(wholeMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${textOf(figures)}`
+      )
     }
     await load.stop()
     for (const { name, failedTwice, wrong, reasons } of load.phases) {
-      if (failedTwice > 0 || wrong > 0) problems.push(`${name}: ${failedTwice} requests failed after one retry, ${wrong} answers were wrong: ${[...reasons.keys()].join('; ')}`)
+      if (failedTwice > 0 || wrong > 0)
+        problems.push(
+          `${name}: ${failedTwice} requests failed after one retry, ${wrong} answers were wrong: ${[...reasons.keys()].join('; ')}`
+        )
     }
     const missing = await findLost(nodes.urls, ledger)
-    if (missing.length > 0) problems.push(`${missing.length} keys are lost, for example ${missing.slice(0, 3).join('; ')}`)
+    if (missing.length > 0)
+      problems.push(`${missing.length} keys are lost, for example ${missing.slice(0, 3).join('; ')}`)
     problems.push(...risingFigures(samples).map((rise) => `${veteran}: ${rise}`))
   } catch (error) {
     problems.push(error instanceof Error ? error.message : String(error))
@@ -98,56 +110,84 @@ export async function soak (minutes: number, say: (line: string) => void): Promi
 }
 
 /** Declares that a machine will not return. */
-async function declareGone (nodes: JoinedNodes, name: string): Promise<void> {
-  await eventually(`${name} is declared gone`, async () => {
-    const { status, body } = await ask(nodes.urls[0] as string, 'POST', `/v1/cluster/leave?member=${name}`)
-    if (status === 200) return true
-    throw new Error(`${status} ${body}`)
-  }, WHOLE_MS, CHECK_EVERY_MS)
+async function declareGone(nodes: JoinedNodes, name: string): Promise<void> {
+  await eventually(
+    `${name} is declared gone`,
+    async () => {
+      const { status, body } = await ask(nodes.urls[0] as string, 'POST', `/v1/cluster/leave?member=${name}`)
+      if (status === 200) return true
+      throw new Error(`${status} ${body}`)
+    },
+    WHOLE_MS,
+    CHECK_EVERY_MS
+  )
 }
 
 /** Waits until every partition has three copies on the running nodes, and each node reports a failure tolerance of at least 1. */
-async function isWhole (nodes: JoinedNodes, limitMs: number): Promise<void> {
+async function isWhole(nodes: JoinedNodes, limitMs: number): Promise<void> {
   await nodes.settle(PARTITIONS, limitMs)
-  await eventually('any other node may be lost', async () => {
-    const tolerances = await Promise.all(nodes.urls.map(async (url) => (await json(url, '/status') as { failureTolerance: number }).failureTolerance))
-    if (tolerances.every((tolerance) => tolerance >= 1)) return true
-    throw new Error(`failureTolerance is ${tolerances.join(', ')}`)
-  }, limitMs, CHECK_EVERY_MS)
+  await eventually(
+    'any other node may be lost',
+    async () => {
+      const tolerances = await Promise.all(
+        nodes.urls.map(async (url) => ((await json(url, '/status')) as { failureTolerance: number }).failureTolerance)
+      )
+      if (tolerances.every((tolerance) => tolerance >= 1)) return true
+      throw new Error(`failureTolerance is ${tolerances.join(', ')}`)
+    },
+    limitMs,
+    CHECK_EVERY_MS
+  )
 }
 
 interface MapAnswer {
   readonly members: ReadonlyArray<{ readonly name: string }>
 }
 
-async function isForgotten (nodes: JoinedNodes, name: string): Promise<void> {
-  await eventually(`${name} is no longer in any map`, async () => {
-    const maps = await Promise.all(nodes.urls.map((url) => json(url, '/v1/cluster/map') as Promise<MapAnswer>))
-    return maps.every(({ members }) => members.every((member) => member.name !== name))
-  }, WHOLE_MS, CHECK_EVERY_MS)
+async function isForgotten(nodes: JoinedNodes, name: string): Promise<void> {
+  await eventually(
+    `${name} is no longer in any map`,
+    async () => {
+      const maps = await Promise.all(nodes.urls.map((url) => json(url, '/v1/cluster/map') as Promise<MapAnswer>))
+      return maps.every(({ members }) => members.every((member) => member.name !== name))
+    },
+    WHOLE_MS,
+    CHECK_EVERY_MS
+  )
 }
 
 /** @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from its count of peers */
-export async function measure (nodes: JoinedNodes, name: string, lostCount: number): Promise<Figures> {
+export async function measure(nodes: JoinedNodes, name: string, lostCount: number): Promise<Figures> {
   const { child } = nodes.processOf(name)
   const base = nodes.at(name)
   const { heapMib, timers } = await holdingsOf(nodes, name)
   const map = await ask(base, 'GET', '/v1/cluster/map')
-  const { remembered } = await json(base, '/status') as { remembered: { peers: number } }
+  const { remembered } = (await json(base, '/status')) as { remembered: { peers: number } }
   return {
-    heapMib, timers, descriptors: readdirSync(`/proc/${child.pid}/fd`).length, peers: remembered.peers - lostCount,
-    members: (JSON.parse(map.body) as MapAnswer).members.length, mapBytes: map.body.length
+    heapMib,
+    timers,
+    descriptors: readdirSync(`/proc/${child.pid}/fd`).length,
+    peers: remembered.peers - lostCount,
+    members: (JSON.parse(map.body) as MapAnswer).members.length,
+    mapBytes: map.body.length
   }
 }
 
 /** Requests a measurement from the probe in a node's process. */
-async function holdingsOf (nodes: JoinedNodes, name: string): Promise<Holdings> {
+async function holdingsOf(nodes: JoinedNodes, name: string): Promise<Holdings> {
   const node = nodes.processOf(name)
-  const answers = (): string[] => node.err.split('\n').slice(0, -1).filter((line) => line.startsWith(PROBE_MARK))
+  const answers = (): string[] =>
+    node.err
+      .split('\n')
+      .slice(0, -1)
+      .filter((line) => line.startsWith(PROBE_MARK))
   const before = answers().length
   node.signal('SIGUSR2')
   await eventually(`${name} says what it holds`, () => answers().length > before)
   return JSON.parse((answers().at(-1) as string).slice(PROBE_MARK.length)) as Holdings
 }
 
-export const textOf = (figures: Figures): string => Object.entries(figures).map(([name, value]) => `${name} ${Math.round(10 * (value as number)) / 10}`).join(', ')
+export const textOf = (figures: Figures): string =>
+  Object.entries(figures)
+    .map(([name, value]) => `${name} ${Math.round(10 * (value as number)) / 10}`)
+    .join(', ')

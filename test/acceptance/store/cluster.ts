@@ -11,7 +11,7 @@ export class Cluster {
   readonly #config: string
   readonly #nodes: NodeProcess[]
 
-  private constructor (config: string, urls: readonly string[]) {
+  private constructor(config: string, urls: readonly string[]) {
     this.#config = config
     this.urls = urls
     this.#nodes = urls.map((_, index) => this.#spawn(index))
@@ -21,7 +21,7 @@ export class Cluster {
    * Returns when the cluster takes transactions, and may lose a node.
    * @param masterIndex the node that is the preferred master of all partitions
    */
-  static async start (nodeCount: number, partitions: number, masterIndex = 0): Promise<Cluster> {
+  static async start(nodeCount: number, partitions: number, masterIndex = 0): Promise<Cluster> {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
@@ -29,75 +29,119 @@ export class Cluster {
     const groups = [{ master: inFile[0], slaves: inFile.slice(1) }]
     const config = join(directory, 'config.yaml')
     const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }
-    writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions, master_slaves: groups }, storage: { path: join(directory, 'data') }, network }))
-    const cluster = new Cluster(config, names.map((name) => `http://127.0.0.1:${port + inFile.indexOf(name)}`))
+    writeFileSync(
+      config,
+      JSON.stringify({
+        cluster: { nodes: partitions, master_slaves: groups },
+        storage: { path: join(directory, 'data') },
+        network
+      })
+    )
+    const cluster = new Cluster(
+      config,
+      names.map((name) => `http://127.0.0.1:${port + inFile.indexOf(name)}`)
+    )
     await Promise.all(cluster.#nodes.map((node) => node.ready()))
     const client = cluster.client()
-    await eventually('the cluster takes transactions', async () => {
-      return (await client.transact({ database: 1, checks: [{ key: 'probe', absent: true }], operations: [{ op: 'delete', key: 'probe' }] })).kind === 'committed'
-    }, 60_000, CHECK_EVERY_MS)
+    await eventually(
+      'the cluster takes transactions',
+      async () => {
+        return (
+          (
+            await client.transact({
+              database: 1,
+              checks: [{ key: 'probe', absent: true }],
+              operations: [{ op: 'delete', key: 'probe' }]
+            })
+          ).kind === 'committed'
+        )
+      },
+      60_000,
+      CHECK_EVERY_MS
+    )
     client.close()
-    await eventually('the cluster may lose a node', async () => {
-      return (await json(cluster.urls[0] as string, '/status') as { failureTolerance: number }).failureTolerance > 0
-    }, 120_000, CHECK_EVERY_MS)
+    await eventually(
+      'the cluster may lose a node',
+      async () => {
+        return ((await json(cluster.urls[0] as string, '/status')) as { failureTolerance: number }).failureTolerance > 0
+      },
+      120_000,
+      CHECK_EVERY_MS
+    )
     return cluster
   }
 
   /** The process ids of the nodes. */
-  get pids (): number[] {
+  get pids(): number[] {
     return this.#nodes.map(({ child }) => child.pid as number)
   }
 
   /** For a failed test: whether each node runs, and the end of its log. */
-  describe (): string {
-    return this.#nodes.map(({ exit, err }, index) => `node${index + 1} ${exit === undefined ? 'runs' : `ended with ${JSON.stringify(exit)}`}\n${err.slice(-1500)}`).join('\n')
+  describe(): string {
+    return this.#nodes
+      .map(
+        ({ exit, err }, index) =>
+          `node${index + 1} ${exit === undefined ? 'runs' : `ended with ${JSON.stringify(exit)}`}\n${err.slice(-1500)}`
+      )
+      .join('\n')
   }
 
   /** All addresses, beginning with that of one node. */
-  urlsFrom (index: number): string[] {
+  urlsFrom(index: number): string[] {
     return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
   }
 
   /** A client that is patient enough for a busy machine. */
-  client (firstIndex = 0): Client {
+  client(firstIndex = 0): Client {
     return new Client({ urls: this.urlsFrom(firstIndex), timeoutMs: 120_000 })
   }
 
   /** The index of the node that is the master of a partition. */
-  async masterOf (partition: number): Promise<number> {
+  async masterOf(partition: number): Promise<number> {
     let master: string | null | undefined
-    await eventually(`partition ${partition} has a master`, async () => {
-      const { partitions } = await json(this.urls[0] as string, '/v1/partitions') as { partitions: Array<{ master: string | null, masterState: string }> }
-      master = partitions[partition]?.master
-      return partitions[partition]?.masterState === 'confirmed'
-    }, 60_000, CHECK_EVERY_MS)
+    await eventually(
+      `partition ${partition} has a master`,
+      async () => {
+        const { partitions } = (await json(this.urls[0] as string, '/v1/partitions')) as {
+          partitions: Array<{ master: string | null; masterState: string }>
+        }
+        master = partitions[partition]?.master
+        return partitions[partition]?.masterState === 'confirmed'
+      },
+      60_000,
+      CHECK_EVERY_MS
+    )
     return Number(master?.slice('node'.length)) - 1
   }
 
-  async kill (index: number): Promise<void> {
+  async kill(index: number): Promise<void> {
     await this.#nodes[index]?.kill()
   }
 
   /** Starts a killed node again, and waits until it is ready. */
-  async revive (index: number): Promise<void> {
-    const node = this.#nodes[index] = this.#spawn(index)
+  async revive(index: number): Promise<void> {
+    const node = (this.#nodes[index] = this.#spawn(index))
     await node.ready()
   }
 
   /** @throws {Error} if a node has ended by itself */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     const crashed = this.#nodes.find(({ exit }) => exit !== undefined && exit.signal !== 'SIGKILL')
     await Promise.all(this.#nodes.map((node) => node.kill()))
-    if (crashed !== undefined) throw new Error(`a node ended with ${JSON.stringify(crashed.exit)}: ${crashed.err.slice(-3000)}`)
+    if (crashed !== undefined)
+      throw new Error(`a node ended with ${JSON.stringify(crashed.exit)}: ${crashed.err.slice(-3000)}`)
   }
 
-  #spawn (index: number): NodeProcess {
+  #spawn(index: number): NodeProcess {
     return new NodeProcess([`-config=${this.#config}`, `-node=node${index + 1}`, '--log-level=warn'])
   }
 }
 
 /** Runs `use` with three new nodes. */
-export async function withCluster<Result> (partitions: number, use: (cluster: Cluster) => Promise<Result>): Promise<Result> {
+export async function withCluster<Result>(
+  partitions: number,
+  use: (cluster: Cluster) => Promise<Result>
+): Promise<Result> {
   const cluster = await Cluster.start(3, partitions)
   try {
     return await use(cluster)

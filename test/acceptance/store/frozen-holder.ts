@@ -14,7 +14,7 @@ const FIRST = `${GOKEYDB} set {job}:result first --fenced && echo $GOKEYDB_LOCK_
  * `gokeydb lock` is frozen, so that it neither renews its lock nor stops its command. A second holder gets the lock and writes. The first one's
  * command then tries to write, and must be refused. When the first holder wakes, it must stop its command and leave the second one's lock alone.
  */
-export function fenceFrozenHolder (ttlSeconds: number): Promise<string> {
+export function fenceFrozenHolder(ttlSeconds: number): Promise<string> {
   return withCluster(4, async (cluster) => {
     const directory = temporaryDirectory()
     const at = (name: string): string => join(directory, name)
@@ -23,13 +23,21 @@ export function fenceFrozenHolder (ttlSeconds: number): Promise<string> {
       return Number(readFileSync(at(name), 'utf8'))
     }
     const hold = (firstNode: number, ttl: number, script: string): NodeProcess =>
-      new NodeProcess(['lock', '{job}:lock', `--ttl=${ttl}`, ...urlFlags(cluster.urlsFrom(firstNode)), '--', 'sh', '-c', script], {}, directory)
+      new NodeProcess(
+        ['lock', '{job}:lock', `--ttl=${ttl}`, ...urlFlags(cluster.urlsFrom(firstNode)), '--', 'sh', '-c', script],
+        {},
+        directory
+      )
     const client = cluster.client()
     const first = hold(0, ttlSeconds, FIRST)
     const firstToken = await numberIn('token')
     first.signal('SIGSTOP')
     const frozenMs = performance.now()
-    const second = hold(1, 60, `${GOKEYDB} set {job}:result second --fenced && echo $GOKEYDB_LOCK_TOKEN > 2.new && mv 2.new second; exec sleep 120`)
+    const second = hold(
+      1,
+      60,
+      `${GOKEYDB} set {job}:result second --fenced && echo $GOKEYDB_LOCK_TOKEN > 2.new && mv 2.new second; exec sleep 120`
+    )
     const secondToken = await numberIn('second')
     const takenMs = performance.now() - frozenMs
     expect.ok(secondToken > firstToken, 'the token grows')

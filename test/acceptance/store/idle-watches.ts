@@ -25,64 +25,96 @@ const AT_ONCE = 25
 const MS_PER_TICK = 10
 
 /** User and system time of all threads: fields 14 and 15 of proc_pid_stat(5), where field 2 ends with a parenthesis. */
-function cpuMs (pid: number): number {
+function cpuMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-  const [user, system] = stat.slice(stat.lastIndexOf(')') + 2).split(' ').slice(11, 13)
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ')
+    .slice(11, 13)
   return (Number(user) + Number(system)) * MS_PER_TICK
 }
 
-const anonymousMib = (pid: number): number => Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
+const anonymousMib = (pid: number): number =>
+  Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
 
 interface Cost {
   readonly mib: number
   readonly cpuPercent: number
 }
 
-const lower = (one: Cost, other: Cost): Cost => ({ mib: Math.min(one.mib, other.mib), cpuPercent: Math.min(one.cpuPercent, other.cpuPercent) })
+const lower = (one: Cost, other: Cost): Cost => ({
+  mib: Math.min(one.mib, other.mib),
+  cpuPercent: Math.min(one.cpuPercent, other.cpuPercent)
+})
 
 /** What each of these processes takes while no client does anything. */
-async function idleCosts (pids: readonly number[], seconds: number): Promise<Cost[]> {
+async function idleCosts(pids: readonly number[], seconds: number): Promise<Cost[]> {
   await pause(SETTLE_MS)
   const [startMs, before] = [performance.now(), pids.map(cpuMs)]
   await pause(seconds * 1000)
-  return pids.map((pid, index) => ({ mib: anonymousMib(pid), cpuPercent: 100 * (cpuMs(pid) - (before[index] as number)) / (performance.now() - startMs) }))
+  return pids.map((pid, index) => ({
+    mib: anonymousMib(pid),
+    cpuPercent: (100 * (cpuMs(pid) - (before[index] as number))) / (performance.now() - startMs)
+  }))
 }
 
 /** Starts a watch. @returns the kinds of its events, which grow as they come */
-function record (client: Client, keys: readonly string[], signal: AbortSignal): string[] {
+function record(client: Client, keys: readonly string[], signal: AbortSignal): string[] {
   const kinds: string[] = []
-  const read = async (): Promise<void> => { for await (const { kind } of client.watch({ database: 0, keys }, signal)) kinds.push(kind) }
+  const read = async (): Promise<void> => {
+    for await (const { kind } of client.watch({ database: 0, keys }, signal)) kinds.push(kind)
+  }
   read().catch((error: unknown) => kinds.push(String(error)))
   return kinds
 }
 
 /** All watches are on the first node. The other two are measured as well, since they keep history for it. */
-export function costOfIdleWatches ({ watches, connections, partitions, seconds }: IdleSizes): Promise<string> {
+export function costOfIdleWatches({ watches, connections, partitions, seconds }: IdleSizes): Promise<string> {
   return withCluster(partitions, async (cluster) => {
     const client = new Client({ urls: cluster.urls.slice(0, 1), timeoutMs: 120_000 })
-    const keysOf = (connection: number): string[] => Array.from({ length: Math.ceil(watches / connections) }, (_, index) => `idle:${connection}:${index}`)
+    const keysOf = (connection: number): string[] =>
+      Array.from({ length: Math.ceil(watches / connections) }, (_, index) => `idle:${connection}:${index}`)
     const stops = Array.from({ length: connections }, () => new AbortController())
     try {
       const before = await idleCosts(cluster.pids, seconds)
       const seen: string[][] = []
       await each([...stops.entries()], AT_ONCE, async ([connection, { signal }]) => {
-        const kinds = seen[connection] = record(client, keysOf(connection), signal)
+        const kinds = (seen[connection] = record(client, keysOf(connection), signal))
         await eventually(`watch ${connection} has begun`, () => kinds.length > 0, 120_000, 100)
       })
       const after = await idleCosts(cluster.pids, seconds)
 
       const markCountMin = 1 + Math.floor(SETTLE_MS / 10_000 + seconds / 10)
-      expect.equal(seen.find((kinds) => kinds.length < markCountMin || kinds.some((kind) => kind !== 'mark')), undefined, 'a watch gets a mark every ten seconds, and nothing else')
-      await each([...seen.keys()], AT_ONCE, async (connection) => { await client.transact({ database: 0, operations: [{ op: 'set', key: keysOf(connection).at(-1) as string, value: '1' }] }) })
-      await eventually('each watch still gets its changes', () => seen.every((kinds) => kinds.includes('changes')), 60_000, 200)
+      expect.equal(
+        seen.find((kinds) => kinds.length < markCountMin || kinds.some((kind) => kind !== 'mark')),
+        undefined,
+        'a watch gets a mark every ten seconds, and nothing else'
+      )
+      await each([...seen.keys()], AT_ONCE, async (connection) => {
+        await client.transact({
+          database: 0,
+          operations: [{ op: 'set', key: keysOf(connection).at(-1) as string, value: '1' }]
+        })
+      })
+      await eventually(
+        'each watch still gets its changes',
+        () => seen.every((kinds) => kinds.includes('changes')),
+        60_000,
+        200
+      )
 
       // Young processes still compile and have garbage, which would hide the cost of the watches. So the lower of two costs without them counts.
       for (const stop of stops) stop.abort()
       const again = await idleCosts(cluster.pids, seconds)
       const pairs = before.map((cost, index) => [lower(cost, again[index] as Cost), after[index] as Cost] as const)
-      const figures = pairs.map(([without, withThem], index) =>
-        `node${index + 1} ${without.mib.toFixed(0)} → ${withThem.mib.toFixed(0)} MiB, ${without.cpuPercent.toFixed(1)} → ${withThem.cpuPercent.toFixed(1)} % of a core`).join('; ')
-      const added = (what: keyof Cost): number => pairs.reduce((sum, [without, withThem]) => sum + Math.max(0, withThem[what] - without[what]), 0)
+      const figures = pairs
+        .map(
+          ([without, withThem], index) =>
+            `node${index + 1} ${without.mib.toFixed(0)} → ${withThem.mib.toFixed(0)} MiB, ${without.cpuPercent.toFixed(1)} → ${withThem.cpuPercent.toFixed(1)} % of a core`
+        )
+        .join('; ')
+      const added = (what: keyof Cost): number =>
+        pairs.reduce((sum, [without, withThem]) => sum + Math.max(0, withThem[what] - without[what]), 0)
       expect.ok(added('mib') < MEMORY_MIB_MAX && added('cpuPercent') < CPU_PERCENT_MAX, figures)
       return `${connections * keysOf(0).length} keys on ${connections} connections to node1, ${partitions} partitions: ${figures}`
     } finally {

@@ -11,33 +11,44 @@ export interface IncrementSizes {
  * Clients add 1 to a counter through all nodes, while the counter's master is killed. The increments are allowed in portions, and each kill comes in
  * the middle of one, so that every kill hits requests that are under way. Besides the end, each sum from 1 on must be answered exactly once.
  */
-export function countThroughKills ({ increments, clients: clientCount, kills }: IncrementSizes): Promise<string> {
+export function countThroughKills({ increments, clients: clientCount, kills }: IncrementSizes): Promise<string> {
   return withCluster(1, async (cluster) => {
     const clients = Array.from({ length: clientCount }, (_, index) => cluster.client(index))
     const sums: number[] = []
     const underWayAtKills: number[] = []
     let sentCount = 0
     for (let round = 1; round <= kills; round++) {
-      const endCount = Math.round(increments * round / kills)
+      const endCount = Math.round((increments * round) / kills)
       const killAtCount = Math.ceil((sentCount + endCount) / 2)
       const master = await cluster.masterOf(0)
       let killed: Promise<void> | undefined
-      await Promise.all(clients.map(async (client) => {
-        while (sentCount < endCount) {
-          sentCount++
-          const answer = await client.transact({ database: 0, operations: [{ op: 'add', key: 'counter', by: 1n }] })
-          sums.push(answer.kind === 'committed' ? Number(answer.results?.[0]?.['value']) : NaN)
-          if (sums.length !== killAtCount) continue
-          underWayAtKills.push(sentCount - sums.length)
-          killed = cluster.kill(master)
-        }
-      }))
+      await Promise.all(
+        clients.map(async (client) => {
+          while (sentCount < endCount) {
+            sentCount++
+            const answer = await client.transact({ database: 0, operations: [{ op: 'add', key: 'counter', by: 1n }] })
+            sums.push(answer.kind === 'committed' ? Number(answer.results?.[0]?.['value']) : NaN)
+            if (sums.length !== killAtCount) continue
+            underWayAtKills.push(sentCount - sums.length)
+            killed = cluster.kill(master)
+          }
+        })
+      )
       expect.ok(killed, 'no master was killed; there are too few increments for so many kills')
       await killed
       await cluster.revive(master)
     }
-    for (const index of cluster.urls.keys()) expect.is((await cluster.client(index).get(0, 'counter'))?.value.toString(), String(increments), `through node${index + 1}`)
-    expect.equal(sums.toSorted((a, b) => a - b), Array.from({ length: increments }, (_, index) => index + 1), 'each sum is answered once')
+    for (const index of cluster.urls.keys())
+      expect.is(
+        (await cluster.client(index).get(0, 'counter'))?.value.toString(),
+        String(increments),
+        `through node${index + 1}`
+      )
+    expect.equal(
+      sums.toSorted((a, b) => a - b),
+      Array.from({ length: increments }, (_, index) => index + 1),
+      'each sum is answered once'
+    )
     return `${increments} by ${clientCount} clients; ${kills} masters killed, with ${underWayAtKills.join(', ')} requests under way`
   })
 }

@@ -13,37 +13,57 @@ const CHANGES_BETWEEN = 40
 const WRITER_PAUSE_MS = 10
 
 /** A TCP relay in front of each node. It shows which node the watcher uses, and can cut its connection. */
-async function startRelays (urls: readonly string[]): Promise<{ urls: string[], open: Map<Socket, number>, close: () => void }> {
+async function startRelays(
+  urls: readonly string[]
+): Promise<{ urls: string[]; open: Map<Socket, number>; close: () => void }> {
   const open = new Map<Socket, number>()
-  const servers = urls.map((url, index) => createServer((outer) => {
-    const inner = connect(Number(new URL(url).port), '127.0.0.1')
-    open.set(outer, index)
-    for (const [from, to] of [[outer, inner], [inner, outer]] as const) {
-      from.pipe(to)
-      from.on('error', () => {}).on('close', () => {
-        open.delete(outer)
-        to.destroy()
-      })
-    }
-  }).listen(0, '127.0.0.1'))
+  const servers = urls.map((url, index) =>
+    createServer((outer) => {
+      const inner = connect(Number(new URL(url).port), '127.0.0.1')
+      open.set(outer, index)
+      for (const [from, to] of [
+        [outer, inner],
+        [inner, outer]
+      ] as const) {
+        from.pipe(to)
+        from
+          .on('error', () => {})
+          .on('close', () => {
+            open.delete(outer)
+            to.destroy()
+          })
+      }
+    }).listen(0, '127.0.0.1')
+  )
   await eventually('the relays listen', () => servers.every(({ listening }) => listening))
-  return { urls: servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`), open, close: () => { for (const server of servers) server.close() } }
+  return {
+    urls: servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+    open,
+    close: () => {
+      for (const server of servers) server.close()
+    }
+  }
 }
 
 /** Sets and deletes keys in all partitions until it is stopped. @returns a function that stops it, and gives all changes that it has made */
-function startWriters (cluster: Cluster): () => Promise<string[]> {
+function startWriters(cluster: Cluster): () => Promise<string[]> {
   const made: string[] = []
   let isStopped = false
-  const writers = Promise.all(Array.from({ length: WRITER_COUNT }, async (_, writer) => {
-    const client = cluster.client(writer)
-    for (let count = 0; !isStopped; count++) {
-      const key = `feed:${writer}:${Math.floor(count / 3) % KEY_COUNT}`
-      const value = count % 3 === 2 ? undefined : String(count)
-      const { revision } = await client.transact({ database: 0, operations: [value === undefined ? { op: 'delete', key } : { op: 'set', key, value }] })
-      made.push(`${key} ${revision} ${value ?? 'delete'}`)
-      await pause(WRITER_PAUSE_MS)
-    }
-  }))
+  const writers = Promise.all(
+    Array.from({ length: WRITER_COUNT }, async (_, writer) => {
+      const client = cluster.client(writer)
+      for (let count = 0; !isStopped; count++) {
+        const key = `feed:${writer}:${Math.floor(count / 3) % KEY_COUNT}`
+        const value = count % 3 === 2 ? undefined : String(count)
+        const { revision } = await client.transact({
+          database: 0,
+          operations: [value === undefined ? { op: 'delete', key } : { op: 'set', key, value }]
+        })
+        made.push(`${key} ${revision} ${value ?? 'delete'}`)
+        await pause(WRITER_PAUSE_MS)
+      }
+    })
+  )
   writers.catch(() => {}) // reported when they are stopped
   return async () => {
     isStopped = true
@@ -53,27 +73,43 @@ function startWriters (cluster: Cluster): () => Promise<string[]> {
 }
 
 /** The changes of each key, in their order. */
-const byKey = (changes: readonly string[]): string[] => changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
+const byKey = (changes: readonly string[]): string[] =>
+  changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
 
 /** `gokeydb watch` loses its connection again and again while keys change: in turn it is cut, and its node is killed. */
-export function watchThroughInterruptions (interruptions: number): Promise<string> {
+export function watchThroughInterruptions(interruptions: number): Promise<string> {
   return withCluster(4, async (cluster) => {
     const relays = await startRelays(cluster.urls)
     const watcher = new NodeProcess(['watch', '--prefix=feed:', '--json', ...urlFlags(relays.urls)])
-    const lines = (): Array<{ kind: string, key?: string, revision: number, value?: string }> => watcher.out.split('\n').slice(0, -1).map((line) => JSON.parse(line) as never)
-    const seen = (): string[] => lines().flatMap(({ kind, key, revision, value }) => key === undefined ? [] : [`${key} ${revision} ${value ?? kind}`])
+    const lines = (): Array<{ kind: string; key?: string; revision: number; value?: string }> =>
+      watcher.out
+        .split('\n')
+        .slice(0, -1)
+        .map((line) => JSON.parse(line) as never)
+    const seen = (): string[] =>
+      lines().flatMap(({ kind, key, revision, value }) =>
+        key === undefined ? [] : [`${key} ${revision} ${value ?? kind}`]
+      )
     await eventually('the watch has begun', () => lines().length > 0)
     const stopWriters = startWriters(cluster)
     try {
       for (let round = 0; round < interruptions; round++) {
         const count = seen().length + CHANGES_BETWEEN
-        await eventually(`the watcher goes on after ${round} interruptions`, () => seen().length >= count && relays.open.size === 1, 60_000, 200)
+        await eventually(
+          `the watcher goes on after ${round} interruptions`,
+          () => seen().length >= count && relays.open.size === 1,
+          60_000,
+          200
+        )
         const [[socket, node]] = [...relays.open] as [[Socket, number]]
         if (round % 2 === 0) socket.resetAndDestroy()
         else await cluster.kill(node).then(() => cluster.revive(node))
       }
       const made = await stopWriters()
-      await cluster.client().transact({ database: 0, operations: [{ op: 'set', key: 'feed:end', value: 'end' }] }).then(({ revision }) => made.push(`feed:end ${revision} end`))
+      await cluster
+        .client()
+        .transact({ database: 0, operations: [{ op: 'set', key: 'feed:end', value: 'end' }] })
+        .then(({ revision }) => made.push(`feed:end ${revision} end`))
       await eventually('the watcher has all changes', () => seen().length >= made.length, 60_000, 200).catch(() => {}) // the comparison says more
       expect.equal(lines().filter(({ kind }) => kind === 'reset').length, 0, 'the watcher was told "reset"')
       expect.equal(byKey(seen()), byKey(made), watcher.err)

@@ -13,20 +13,29 @@ const USAGE = `npm run test:store -- [increments] [lock] [scan] [watch] [idle-wa
   --increments 1000  --clients 20  --kills 5  --ttl 3  --keys 1000000  --interruptions 10
   idle-watches (Linux): --watches 10000  --connections 500  --partitions 16  --seconds 30`
 
-function readChecks (options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
-  const sizes = { increments: options.number('--increments', 1000), clients: options.number('--clients', 20), kills: options.number('--kills', 5) }
+function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
+  const sizes = {
+    increments: options.number('--increments', 1000),
+    clients: options.number('--clients', 20),
+    kills: options.number('--kills', 5)
+  }
   const ttlSeconds = options.number('--ttl', 3)
   const keyCount = options.number('--keys', 1_000_000)
   const interruptions = options.number('--interruptions', 10)
   const idle = {
-    watches: options.number('--watches', 10_000), connections: options.number('--connections', 500),
-    partitions: options.number('--partitions', 16), seconds: options.number('--seconds', 30)
+    watches: options.number('--watches', 10_000),
+    connections: options.number('--connections', 500),
+    partitions: options.number('--partitions', 16),
+    seconds: options.number('--seconds', 30)
   }
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
     ['increments', ['increments count exactly once while masters are killed', () => countThroughKills(sizes)]],
     ['lock', ['a lock holder that is frozen past its time cannot write', () => fenceFrozenHolder(ttlSeconds)]],
     ['scan', ['a scan during "gokeydb scale 8" is complete', () => scanWhileScaling(keyCount)]],
-    ['watch', ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)]],
+    [
+      'watch',
+      ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)]
+    ],
     ['idle-watches', ['idle watches cost less than 100 MiB and next to no CPU', () => costOfIdleWatches(idle)]]
   ])
   const names = options.words()
@@ -46,7 +55,13 @@ try {
     } catch (error) {
       failed++
       const { stack, details = '' } = error as Error & { details?: unknown }
-      console.log(`FAILED  ${claim}: ${stack}\n${String(details).split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
+      console.log(
+        `FAILED  ${claim}: ${stack}\n${String(details)
+          .split('\n')
+          .filter((line) => !line.includes('··'))
+          .slice(0, 40)
+          .join('\n')}`
+      )
     }
   }
   console.log(`${checks.length - failed} passed, ${failed} failed`)

@@ -14,18 +14,31 @@ const DIGITS = 9
 const keyOf = (index: number): string => `key:${String(index).padStart(DIGITS, '0')}`
 
 /** Sets keys that are spread over all partitions. To set one again does no harm. */
-async function fill (cluster: Cluster, keyCount: number): Promise<void> {
+async function fill(cluster: Cluster, keyCount: number): Promise<void> {
   const client = cluster.client()
-  await each(Array.from({ length: Math.ceil(keyCount / BATCH_KEY_COUNT) }, (_, batch) => batch * BATCH_KEY_COUNT), WRITER_COUNT, async (first) => {
-    const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({ op: 'set', key: keyOf(first + at), value: String(first + at) }))
-    await eventually(`the keys from ${keyOf(first)} on are set`, async () => (await client.batch(JSON.stringify({ atomic: false, operations }), 'repeatable')).status === 200)
-  })
+  await each(
+    Array.from({ length: Math.ceil(keyCount / BATCH_KEY_COUNT) }, (_, batch) => batch * BATCH_KEY_COUNT),
+    WRITER_COUNT,
+    async (first) => {
+      const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({
+        op: 'set',
+        key: keyOf(first + at),
+        value: String(first + at)
+      }))
+      await eventually(
+        `the keys from ${keyOf(first)} on are set`,
+        async () => (await client.batch(JSON.stringify({ atomic: false, operations }), 'repeatable')).status === 200
+      )
+    }
+  )
   client.close()
 }
 
-function startScaling (url: string): NodeProcess {
+function startScaling(url: string): NodeProcess {
   const scale = new NodeProcess(['scale', String(PARTITIONS_AFTER), url])
-  void scale.exited.then(() => { console.log(`        gokeydb scale: ${scale.out.trim().split('\n').at(-1)}`) })
+  void scale.exited.then(() => {
+    console.log(`        gokeydb scale: ${scale.out.trim().split('\n').at(-1)}`)
+  })
   return scale
 }
 
@@ -33,7 +46,7 @@ function startScaling (url: string): NodeProcess {
  * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it. They are slowed down if the
  * plan takes longer than they would.
  */
-export function scanWhileScaling (keyCount: number): Promise<string> {
+export function scanWhileScaling(keyCount: number): Promise<string> {
   return withCluster(PARTITIONS_BEFORE, async (cluster) => {
     await fill(cluster, keyCount)
     console.log(`        ${keyCount} keys are set`)
@@ -47,7 +60,8 @@ export function scanWhileScaling (keyCount: number): Promise<string> {
       for await (const page of client.scan({ database: 0, prefix: 'key:', order, withValues: true, pageKeyCount })) {
         for (const { key, value } of page) {
           const index = Number(value?.toString())
-          if (key.toString() !== keyOf(index) || (order === 'bytes' && index !== seenCount)) throw new Error(`order=${order}: ${key.toString()}=${index} came as number ${seenCount}`)
+          if (key.toString() !== keyOf(index) || (order === 'bytes' && index !== seenCount))
+            throw new Error(`order=${order}: ${key.toString()}=${index} came as number ${seenCount}`)
           counts[index] = (counts[index] ?? 0) + 1
           seenCount++
         }
@@ -55,14 +69,21 @@ export function scanWhileScaling (keyCount: number): Promise<string> {
         if (scale.exit !== undefined) continue
         pagesWhileScaling++
         // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for afterwards.
-        await Promise.race([scale.exited, ...seenCount > 0.9 * keyCount ? [] : [pause(10_000 * page.length / keyCount)]])
+        await Promise.race([
+          scale.exited,
+          ...(seenCount > 0.9 * keyCount ? [] : [pause((10_000 * page.length) / keyCount)])
+        ])
       }
-      expect.is(counts.findIndex((count) => count !== 1), -1, `order=${order}: a key did not come exactly once`)
+      expect.is(
+        counts.findIndex((count) => count !== 1),
+        -1,
+        `order=${order}: a key did not come exactly once`
+      )
     }
     const startMs = performance.now()
     await Promise.all([scan('bytes', cluster.client(1)), scan('any', cluster.client(2))])
     expect.is(scale?.exit?.code, 0, `gokeydb scale: ${scale?.out}${scale?.err}`)
-    expect.is((await json(url, '/v1/partitions') as { partitions: unknown[] }).partitions.length, PARTITIONS_AFTER)
+    expect.is(((await json(url, '/v1/partitions')) as { partitions: unknown[] }).partitions.length, PARTITIONS_AFTER)
     return `${keyCount} keys, each once in both orders, in ${((performance.now() - startMs) / 1000).toFixed(1)} s; ${pagesWhileScaling} pages were read while it ran`
   })
 }

@@ -6,7 +6,7 @@ export interface ClosedLoopOptions {
   readonly base: string
   readonly connections: number
   /** The complete text of the next HTTP request, in Latin-1; undefined if there are no more. */
-  next (): string | undefined
+  next(): string | undefined
   /** How long to wait before a failed request is retried, in ms. */
   readonly retryAfterMs?: number
 }
@@ -27,21 +27,27 @@ const RETRY_AFTER_MS_DEFAULT = 100
  * Sends requests over several connections, until there are no more. Each connection sends the next request after an answer, and repeats a request
  * that fails. This uses raw sockets, because an HTTP client of Node.js would use more CPU than the measured nodes.
  */
-export async function closedLoop (options: ClosedLoopOptions): Promise<ClosedLoopResult> {
+export async function closedLoop(options: ClosedLoopOptions): Promise<ClosedLoopResult> {
   const begunMs = performance.now()
   const counts = { answered: 0, refused: 0 }
   await Promise.all(Array.from({ length: options.connections }, () => converse(options, counts)))
-  return { ...counts, perSecond: counts.answered / (performance.now() - begunMs) * 1000 }
+  return { ...counts, perSecond: (counts.answered / (performance.now() - begunMs)) * 1000 }
 }
 
 /** Runs a closed loop for that many seconds. */
-export function closedLoopFor (seconds: number, options: Omit<ClosedLoopOptions, 'next'> & { readonly request: () => string }): Promise<ClosedLoopResult> {
+export function closedLoopFor(
+  seconds: number,
+  options: Omit<ClosedLoopOptions, 'next'> & { readonly request: () => string }
+): Promise<ClosedLoopResult> {
   const endMs = performance.now() + seconds * 1000
-  return closedLoop({ ...options, next: () => performance.now() < endMs ? options.request() : undefined })
+  return closedLoop({ ...options, next: () => (performance.now() < endMs ? options.request() : undefined) })
 }
 
 /** Sends requests over one connection, until there are no more. */
-function converse ({ base, next, retryAfterMs = RETRY_AFTER_MS_DEFAULT }: ClosedLoopOptions, counts: { answered: number, refused: number }): Promise<void> {
+function converse(
+  { base, next, retryAfterMs = RETRY_AFTER_MS_DEFAULT }: ClosedLoopOptions,
+  counts: { answered: number; refused: number }
+): Promise<void> {
   const { hostname, port } = new URL(base)
   return new Promise((resolve, reject) => {
     let tries = 0
@@ -65,8 +71,12 @@ function converse ({ base, next, retryAfterMs = RETRY_AFTER_MS_DEFAULT }: Closed
       else socket.destroy(new Error(`${request?.slice(0, 80)} was answered ${status} ${tries} times`))
     })
     socket.on('connect', send)
-    socket.on('data', (bytes) => { reader.push(bytes) })
+    socket.on('data', (bytes) => {
+      reader.push(bytes)
+    })
     socket.on('error', reject)
-    socket.on('close', () => { reject(new Error(`${base} closed a connection`)) }) // after the last answer this has no effect
+    socket.on('close', () => {
+      reject(new Error(`${base} closed a connection`))
+    }) // after the last answer this has no effect
   })
 }

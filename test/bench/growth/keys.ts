@@ -29,13 +29,20 @@ export const keys: Part<'setPerSecond' | 'readySeconds' | 'loadedMib' | 'ownMib'
     memory: { label: 'MiB resident, largest node', log: true },
     disk: { label: 'MiB on the disk of a node', log: true }
   },
-  owed: [{ size: 1_000_000, measure: 'readySeconds', max: 2 }, { size: 1_000_000, measure: 'loadedMib', max: 350 }],
-  async * measure (sizes) {
+  owed: [
+    { size: 1_000_000, measure: 'readySeconds', max: 2 },
+    { size: 1_000_000, measure: 'loadedMib', max: 350 }
+  ],
+  async *measure(sizes) {
     for (const size of sizes) {
       const nodes = await ThreeNodes.start(PARTITIONS)
       try {
         let key = 0
-        const { perSecond } = await closedLoop({ base: nodes.base, connections: CONNECTIONS, next: () => key < size ? setRequest(key++, VALUE_BYTES) : undefined })
+        const { perSecond } = await closedLoop({
+          base: nodes.base,
+          connections: CONNECTIONS,
+          next: () => (key < size ? setRequest(key++, VALUE_BYTES) : undefined)
+        })
         const { residentMib: loadedMib, ownMib } = nodes
         await checkSamples(nodes.base, size, VALUE_BYTES)
         await nodes.kill()
@@ -45,7 +52,10 @@ export const keys: Part<'setPerSecond' | 'readySeconds' | 'loadedMib' | 'ownMib'
         const readySeconds = (performance.now() - begunMs) / 1000
         const restartedMib = nodes.residentMib
         await checkSamples(nodes.base, size, VALUE_BYTES)
-        yield { size, figures: { setPerSecond: perSecond, readySeconds, loadedMib, ownMib, restartedMib, diskMib: nodes.diskMib } }
+        yield {
+          size,
+          figures: { setPerSecond: perSecond, readySeconds, loadedMib, ownMib, restartedMib, diskMib: nodes.diskMib }
+        }
       } finally {
         await nodes.kill()
       }

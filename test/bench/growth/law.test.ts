@@ -7,12 +7,25 @@ const SIZES = [1, 4, 16, 64, 256, 1024]
 const NOISE = 0.04
 
 suite('the law of a growth', ({ test }) => {
-  for (const [kind, a, b] of [['constant', 5000, 0], ['log', 10, 3], ['linear', 90, 0.5], ['linear', 9000, -8], ['power', 2, 0.5], ['power', 800, -0.7]] as const) {
+  for (const [kind, a, b] of [
+    ['constant', 5000, 0],
+    ['log', 10, 3],
+    ['linear', 90, 0.5],
+    ['linear', 9000, -8],
+    ['power', 2, 0.5],
+    ['power', 800, -0.7]
+  ] as const) {
     test(`${describeLaw({ kind, a, b, error: 0 }, 'n')} is found despite noise`, () => {
-      const found = fitLaw(SIZES.map((x, i) => ({ x, y: valueAt({ kind, a, b }, x) * (1 + (i % 2 === 0 ? NOISE : -NOISE)) }))) as Law
+      const found = fitLaw(
+        SIZES.map((x, i) => ({ x, y: valueAt({ kind, a, b }, x) * (1 + (i % 2 === 0 ? NOISE : -NOISE)) }))
+      ) as Law
       expect.is(found.kind, kind)
       expect.ok(found.error < 2 * NOISE)
-      for (const x of SIZES) expect.ok(Math.abs(valueAt(found, x) / valueAt({ kind, a, b }, x) - 1) < 3 * NOISE, `${x}: ${valueAt(found, x)}`)
+      for (const x of SIZES)
+        expect.ok(
+          Math.abs(valueAt(found, x) / valueAt({ kind, a, b }, x) - 1) < 3 * NOISE,
+          `${x}: ${valueAt(found, x)}`
+        )
     })
   }
 
@@ -26,6 +39,15 @@ suite('the law of a growth', ({ test }) => {
   })
 
   test('is not guessed from two sizes', () => {
-    expect.is(describeLaw(fitLaw([{ x: 1, y: 1 }, { x: 2, y: 2 }]), 'n'), 'too few sizes to tell')
+    expect.is(
+      describeLaw(
+        fitLaw([
+          { x: 1, y: 1 },
+          { x: 2, y: 2 }
+        ]),
+        'n'
+      ),
+      'too few sizes to tell'
+    )
   })
 })

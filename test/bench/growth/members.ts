@@ -14,7 +14,8 @@ const REMOVED_LIMIT_MS = 300_000
 /** The number of members in the warm-up cluster, which runs only so that V8 compiles the code before CPU time is measured. */
 const WARM_UP_SIZE = 100
 
-const worldOf = (size: number): MembershipWorld => quietWorld({ seed: `growth ${size}`, size, mode: modeOf('gokeydb'), measuresBytes: true })
+const worldOf = (size: number): MembershipWorld =>
+  quietWorld({ seed: `growth ${size}`, size, mode: modeOf('gokeydb'), measuresBytes: true })
 
 /** `growth members`: how the cost of the membership protocol depends on the number of members. */
 export const members: Part<'messagesPerSecond' | 'bytesPerSecond' | 'cpuUs' | 'removedSeconds'> = {
@@ -33,15 +34,19 @@ export const members: Part<'messagesPerSecond' | 'bytesPerSecond' | 'cpuUs' | 'r
     cpu: { label: 'µs of CPU per member and second, simulator included' },
     removal: { label: 's until every member knows that one is dead' }
   },
-  async * measure (sizes) {
-    worldOf(WARM_UP_SIZE).runFor(IDLE_MEMBER_S / WARM_UP_SIZE * 1000)
+  async *measure(sizes) {
+    worldOf(WARM_UP_SIZE).runFor((IDLE_MEMBER_S / WARM_UP_SIZE) * 1000)
     for (const size of sizes) {
       const world = worldOf(size)
       const before = process.cpuUsage()
-      world.runFor(IDLE_MEMBER_S / size * 1000)
+      world.runFor((IDLE_MEMBER_S / size) * 1000)
       const { user, system } = process.cpuUsage(before)
       const share = 1 / IDLE_MEMBER_S
-      const idle = { messagesPerSecond: sentCount(world) * share, bytesPerSecond: sentBytes(world) * share, cpuUs: (user + system) * share }
+      const idle = {
+        messagesPerSecond: sentCount(world) * share,
+        bytesPerSecond: sentBytes(world) * share,
+        cpuUs: (user + system) * share
+      }
       const [gone] = world.nodes
       if (gone === undefined) throw new Error('a world has members')
       const removals = watchRemovals(world, new Set([gone]))

@@ -28,23 +28,39 @@ export const nodes: Part<'joinSeconds' | 'spreadSeconds' | 'idlePercent' | 'p50M
     idle: { label: '% of one core per node' },
     latency: { label: 'ms from when a request was due', log: true }
   },
-  async * measure (sizes, { seconds, settleSeconds }) {
+  async *measure(sizes, { seconds, settleSeconds }) {
     const cluster = new JoinedNodes(PARTITIONS)
     const ledger = new Ledger(KEY_COUNT)
     try {
       for (const size of sizes) {
         const joinSeconds: number[] = []
-        while (cluster.names.length < size) joinSeconds.push(await secondsOf(() => cluster.start(`n${cluster.names.length + 1}`)))
+        while (cluster.names.length < size)
+          joinSeconds.push(await secondsOf(() => cluster.start(`n${cluster.names.length + 1}`)))
         const spreadSeconds = await secondsOf(() => cluster.settle(PARTITIONS, SPREAD_LIMIT_MS))
         if (size === sizes[0]) await writeKeys(cluster.urls, ledger)
         await pause(settleSeconds)
-        const idlePercent = await cpuPercent(cluster.processes, Math.max(10, seconds)) / size
-        const load = new SteadyLoad({ ledger, perSecond: REQUESTS_PER_SECOND, targets: () => cluster.urls, refuges: () => cluster.urls })
+        const idlePercent = (await cpuPercent(cluster.processes, Math.max(10, seconds))) / size
+        const load = new SteadyLoad({
+          ledger,
+          perSecond: REQUESTS_PER_SECOND,
+          targets: () => cluster.urls,
+          refuges: () => cluster.urls
+        })
         const phase = load.begin(`${size} nodes`)
         await pause(Math.max(10, seconds)) // at least a thousand requests, as otherwise p99 has no meaning
         await load.stop()
-        if (phase.failedTwice + phase.wrong > 0) throw new Error(`with ${size} nodes: ${[...phase.reasons.keys()].join('; ')}`)
-        yield { size, figures: { joinSeconds: Math.max(...joinSeconds), spreadSeconds, idlePercent, p50Ms: phase.quantile(0.5), p99Ms: phase.quantile(0.99) } }
+        if (phase.failedTwice + phase.wrong > 0)
+          throw new Error(`with ${size} nodes: ${[...phase.reasons.keys()].join('; ')}`)
+        yield {
+          size,
+          figures: {
+            joinSeconds: Math.max(...joinSeconds),
+            spreadSeconds,
+            idlePercent,
+            p50Ms: phase.quantile(0.5),
+            p99Ms: phase.quantile(0.99)
+          }
+        }
       }
     } finally {
       await cluster.stop()
@@ -52,7 +68,7 @@ export const nodes: Part<'joinSeconds' | 'spreadSeconds' | 'idlePercent' | 'p50M
   }
 }
 
-async function secondsOf (work: () => Promise<void>): Promise<number> {
+async function secondsOf(work: () => Promise<void>): Promise<number> {
   const begunMs = performance.now()
   await work()
   return (performance.now() - begunMs) / 1000

@@ -34,7 +34,7 @@ export interface Part<Name extends string = string> {
   /** The vertical axis of each plot. */
   readonly plots: Readonly<Record<string, Axis>>
   /** Performance targets: the maximum value of a measure at a size. */
-  readonly owed?: ReadonlyArray<{ readonly size: number, readonly measure: Name, readonly max: number }>
+  readonly owed?: ReadonlyArray<{ readonly size: number; readonly measure: Name; readonly max: number }>
   /** Measures the values, size by size. */
-  measure (sizes: readonly number[], options: GrowthOptions): AsyncGenerator<Row<Name>>
+  measure(sizes: readonly number[], options: GrowthOptions): AsyncGenerator<Row<Name>>
 }

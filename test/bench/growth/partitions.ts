@@ -27,22 +27,43 @@ export const partitions: Part<'setPerSecond' | 'getPerSecond' | 'idlePercent' | 
     idle: { label: '% of one core, all nodes' },
     restart: { label: 's from the start until every partition has a master' }
   },
-  async * measure (sizes, { seconds, settleSeconds }) {
+  async *measure(sizes, { seconds, settleSeconds }) {
     for (const size of sizes) {
       const nodes = await ThreeNodes.start(size)
       try {
         const { base } = nodes
         let key = 0
-        await closedLoop({ base, connections: CONNECTIONS, next: () => key < KEY_COUNT ? setRequest(key++, VALUE_BYTES) : undefined })
-        const sets = await closedLoopFor(seconds, { base, connections: CONNECTIONS, request: () => setRequest(randomKey(), VALUE_BYTES) })
-        const gets = await closedLoopFor(seconds, { base, connections: CONNECTIONS, request: () => getRequest(randomKey()) })
+        await closedLoop({
+          base,
+          connections: CONNECTIONS,
+          next: () => (key < KEY_COUNT ? setRequest(key++, VALUE_BYTES) : undefined)
+        })
+        const sets = await closedLoopFor(seconds, {
+          base,
+          connections: CONNECTIONS,
+          request: () => setRequest(randomKey(), VALUE_BYTES)
+        })
+        const gets = await closedLoopFor(seconds, {
+          base,
+          connections: CONNECTIONS,
+          request: () => getRequest(randomKey())
+        })
         const { residentMib } = nodes
         await pause(settleSeconds)
         // At least 10 s, because the kernel reports CPU time in ticks of 10 ms, and an idle process uses only a few ticks.
         const idlePercent = await nodes.cpuPercent(Math.max(10, seconds))
         await nodes.kill()
-        const electedSeconds = await nodes.start() / 1000
-        yield { size, figures: { setPerSecond: sets.perSecond, getPerSecond: gets.perSecond, residentMib, idlePercent, electedSeconds } }
+        const electedSeconds = (await nodes.start()) / 1000
+        yield {
+          size,
+          figures: {
+            setPerSecond: sets.perSecond,
+            getPerSecond: gets.perSecond,
+            residentMib,
+            idlePercent,
+            electedSeconds
+          }
+        }
       } finally {
         await nodes.kill()
       }

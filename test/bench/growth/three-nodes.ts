@@ -15,108 +15,135 @@ export class ThreeNodes {
   readonly #port: number
   #nodes: readonly NodeProcess[] = []
 
-  private constructor (partitions: number, port: number) {
+  private constructor(partitions: number, port: number) {
     this.#partitions = partitions
     this.#port = port
-    writeFileSync(this.#config, `cluster:\n  nodes: ${partitions}\n  master_slaves:\n    - master: node1\n      slaves: [node2, node3]\nstorage:\n  path: ${this.#data}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + 4}\n  bind_ip: 127.0.0.1\n`)
+    writeFileSync(
+      this.#config,
+      `cluster:\n  nodes: ${partitions}\n  master_slaves:\n    - master: node1\n      slaves: [node2, node3]\nstorage:\n  path: ${this.#data}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + 4}\n  bind_ip: 127.0.0.1\n`
+    )
   }
 
   /** Starts three nodes, and waits until node1 is the master of every partition. */
-  static async start (partitions: number): Promise<ThreeNodes> {
+  static async start(partitions: number): Promise<ThreeNodes> {
     const nodes = new ThreeNodes(partitions, await freePorts(8))
     await nodes.start()
-    await eventually('node1 masters every partition', async () => (await nodes.#mastered(nodes.base)).length === partitions, LIMIT_MS, ASK_EVERY_MS)
+    await eventually(
+      'node1 masters every partition',
+      async () => (await nodes.#mastered(nodes.base)).length === partitions,
+      LIMIT_MS,
+      ASK_EVERY_MS
+    )
     return nodes
   }
 
   /** The HTTP address of node1. */
-  get base (): string {
+  get base(): string {
     return `http://127.0.0.1:${this.#port}`
   }
 
   /** The HTTP addresses of all nodes. */
-  get urls (): string[] {
+  get urls(): string[] {
     return NAMES.map((_, at) => `http://127.0.0.1:${this.#port + at}`)
   }
 
   /** The processes that were started last. They log only errors. */
-  get processes (): readonly NodeProcess[] {
+  get processes(): readonly NodeProcess[] {
     return this.#nodes
   }
 
-  get #config (): string {
+  get #config(): string {
     return join(this.#directory, 'config.yaml')
   }
 
-  get #data (): string {
+  get #data(): string {
     return join(this.#directory, 'data')
   }
 
   /** Starts all processes, and does not wait for them. */
-  launch (): void {
-    this.#nodes = NAMES.map((name) => new NodeProcess([`-config=${this.#config}`, `-node=${name}`, '--log-level=error']))
+  launch(): void {
+    this.#nodes = NAMES.map(
+      (name) => new NodeProcess([`-config=${this.#config}`, `-node=${name}`, '--log-level=error'])
+    )
   }
 
   /** Starts all processes. Returns how long it took until every partition had a master, in ms. */
-  async start (): Promise<number> {
+  async start(): Promise<number> {
     const begunMs = performance.now()
     this.launch()
     const bases = this.urls
-    await eventually('every partition has a master', async () => {
-      const counts = await Promise.all(bases.map(masterCount))
-      const isLikely = counts.reduce((sum, count) => sum + count, 0) >= this.#partitions
-      return isLikely && new Set((await Promise.all(bases.map((base) => this.#mastered(base)))).flat()).size === this.#partitions
-    }, LIMIT_MS, ASK_EVERY_MS)
+    await eventually(
+      'every partition has a master',
+      async () => {
+        const counts = await Promise.all(bases.map(masterCount))
+        const isLikely = counts.reduce((sum, count) => sum + count, 0) >= this.#partitions
+        return (
+          isLikely &&
+          new Set((await Promise.all(bases.map((base) => this.#mastered(base)))).flat()).size === this.#partitions
+        )
+      },
+      LIMIT_MS,
+      ASK_EVERY_MS
+    )
     return performance.now() - begunMs
   }
 
   /** Kills all processes at the same time. */
-  async kill (): Promise<void> {
+  async kill(): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.kill()))
   }
 
   /** The total CPU usage of all nodes during the next `seconds`, in percent of one core. */
-  cpuPercent (seconds: number): Promise<number> {
+  cpuPercent(seconds: number): Promise<number> {
     return cpuPercent(this.#nodes, seconds)
   }
 
   /** The largest resident memory of a node. */
-  get residentMib (): number {
+  get residentMib(): number {
     return Math.max(...this.#nodes.map(({ child }) => residentMib(child.pid)))
   }
 
   /** Like `residentMib`, but without mapped files, which the system can free when it needs the memory. */
-  get ownMib (): number {
-    return Math.max(...this.#nodes.map(({ child }) => Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]) / 1024))
+  get ownMib(): number {
+    return Math.max(
+      ...this.#nodes.map(
+        ({ child }) => Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]) / 1024
+      )
+    )
   }
 
   /** Disk space of the data of one node. */
-  get diskMib (): number {
+  get diskMib(): number {
     return directoryMib(join(this.#data, 'node1'))
   }
 
-  async #mastered (base: string): Promise<number[]> {
-    const { partitions } = await json(base, '/v1/partitions') as { partitions: Array<{ partition: number, role: string }> }
+  async #mastered(base: string): Promise<number[]> {
+    const { partitions } = (await json(base, '/v1/partitions')) as {
+      partitions: Array<{ partition: number; role: string }>
+    }
     return partitions.filter(({ role }) => role === 'master').map(({ partition }) => partition)
   }
 }
 
 /** The number of partitions for which a node reports itself as the master; 0 if it does not answer yet. */
-async function masterCount (base: string): Promise<number> {
+async function masterCount(base: string): Promise<number> {
   try {
-    return (await json(base, '/status') as { partitions: { masters: number } }).partitions.masters
+    return ((await json(base, '/status')) as { partitions: { masters: number } }).partitions.masters
   } catch {
     return 0
   }
 }
 
 /** The total CPU usage of several processes during the next `seconds`, in percent of one core. */
-export async function cpuPercent (nodes: readonly NodeProcess[], seconds: number): Promise<number> {
+export async function cpuPercent(nodes: readonly NodeProcess[], seconds: number): Promise<number> {
   const pids = nodes.map(({ child }) => child.pid as number)
   const before = usageOf(pids)
   const begunMs = performance.now()
   await pause(seconds)
-  return usedSince(before, usageOf(pids)).cpuSeconds / (performance.now() - begunMs) * 100_000
+  return (usedSince(before, usageOf(pids)).cpuSeconds / (performance.now() - begunMs)) * 100_000
 }
 
-export const pause = (seconds: number): Promise<void> => new Promise((resolve) => { setTimeout(resolve, seconds * 1000) })
+export const pause = (seconds: number): Promise<void> =>
+  new Promise((resolve) => {
+    setTimeout(resolve, seconds * 1000)
+  })

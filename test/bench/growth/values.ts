@@ -22,7 +22,7 @@ export const values: Part<'setPerSecond' | 'getPerSecond' | 'setMbPerSecond' | '
     refusedPercent: { label: 'refused sets, %' }
   },
   plots: { throughput: { label: 'per second', log: true }, bytes: { label: 'MB of values per second', log: true } },
-  async * measure (sizes, { seconds }) {
+  async *measure(sizes, { seconds }) {
     for (const size of sizes) {
       const nodes = await ThreeNodes.start(PARTITIONS)
       try {
@@ -30,17 +30,29 @@ export const values: Part<'setPerSecond' | 'getPerSecond' | 'setMbPerSecond' | '
         const keyCount = Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / size))
         const randomKey = (): number => Math.floor(Math.random() * keyCount)
         let key = 0
-        await closedLoop({ base, connections: CONNECTIONS, next: () => key < keyCount ? setRequest(key++, size) : undefined })
-        const sets = await closedLoopFor(seconds, { base, connections: CONNECTIONS, request: () => setRequest(randomKey(), size) })
-        const gets = await closedLoopFor(seconds, { base, connections: CONNECTIONS, request: () => getRequest(randomKey()) })
+        await closedLoop({
+          base,
+          connections: CONNECTIONS,
+          next: () => (key < keyCount ? setRequest(key++, size) : undefined)
+        })
+        const sets = await closedLoopFor(seconds, {
+          base,
+          connections: CONNECTIONS,
+          request: () => setRequest(randomKey(), size)
+        })
+        const gets = await closedLoopFor(seconds, {
+          base,
+          connections: CONNECTIONS,
+          request: () => getRequest(randomKey())
+        })
         yield {
           size,
           figures: {
             setPerSecond: sets.perSecond,
             getPerSecond: gets.perSecond,
-            setMbPerSecond: sets.perSecond * size / 1e6,
-            getMbPerSecond: gets.perSecond * size / 1e6,
-            refusedPercent: sets.refused / (sets.refused + sets.answered) * 100
+            setMbPerSecond: (sets.perSecond * size) / 1e6,
+            getMbPerSecond: (gets.perSecond * size) / 1e6,
+            refusedPercent: (sets.refused / (sets.refused + sets.answered)) * 100
           }
         }
       } finally {

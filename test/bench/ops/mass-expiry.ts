@@ -26,45 +26,64 @@ export interface MassExpiry {
 }
 
 /** Sets keys in all buckets. Those of one batch share a tag. */
-async function fill (base: string, name: string, keyCount: number, expiresAt: number): Promise<void> {
+async function fill(base: string, name: string, keyCount: number, expiresAt: number): Promise<void> {
   const value = 'v'.repeat(VALUE_BYTES)
   let next = 0
-  await Promise.all(Array.from({ length: WRITER_COUNT }, async () => {
-    const connection = new HttpConnection(base)
-    while (next < keyCount) {
-      const first = next
-      next += BATCH_KEY_COUNT
-      const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({ op: 'set', key: `{${first}}${name}${at}`, value, expiresAt }))
-      await eventually('a batch is written', async () => (await connection.ask('POST', '/v1/batch', JSON.stringify({ operations }), 'Content-Type: application/json\r\n')).length > 0)
-    }
-    connection.socket.destroy()
-  }))
+  await Promise.all(
+    Array.from({ length: WRITER_COUNT }, async () => {
+      const connection = new HttpConnection(base)
+      while (next < keyCount) {
+        const first = next
+        next += BATCH_KEY_COUNT
+        const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({
+          op: 'set',
+          key: `{${first}}${name}${at}`,
+          value,
+          expiresAt
+        }))
+        await eventually(
+          'a batch is written',
+          async () =>
+            (
+              await connection.ask(
+                'POST',
+                '/v1/batch',
+                JSON.stringify({ operations }),
+                'Content-Type: application/json\r\n'
+              )
+            ).length > 0
+        )
+      }
+      connection.socket.destroy()
+    })
+  )
 }
 
 /**
  * Sets at a fixed rate, just before and just after the moment at which all keys end.
  * @param endAfterSeconds when the keys end, from the first write on @throws {Error} if that leaves no time for the first measurement
  */
-export async function measureMassExpiry (keyCount: number, endAfterSeconds: number): Promise<MassExpiry> {
+export async function measureMassExpiry(keyCount: number, endAfterSeconds: number): Promise<MassExpiry> {
   const directory = temporaryDirectory()
   const system = await startGoKeyDb(directory)
   const contender = httpContender(system, VALUE_BYTES, directory)
   const memoryMib = (): number => Math.max(...system.pids.map(anonymousMib))
-  const count = async (): Promise<number> => (await json(system.set.base, '/v1/databases/0') as { keys: number }).keys
+  const count = async (): Promise<number> => ((await json(system.set.base, '/v1/databases/0')) as { keys: number }).keys
   try {
     await contender.preload()
     const endMs = Date.now() + endAfterSeconds * 1000
     await fill(system.set.base, 'early', WARM_UP_KEY_COUNT, Date.now() + WARM_UP_MS)
-    await contender.run(STEADY, 2 * WARM_UP_MS / 1000)
+    await contender.run(STEADY, (2 * WARM_UP_MS) / 1000)
     await fill(system.set.base, 'key', keyCount, endMs)
     const spareSeconds = (endMs - Date.now()) / 1000 - STEADY_SECONDS - 1
-    if (spareSeconds < 5) throw new Error(`the keys would end too early: add ${Math.ceil(10 - spareSeconds)} to --end-after`)
+    if (spareSeconds < 5)
+      throw new Error(`the keys would end too early: add ${Math.ceil(10 - spareSeconds)} to --end-after`)
     await contender.run(STEADY, spareSeconds)
     const before = await contender.run(STEADY, STEADY_SECONDS)
     const [beforeMib, beforeCount] = [memoryMib(), await count()]
     await pause(Math.max(0, endMs - Date.now()))
     const after = await contender.run(STEADY, STEADY_SECONDS)
-    return { before, after, beforeMib, afterMib: memoryMib(), removedCount: beforeCount - await count() }
+    return { before, after, beforeMib, afterMib: memoryMib(), removedCount: beforeCount - (await count()) }
   } finally {
     await contender.stop()
   }

@@ -29,7 +29,7 @@ interface Plan {
 }
 
 /** The counts of one second, and at its end the anonymous memory of the largest node and the requests without an answer. */
-type Second = Counts & { readonly mib: number, readonly inFlightCount: number }
+type Second = Counts & { readonly mib: number; readonly inFlightCount: number }
 
 interface Run {
   readonly carried: number
@@ -41,11 +41,13 @@ interface Run {
   readonly warnings: readonly string[]
 }
 
-const total = (seconds: readonly Second[], name: keyof Counts): number => seconds.reduce((sum, second) => sum + second[name], 0)
-const isFull = (second: Second | undefined, carried: number): boolean => second !== undefined && second.succeeded >= FULL_SHARE * carried && second.refused + second.failed === 0
+const total = (seconds: readonly Second[], name: keyof Counts): number =>
+  seconds.reduce((sum, second) => sum + second[name], 0)
+const isFull = (second: Second | undefined, carried: number): boolean =>
+  second !== undefined && second.succeeded >= FULL_SHARE * carried && second.refused + second.failed === 0
 
 /** `npm run bench -- overload`. @returns whether the targets are reached */
-export async function measureOverload (options: Options, say: Say): Promise<boolean> {
+export async function measureOverload(options: Options, say: Say): Promise<boolean> {
   const main = options.text('--main')
   const plan: Plan = {
     times: options.number('--times', 10),
@@ -53,11 +55,19 @@ export async function measureOverload (options: Options, say: Say): Promise<bool
     cpuPercent: options.number('--cpu-percent', 0, { min: 0, max: 100 }),
     connections: options.number('--connections', 512, { max: 3500 }),
     workload: options.choice('--workload', ['set', 'get']),
-    layout: { nodes: 3, partitions: 4, via: options.choice('--via', ['master', 'other']), ...main === undefined ? {} : { main } }
+    layout: {
+      nodes: 3,
+      partitions: 4,
+      via: options.choice('--via', ['master', 'other']),
+      ...(main === undefined ? {} : { main })
+    }
   }
   const words = options.words()
-  if (words.some((word) => word !== 'http' && word !== 'redis')) throw new UsageError('overload takes the words http and redis')
-  say(`3 nodes with ${plan.cpuPercent === 0 ? 'the whole machine' : `${plan.cpuPercent} % of a core each`}, ${plan.workload}s on ${plan.connections} pipelined connections`)
+  if (words.some((word) => word !== 'http' && word !== 'redis'))
+    throw new UsageError('overload takes the words http and redis')
+  say(
+    `3 nodes with ${plan.cpuPercent === 0 ? 'the whole machine' : `${plan.cpuPercent} % of a core each`}, ${plan.workload}s on ${plan.connections} pipelined connections`
+  )
   const runs: Record<string, Run> = {}
   let isReached = true
   for (const protocol of words.length === 0 ? ['http', 'redis'] : words) {
@@ -68,15 +78,20 @@ export async function measureOverload (options: Options, say: Say): Promise<bool
   return isReached
 }
 
-async function onCluster (protocol: string, plan: Plan): Promise<Run> {
+async function onCluster(protocol: string, plan: Plan): Promise<Run> {
   const system = await startGoKeyDb(temporaryDirectory(), plan.layout)
   const pipelines = new Pipelines()
   const groups: CpuGroup[] = []
   try {
-    await pipelines.open(system.set.base, protocol === 'http' ? httpProtocol(system[plan.workload]) : redisProtocol(plan.workload), plan.connections)
+    await pipelines.open(
+      system.set.base,
+      protocol === 'http' ? httpProtocol(system[plan.workload]) : redisProtocol(plan.workload),
+      plan.connections
+    )
     pipelines.closedLoop(IN_FLIGHT_COUNT)
     await pause(SECONDS.warmUp * 1000)
-    for (const pid of plan.cpuPercent === 0 ? [] : system.pids) groups[groups.push(cpuGroup(plan.cpuPercent)) - 1]?.add(pid)
+    for (const pid of plan.cpuPercent === 0 ? [] : system.pids)
+      groups[groups.push(cpuGroup(plan.cpuPercent)) - 1]?.add(pid)
     await pause(SECONDS.slowed * 1000)
     return await overload(system, pipelines, plan)
   } finally {
@@ -86,24 +101,40 @@ async function onCluster (protocol: string, plan: Plan): Promise<Run> {
   }
 }
 
-function cpuGroup (percent: number): CpuGroup {
+function cpuGroup(percent: number): CpuGroup {
   try {
     return new CpuGroup(percent)
   } catch (error) {
-    throw new UsageError(`the nodes cannot be slowed down with a cgroup (${String(error)}); run this as root, or with --cpu-percent 0`)
+    throw new UsageError(
+      `the nodes cannot be slowed down with a cgroup (${String(error)}); run this as root, or with --cpu-percent 0`
+    )
   }
 }
 
-async function overload (system: GoKeyDb, pipelines: Pipelines, plan: Plan): Promise<Run> {
-  const terms = async (): Promise<number> => (await json(system.set.base, '/v1/partitions') as { partitions: Array<{ term: number }> }).partitions.reduce((sum, { term }) => sum + term, 0)
-  const watch = async (count: number, isEnough: (second: Second | undefined) => boolean = () => false): Promise<Second[]> => {
+async function overload(system: GoKeyDb, pipelines: Pipelines, plan: Plan): Promise<Run> {
+  const terms = async (): Promise<number> =>
+    ((await json(system.set.base, '/v1/partitions')) as { partitions: Array<{ term: number }> }).partitions.reduce(
+      (sum, { term }) => sum + term,
+      0
+    )
+  const watch = async (
+    count: number,
+    isEnough: (second: Second | undefined) => boolean = () => false
+  ): Promise<Second[]> => {
     const seconds: Second[] = []
     while (seconds.length < count && !isEnough(seconds.at(-1))) {
       const first = { ...pipelines.counts }
       await pause(1000)
       const since = (name: keyof Counts): number => pipelines.counts[name] - first[name]
       const mib = Math.round(Math.max(...system.pids.map(anonymousMib)))
-      seconds.push({ succeeded: since('succeeded'), refused: since('refused'), failed: since('failed'), unsent: since('unsent'), mib, inFlightCount: pipelines.inFlightCount })
+      seconds.push({
+        succeeded: since('succeeded'),
+        refused: since('refused'),
+        failed: since('failed'),
+        unsent: since('unsent'),
+        mib,
+        inFlightCount: pipelines.inFlightCount
+      })
     }
     return seconds
   }
@@ -114,25 +145,45 @@ async function overload (system: GoKeyDb, pipelines: Pipelines, plan: Plan): Pro
   pipelines.openLoop(plan.times * carried)
   const during = await watch(plan.seconds)
   pipelines.closedLoop(IN_FLIGHT_COUNT)
-  const after = await watch(SECONDS.afterMax, (second) => isFull(second, carried) && pipelines.inFlightCount <= IN_FLIGHT_COUNT)
-  return { carried, before, during, after, electionCount: await terms() - termsBefore, warnings: system.logLines().filter((line) => !logged.has(line)) }
+  const after = await watch(
+    SECONDS.afterMax,
+    (second) => isFull(second, carried) && pipelines.inFlightCount <= IN_FLIGHT_COUNT
+  )
+  return {
+    carried,
+    before,
+    during,
+    after,
+    electionCount: (await terms()) - termsBefore,
+    warnings: system.logLines().filter((line) => !logged.has(line))
+  }
 }
 
-function report (protocol: string, { carried, before, during, after, electionCount, warnings }: Run, say: Say): boolean {
+function report(protocol: string, { carried, before, during, after, electionCount, warnings }: Run, say: Say): boolean {
   const all = [...during, ...after]
   const share = total(all, 'succeeded') / (total(all, 'succeeded') + total(all, 'failed'))
-  const times = (...names: Array<keyof Counts>): string => `${(names.reduce((sum, name) => sum + total(during, name), 0) / during.length / carried).toFixed(1)}×`
+  const times = (...names: Array<keyof Counts>): string =>
+    `${(names.reduce((sum, name) => sum + total(during, name), 0) / during.length / carried).toFixed(1)}×`
   const mib = (seconds: readonly Second[]): number => Math.max(...seconds.map((second) => second.mib))
   const fullSecond = after.findIndex((second) => isFull(second, carried)) + 1 || Infinity
   const isReached = share >= OWED.succeededShare && fullSecond <= OWED.recoverySeconds && electionCount === 0
   say(`\n${protocol}: the nodes carry ${carried.toFixed(0)} a second`)
-  say(`  overload: ${times('succeeded')} of that succeeded, ${times('refused')} refused, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`)
-  say(`  successes in each second: ${during.map(({ succeeded }) => succeeded).join(' ')}; after: ${after.map(({ succeeded }) => succeeded).join(' ')}`)
-  say(`  largest node: ${mib(before)} MiB before, ${mib(during.slice(0, during.length / 2))} in the first half, ${mib(all)} at most`)
+  say(
+    `  overload: ${times('succeeded')} of that succeeded, ${times('refused')} refused, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`
+  )
+  say(
+    `  successes in each second: ${during.map(({ succeeded }) => succeeded).join(' ')}; after: ${after.map(({ succeeded }) => succeeded).join(' ')}`
+  )
+  say(
+    `  largest node: ${mib(before)} MiB before, ${mib(during.slice(0, during.length / 2))} in the first half, ${mib(all)} at most`
+  )
   for (const line of warnings.slice(0, 5)) say(`  ${line}`)
-  const when = (second: number): string => second === Infinity ? `not within ${SECONDS.afterMax} s` : `in second ${second}`
+  const when = (second: number): string =>
+    second === Infinity ? `not within ${SECONDS.afterMax} s` : `in second ${second}`
   const clearSecond = after.findIndex(({ inFlightCount }) => inFlightCount <= IN_FLIGHT_COUNT) + 1 || Infinity
   say(`  the backlog of ${during.at(-1)?.inFlightCount} requests was gone ${when(clearSecond)}`)
-  say(`  ${(100 * share).toFixed(2)} % of admitted requests succeeded, ${electionCount} elections, full throughput ${when(fullSecond)}: ${isReached ? 'reached' : 'NOT REACHED'}`)
+  say(
+    `  ${(100 * share).toFixed(2)} % of admitted requests succeeded, ${electionCount} elections, full throughput ${when(fullSecond)}: ${isReached ? 'reached' : 'NOT REACHED'}`
+  )
   return isReached
 }

@@ -14,7 +14,7 @@ export type Counts = Record<Outcome | 'unsent', number>
 export interface Protocol {
   readonly messages: readonly Buffer[]
   /** Returns a function that takes the bytes of one connection. */
-  reader (onAnswer: (outcome: Outcome) => void): (bytes: Buffer) => void
+  reader(onAnswer: (outcome: Outcome) => void): (bytes: Buffer) => void
 }
 
 export const KEY_COUNT = 4096
@@ -25,25 +25,34 @@ const DEPTH_MAX = 128
 const RUN_COUNT = 16
 const TICK_MS = 2
 
-const forKeys = (message: (key: number) => Buffer): Buffer[] => Array.from({ length: KEY_COUNT }, (_, key) => message(key))
+const forKeys = (message: (key: number) => Buffer): Buffer[] =>
+  Array.from({ length: KEY_COUNT }, (_, key) => message(key))
 
 export const httpProtocol = (work: Work): Protocol => ({
   messages: forKeys((key) => bytesOf(requestOf(work, key, VALUE_BYTES), work.base)),
-  reader (onAnswer) {
-    const reader = new ResponseReader((status) => { onAnswer(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'refused' : 'failed') })
-    return (bytes) => { reader.push(bytes) }
+  reader(onAnswer) {
+    const reader = new ResponseReader((status) => {
+      onAnswer(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'refused' : 'failed')
+    })
+    return (bytes) => {
+      reader.push(bytes)
+    }
   }
 })
 
 /** Values have no line breaks, so each reply ends with the first line that is not the length of a value. */
 export const redisProtocol = (workload: 'set' | 'get'): Protocol => ({
-  messages: forKeys((key) => encoded(workload === 'set' ? ['SET', `key-${key}`, 'v'.repeat(VALUE_BYTES)] : ['GET', `key-${key}`])),
-  reader (onAnswer) {
+  messages: forKeys((key) =>
+    encoded(workload === 'set' ? ['SET', `key-${key}`, 'v'.repeat(VALUE_BYTES)] : ['GET', `key-${key}`])
+  ),
+  reader(onAnswer) {
     let rest = ''
     return (bytes) => {
       const lines = (rest + bytes.toString('latin1')).split('\r\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) if (!/^\$\d/.test(line)) onAnswer(line.startsWith('-BUSY') ? 'refused' : line.startsWith('-') ? 'failed' : 'succeeded')
+      for (const line of lines)
+        if (!/^\$\d/.test(line))
+          onAnswer(line.startsWith('-BUSY') ? 'refused' : line.startsWith('-') ? 'failed' : 'succeeded')
     }
   }
 })
@@ -66,57 +75,65 @@ export class Pipelines {
   #keptCount = 0
   #timer: NodeJS.Timeout | undefined
 
-  async open (base: string, protocol: Protocol, connectionCount: number): Promise<void> {
-    for (let at = 0; at < KEY_COUNT; at += RUN_COUNT) this.#runs.push(Buffer.concat(protocol.messages.slice(at, at + RUN_COUNT)))
+  async open(base: string, protocol: Protocol, connectionCount: number): Promise<void> {
+    for (let at = 0; at < KEY_COUNT; at += RUN_COUNT)
+      this.#runs.push(Buffer.concat(protocol.messages.slice(at, at + RUN_COUNT)))
     const { hostname, port } = new URL(base)
     while (this.#lines.length < connectionCount) {
       const line = { socket: connect({ host: hostname, port: Number(port), noDelay: true }), depth: 0 }
-      const read = protocol.reader((outcome) => { this.#end(line, outcome, 1) })
-      line.socket.on('error', () => {}).on('close', () => { this.#end(line, 'failed', line.depth) }).on('data', (bytes) => {
-        read(bytes)
-        this.#fill()
+      const read = protocol.reader((outcome) => {
+        this.#end(line, outcome, 1)
       })
+      line.socket
+        .on('error', () => {})
+        .on('close', () => {
+          this.#end(line, 'failed', line.depth)
+        })
+        .on('data', (bytes) => {
+          read(bytes)
+          this.#fill()
+        })
       await once(line.socket, 'connect')
       this.#lines.push(line)
     }
   }
 
-  get inFlightCount (): number {
+  get inFlightCount(): number {
     return this.#inFlightCount
   }
 
   /** From now on, keeps this many requests in flight. */
-  closedLoop (inFlightCount: number): void {
+  closedLoop(inFlightCount: number): void {
     clearInterval(this.#timer)
     this.#keptCount = inFlightCount
     this.#fill()
   }
 
   /** From now on, sends this many requests a second, whatever the answers. */
-  openLoop (perSecond: number): void {
+  openLoop(perSecond: number): void {
     this.closedLoop(0)
     const beganMs = performance.now()
     let dueCount = 0
     this.#timer = setInterval(() => {
       let hasRoom = true
-      for (; dueCount < (performance.now() - beganMs) / 1000 * perSecond; dueCount += RUN_COUNT) {
+      for (; dueCount < ((performance.now() - beganMs) / 1000) * perSecond; dueCount += RUN_COUNT) {
         hasRoom &&= this.#send()
         if (!hasRoom) this.counts.unsent += RUN_COUNT
       }
     }, TICK_MS)
   }
 
-  close (): void {
+  close(): void {
     this.closedLoop(0)
     for (const { socket } of this.#lines) socket.destroy()
   }
 
-  #fill (): void {
+  #fill(): void {
     while (this.#inFlightCount + RUN_COUNT <= this.#keptCount && this.#send());
   }
 
   /** @returns false if no connection has room */
-  #send (): boolean {
+  #send(): boolean {
     for (let tried = 0; tried < this.#lines.length; tried++) {
       const line = this.#lines[this.#lineAt++ % this.#lines.length] as Line
       if (line.depth + RUN_COUNT > DEPTH_MAX || line.socket.destroyed) continue
@@ -128,7 +145,7 @@ export class Pipelines {
     return false
   }
 
-  #end (line: Line, outcome: Outcome, count: number): void {
+  #end(line: Line, outcome: Outcome, count: number): void {
     line.depth -= count
     this.#inFlightCount -= count
     this.counts[outcome] += count

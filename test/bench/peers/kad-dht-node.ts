@@ -38,8 +38,12 @@ const node = await createLibp2p({
     identify: identify(),
     ping: ping(),
     dht: kadDHT({
-      protocol: '/kv/kad/1.0.0', clientMode: false, peerInfoMapper: passthroughMapper, allowQueryWithZeroPeers: true,
-      validators: { kv: async () => {} }, selectors: { kv: () => 0 }
+      protocol: '/kv/kad/1.0.0',
+      clientMode: false,
+      peerInfoMapper: passthroughMapper,
+      allowQueryWithZeroPeers: true,
+      validators: { kv: async () => {} },
+      selectors: { kv: () => 0 }
     })
   }
 })
@@ -47,32 +51,46 @@ if (seed !== undefined) await node.dial(multiaddr(seed))
 
 const text = new TextEncoder()
 
-async function request ({ work, valueBytes }: DhtLoad, key: number): Promise<void> {
+async function request({ work, valueBytes }: DhtLoad, key: number): Promise<void> {
   const name = text.encode(`/kv/key-${key}`)
   const signal = AbortSignal.timeout(REQUEST_LIMIT_MS)
   if (work === 'put') await node.contentRouting.put(name, randomBytes(valueBytes), { signal })
   else await node.contentRouting.get(name, { signal })
 }
 
-async function run (load: DhtLoad): Promise<Result> {
+async function run(load: DhtLoad): Promise<Result> {
   const { keyCount, inFlight, seconds } = load
   const latenciesMs: number[] = []
   let failures = 0
   let next = 0
   const begunMs = performance.now()
-  const goesOn = (): boolean => seconds === undefined ? next < keyCount : performance.now() - begunMs < seconds * 1000
-  await Promise.all(Array.from({ length: inFlight }, async () => {
-    while (goesOn()) {
-      const sentMs = performance.now()
-      await request(load, seconds === undefined ? next++ : Math.floor(Math.random() * keyCount)).catch(() => { failures++ })
-      latenciesMs.push(performance.now() - sentMs)
-    }
-  }))
-  const perSecond = latenciesMs.length / (performance.now() - begunMs) * 1000
+  const goesOn = (): boolean => (seconds === undefined ? next < keyCount : performance.now() - begunMs < seconds * 1000)
+  await Promise.all(
+    Array.from({ length: inFlight }, async () => {
+      while (goesOn()) {
+        const sentMs = performance.now()
+        await request(load, seconds === undefined ? next++ : Math.floor(Math.random() * keyCount)).catch(() => {
+          failures++
+        })
+        latenciesMs.push(performance.now() - sentMs)
+      }
+    })
+  )
+  const perSecond = (latenciesMs.length / (performance.now() - begunMs)) * 1000
   latenciesMs.sort((a, b) => a - b)
-  return { requests: latenciesMs.length, perSecond, p50Ms: quantile(latenciesMs, 0.5), p99Ms: quantile(latenciesMs, 0.99), failures }
+  return {
+    requests: latenciesMs.length,
+    perSecond,
+    p50Ms: quantile(latenciesMs, 0.5),
+    p99Ms: quantile(latenciesMs, 0.99),
+    failures
+  }
 }
 
-process.on('message', (load: DhtLoad) => { void run(load).then((result) => process.send?.(result)) })
-process.on('disconnect', () => { process.exit(0) })
+process.on('message', (load: DhtLoad) => {
+  void run(load).then((result) => process.send?.(result))
+})
+process.on('disconnect', () => {
+  process.exit(0)
+})
 process.send?.(node.getMultiaddrs()[0]?.toString())

@@ -18,13 +18,13 @@ const KEY_COUNT = 500
  * goes to all nodes, which do not check whether it is the newest. The load is generated inside the first node, so that node's CPU time includes the
  * client's. There are no client connections: a load's `connections` field gives the number of requests in flight.
  */
-export async function startKadDht (nodeCount: number, valueBytes: number): Promise<Contender> {
+export async function startKadDht(nodeCount: number, valueBytes: number): Promise<Contender> {
   const children: ChildProcess[] = []
   let seed: string | undefined
   for (let i = 0; i < nodeCount; i++) {
     const child = fork(NODE, seed === undefined ? [] : [seed])
     children.push(child)
-    const [address] = await reply(child) as [string]
+    const [address] = (await reply(child)) as [string]
     seed ??= address
   }
   await pause(SETTLE_MS)
@@ -32,16 +32,22 @@ export async function startKadDht (nodeCount: number, valueBytes: number): Promi
     const [first] = children as [ChildProcess]
     const answer = reply(first)
     first.send({ ...load, keyCount: KEY_COUNT, valueBytes })
-    const [result] = await answer as [Result]
+    const [result] = (await answer) as [Result]
     return result
   }
   return {
     name: 'kad-dht',
     pids: children.map(({ pid }) => pid as number),
-    refusal: ({ workload, perSecond }) => perSecond === undefined && (workload === 'set' || workload === 'get') ? undefined : 'kad-dht has puts and gets in a closed loop only',
-    preload: async () => { await ask({ work: 'put', inFlight: 32, seconds: undefined }) },
-    run: ({ workload, connections }, seconds) => ask({ work: workload === 'set' ? 'put' : 'get', inFlight: connections, seconds }),
-    async stop () {
+    refusal: ({ workload, perSecond }) =>
+      perSecond === undefined && (workload === 'set' || workload === 'get')
+        ? undefined
+        : 'kad-dht has puts and gets in a closed loop only',
+    preload: async () => {
+      await ask({ work: 'put', inFlight: 32, seconds: undefined })
+    },
+    run: ({ workload, connections }, seconds) =>
+      ask({ work: workload === 'set' ? 'put' : 'get', inFlight: connections, seconds }),
+    async stop() {
       const ended = children.map((child) => once(child, 'exit'))
       for (const child of children) child.kill('SIGKILL')
       await Promise.all(ended)
@@ -50,11 +56,13 @@ export async function startKadDht (nodeCount: number, valueBytes: number): Promi
 }
 
 /** The next message of a node; rejects if the node ends instead. */
-async function reply (child: ChildProcess): Promise<unknown[]> {
+async function reply(child: ChildProcess): Promise<unknown[]> {
   const stop = new AbortController()
-  const ended = once(child, 'exit', stop).then(() => { throw new Error('a node of kad-dht ended') })
+  const ended = once(child, 'exit', stop).then(() => {
+    throw new Error('a node of kad-dht ended')
+  })
   try {
-    return await Promise.race([once(child, 'message', stop), ended]) as unknown[]
+    return (await Promise.race([once(child, 'message', stop), ended])) as unknown[]
   } finally {
     ended.catch(() => {}) // an unhandled rejection would end the process
     stop.abort()

@@ -18,24 +18,41 @@ const PRELOAD_CONNECTIONS = 64
  * other systems: redis-benchmark uses another protocol, and connects to every master. A Redis write waits for one disk instead of a majority, and
  * can be lost in a failover.
  */
-export function startRedisCluster (directory: string, valueBytes: number): Contender {
+export function startRedisCluster(directory: string, valueBytes: number): Contender {
   const { pids, stop } = startByScript('redis-cluster.sh', directory)
   const keyCount = keyCountOf(valueBytes)
   const perSecond = new Map<string, number>()
-  const bench = (test: string, connections: number, requests: number): Promise<Result> => redisBenchmark([
-    '-t', test, '-c', String(connections), '-n', String(requests), '-r', String(Math.ceil(keyCount / MASTERS)), '-d', String(valueBytes)
-  ], requests)
+  const bench = (test: string, connections: number, requests: number): Promise<Result> =>
+    redisBenchmark(
+      [
+        '-t',
+        test,
+        '-c',
+        String(connections),
+        '-n',
+        String(requests),
+        '-r',
+        String(Math.ceil(keyCount / MASTERS)),
+        '-d',
+        String(valueBytes)
+      ],
+      requests
+    )
   return {
     name: 'redis',
     pids,
-    refusal ({ workload, perSecond: due }) {
+    refusal({ workload, perSecond: due }) {
       if (due !== undefined) return 'redis-benchmark has no open loop'
       return workload === 'set' || workload === 'get' ? undefined : `redis-benchmark has no ${workload}`
     },
-    preload: async () => { await bench('set', PRELOAD_CONNECTIONS, PRELOAD_FACTOR * keyCount) },
-    async run ({ workload, connections }, seconds) {
+    preload: async () => {
+      await bench('set', PRELOAD_CONNECTIONS, PRELOAD_FACTOR * keyCount)
+    },
+    async run({ workload, connections }, seconds) {
       const work = `${workload} ${connections}`
-      const rate = perSecond.get(work) ?? (await bench(workload, connections, connections === 1 ? REQUESTS_FIRST / 20 : REQUESTS_FIRST)).perSecond
+      const rate =
+        perSecond.get(work) ??
+        (await bench(workload, connections, connections === 1 ? REQUESTS_FIRST / 20 : REQUESTS_FIRST)).perSecond
       const result = await bench(workload, connections, Math.ceil(rate * seconds))
       perSecond.set(work, result.perSecond)
       return result
@@ -44,15 +61,23 @@ export function startRedisCluster (directory: string, valueBytes: number): Conte
   }
 }
 
-function redisBenchmark (words: readonly string[], requests: number): Promise<Result> {
+function redisBenchmark(words: readonly string[], requests: number): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const child = spawn('redis-benchmark', ['--cluster', '-p', String(PORT), '--csv', ...words], { stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn('redis-benchmark', ['--cluster', '-p', String(PORT), '--csv', ...words], {
+      stdio: ['ignore', 'pipe', 'pipe']
+    })
     let out = ''
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => { out += text })
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        out += text
+      })
     child.on('error', reject)
     child.on('close', () => {
       // "test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"
-      const cells = /^"(?:SET|GET)",(.*)$/m.exec(out)?.[1]?.split(',').map((cell) => Number(cell.replaceAll('"', '')))
+      const cells = /^"(?:SET|GET)",(.*)$/m
+        .exec(out)?.[1]
+        ?.split(',')
+        .map((cell) => Number(cell.replaceAll('"', '')))
       if (cells === undefined) return reject(new Error(`redis-benchmark said: ${out}`))
       const [perSecond = NaN, , , p50Ms = NaN, , p99Ms = NaN] = cells
       resolve({ requests, perSecond, p50Ms, p99Ms, failures: 0 })

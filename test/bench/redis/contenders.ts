@@ -32,54 +32,88 @@ export interface RedisServer {
   /** The arguments of redis-benchmark that select the system and its keys. */
   readonly words: readonly string[]
   /** The number of keys that the system holds now. */
-  countKeys (): Promise<number>
+  countKeys(): Promise<number>
 }
 
 /** Preloads GoKeyDB through the Redis protocol on its HTTP port. */
-export async function preloadGoKeyDb ({ name, pids, set }: GoKeyDb, keyCount: number): Promise<RedisServer> {
+export async function preloadGoKeyDb({ name, pids, set }: GoKeyDb, keyCount: number): Promise<RedisServer> {
   const port = Number(new URL(set.base).port)
   const countBefore = await countKeysAt([port]) // `startGoKeyDb` has written a key
   await preload(port, KEY_PREFIX, keyCount)
-  return { name, pids, words: ['-p', String(port), '-r', String(keyCount)], countKeys: async () => await countKeysAt([port]) - countBefore }
+  return {
+    name,
+    pids,
+    words: ['-p', String(port), '-r', String(keyCount)],
+    countKeys: async () => (await countKeysAt([port])) - countBefore
+  }
 }
 
 /**
  * Starts and preloads Redis Cluster. redis-benchmark gives each master keys of its own, and `-r` counts those of one master. So `-r` is a third of
  * `keyCount` here, rounded up.
  */
-export async function startPreloadedRedis (directory: string, keyCount: number): Promise<RedisServer & { stop (): Promise<void> }> {
+export async function startPreloadedRedis(
+  directory: string,
+  keyCount: number
+): Promise<RedisServer & { stop(): Promise<void> }> {
   const { pids, stop } = startByScript('redis-cluster.sh', directory)
   const perMaster = Math.ceil(keyCount / MASTER_PORTS.length)
   const cluster = ['--cluster', '-p', String(MASTER_PORTS[0])]
   const allSay = async (ports: readonly number[], words: readonly string[], text: string): Promise<boolean> =>
     (await Promise.all(ports.map((port) => redisCli(port, words)))).every((answer) => answer.includes(text))
-  await eventually('all masters of Redis serve', () => allSay(MASTER_PORTS, ['cluster', 'info'], 'cluster_state:ok'), 60_000, 250)
-  await eventually('all replicas of Redis follow', () => allSay(REPLICA_PORTS, ['info', 'replication'], 'master_link_status:up'), 60_000, 250)
+  await eventually(
+    'all masters of Redis serve',
+    () => allSay(MASTER_PORTS, ['cluster', 'info'], 'cluster_state:ok'),
+    60_000,
+    250
+  )
+  await eventually(
+    'all replicas of Redis follow',
+    () => allSay(REPLICA_PORTS, ['info', 'replication'], 'master_link_status:up'),
+    60_000,
+    250
+  )
   // The keys of each master have a {tag} that redis-benchmark chooses. Let it write key 0 at each, to see the tags.
   await redisBenchmark([...cluster, '-t', 'set', '-r', '1'], 0.1)
-  for (const port of MASTER_PORTS) await preload(port, (await redisCli(port, ['randomkey'])).slice(0, -KEY_DIGITS), perMaster)
-  return { name: 'redis', pids, words: [...cluster, '-r', String(perMaster)], countKeys: () => countKeysAt(MASTER_PORTS), stop }
+  for (const port of MASTER_PORTS)
+    await preload(port, (await redisCli(port, ['randomkey'])).slice(0, -KEY_DIGITS), perMaster)
+  return {
+    name: 'redis',
+    pids,
+    words: [...cluster, '-r', String(perMaster)],
+    countKeys: () => countKeysAt(MASTER_PORTS),
+    stop
+  }
 }
 
-async function countKeysAt (ports: readonly number[]): Promise<number> {
+async function countKeysAt(ports: readonly number[]): Promise<number> {
   const counts = await Promise.all(ports.map((port) => redisCli(port, ['dbsize'])))
   return counts.reduce((total, count) => total + Number(count), 0)
 }
 
 /** Writes each key once. */
-async function preload (port: number, prefix: string, keyCount: number): Promise<void> {
-  const command = (...words: readonly string[]): string => `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
-  await redisCli(port, ['--pipe'], Array.from({ length: keyCount }, (_, index) => command('SET', keyOf(prefix, index), VALUE)).join(''))
+async function preload(port: number, prefix: string, keyCount: number): Promise<void> {
+  const command = (...words: readonly string[]): string =>
+    `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
+  await redisCli(
+    port,
+    ['--pipe'],
+    Array.from({ length: keyCount }, (_, index) => command('SET', keyOf(prefix, index), VALUE)).join('')
+  )
 }
 
 /** A system under redis-benchmark, whose connections each send `pipeline` commands at a time. */
-export function underRedisBenchmark ({ name, pids, words }: RedisServer, pipeline: number): Contender {
+export function underRedisBenchmark({ name, pids, words }: RedisServer, pipeline: number): Contender {
   return contenderOf(name, pids, ({ workload, connections }, seconds) =>
-    redisBenchmark([...words, '-t', workload, '-c', String(connections), '-P', String(pipeline), '-d', String(VALUE_BYTES)], seconds))
+    redisBenchmark(
+      [...words, '-t', workload, '-c', String(connections), '-P', String(pipeline), '-d', String(VALUE_BYTES)],
+      seconds
+    )
+  )
 }
 
 /** GoKeyDB's HTTP under wrk, with the keys that redis-benchmark uses. wrk keeps its files in `directory`. */
-export function underWrk (system: GoKeyDb, keyCount: number, directory: string): Contender {
+export function underWrk(system: GoKeyDb, keyCount: number, directory: string): Contender {
   const { base } = system.set
   const loopOf = (name: string, { method, path, body }: Work): ClosedLoop => {
     const distinct = Array.from({ length: keyCount }, (_, index) => {
@@ -90,17 +124,19 @@ export function underWrk (system: GoKeyDb, keyCount: number, directory: string):
     return closedLoop({ distinct, order }, base, directory, name)
   }
   const [set, get] = [loopOf('set', system.set), loopOf('get', system.get)]
-  return contenderOf('http', system.pids, ({ workload, connections }, seconds) => (workload === 'set' ? set : get).run({ base, connections, seconds }))
+  return contenderOf('http', system.pids, ({ workload, connections }, seconds) =>
+    (workload === 'set' ? set : get).run({ base, connections, seconds })
+  )
 }
 
 /** One way to load a system. Several may share a system, so the caller preloads and stops the system. */
-function contenderOf (name: string, pids: readonly number[], run: Contender['run']): Contender {
+function contenderOf(name: string, pids: readonly number[], run: Contender['run']): Contender {
   return {
     name,
     pids,
     refusal: () => undefined,
     preload: async () => {},
-    async run (load, seconds): Promise<Result> {
+    async run(load, seconds): Promise<Result> {
       const result = await run(load, seconds)
       await comeToRest(pids)
       return result
@@ -110,7 +146,7 @@ function contenderOf (name: string, pids: readonly number[], run: Contender['run
 }
 
 /** Waits for work that a round left behind (LevelDB's compactions, Redis' rewrite of its log), which would slow down the other system's round. */
-async function comeToRest (pids: readonly number[]): Promise<void> {
+async function comeToRest(pids: readonly number[]): Promise<void> {
   for (let waitedMs = 0; waitedMs < REST.limitMs; waitedMs += REST.sampleMs) {
     const before = usageOf(pids).cpuSeconds
     await sleep(REST.sampleMs)

@@ -9,10 +9,14 @@ import { redisBenchmark } from './tools.js'
 const isInstalled = spawnSync('redis-benchmark', ['--version']).status === 0
 
 /** Runs redis-benchmark for half a second against a server that answers each GET with `answer()`. */
-async function runAgainst (answer: () => string): Promise<Result> {
+async function runAgainst(answer: () => string): Promise<Result> {
   const server = createServer((socket) => {
-    socket.on('error', () => { socket.destroy() }) // redis-benchmark is killed at the end
-    socket.on('data', (bytes) => { socket.write(bytes.includes('CONFIG') ? '*0\r\n*0\r\n' : answer()) })
+    socket.on('error', () => {
+      socket.destroy()
+    }) // redis-benchmark is killed at the end
+    socket.on('data', (bytes) => {
+      socket.write(bytes.includes('CONFIG') ? '*0\r\n*0\r\n' : answer())
+    })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   try {
@@ -33,7 +37,10 @@ suite('a run of redis-benchmark', ({ test }) => {
   test('gives no rate after an error reply', async () => {
     if (!isInstalled) return skipped('redis-benchmark is not installed')
     let answered = 0
-    const said = await runAgainst(() => answered++ < 100 ? '$-1\r\n' : '-UNKNOWN planted\r\n').then(JSON.stringify, String)
+    const said = await runAgainst(() => (answered++ < 100 ? '$-1\r\n' : '-UNKNOWN planted\r\n')).then(
+      JSON.stringify,
+      String
+    )
     expect.match(said, /redis-benchmark failed: [^]*UNKNOWN planted/)
   })
 })

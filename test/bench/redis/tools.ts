@@ -15,16 +15,19 @@ const PROGRESS = /^(?:SET|GET): rps=\S+ \(overall: (\S+)\) avg_msec=.*\)\s*$/
  * @param words the arguments that describe the server and the load
  * @throws {Error} if redis-benchmark got an error reply or lost a connection
  */
-export function redisBenchmark (words: readonly string[], seconds: number): Promise<Result> {
+export function redisBenchmark(words: readonly string[], seconds: number): Promise<Result> {
   return new Promise((resolve, reject) => {
     const child = spawn('redis-benchmark', [...words, '-q', '-n', String(REQUEST_COUNT_ENDLESS)], {
-      stdio: ['ignore', 'pipe', 'pipe'], timeout: seconds * 1000 + PATIENCE_MS
+      stdio: ['ignore', 'pipe', 'pipe'],
+      timeout: seconds * 1000 + PATIENCE_MS
     })
     let said = ''
     let unfinished = ''
     let startMs: number | undefined
     let result: Result | undefined
-    child.stderr.setEncoding('utf8').on('data', (text: string) => { said += text })
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      said += text
+    })
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       const lines = (unfinished + text).split(/[\r\n]/)
       unfinished = lines.pop() ?? ''
@@ -37,14 +40,21 @@ export function redisBenchmark (words: readonly string[], seconds: number): Prom
         startMs ??= performance.now()
         const ranSeconds = (performance.now() - startMs) / 1000
         if (ranSeconds < seconds || result !== undefined) continue
-        result = { requests: Math.round(Number(perSecond) * ranSeconds), perSecond: Number(perSecond), p50Ms: NaN, p99Ms: NaN, failures: 0 }
+        result = {
+          requests: Math.round(Number(perSecond) * ranSeconds),
+          perSecond: Number(perSecond),
+          p50Ms: NaN,
+          p99Ms: NaN,
+          failures: 0
+        }
         child.kill()
       }
     })
     child.on('error', reject)
     child.on('close', () => {
       // With --cluster, redis-benchmark prints some error replies and goes on.
-      if (result === undefined || said.includes('Error from server')) reject(new Error(`redis-benchmark failed: ${said.trim() || 'it reported no rate'}`))
+      if (result === undefined || said.includes('Error from server'))
+        reject(new Error(`redis-benchmark failed: ${said.trim() || 'it reported no rate'}`))
       else resolve(result)
     })
   })
@@ -54,12 +64,19 @@ export function redisBenchmark (words: readonly string[], seconds: number): Prom
  * Runs redis-cli against a port on loopback, and returns what it printed.
  * @throws {Error} if it got an error reply or no connection
  */
-export function redisCli (port: number, words: readonly string[], input = ''): Promise<string> {
+export function redisCli(port: number, words: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn('redis-cli', ['-e', '-p', String(port), ...words])
     let out = ''
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => { out += text })
-    child.stdin.on('error', (error) => { out += `${error.message}\n` }).end(input)
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        out += text
+      })
+    child.stdin
+      .on('error', (error) => {
+        out += `${error.message}\n`
+      })
+      .end(input)
     child.on('error', reject)
     child.on('close', (code) => {
       if (code === 0) resolve(out.trim())

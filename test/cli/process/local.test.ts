@@ -37,30 +37,50 @@ interface Local {
 suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
   let root = ''
   let running: ChildProcess | undefined
-  beforeEach(() => { root = mkdtempSync(join(tmpdir(), 'gokeydb-local-')) })
+  beforeEach(() => {
+    root = mkdtempSync(join(tmpdir(), 'gokeydb-local-'))
+  })
   afterEach(async () => {
     running?.kill('SIGKILL')
     await until('all nodes have ended', () => pids().every((pid) => !isAlive(pid)))
     rmSync(root, { recursive: true })
   })
 
-  function writeFiles (names: string): void {
+  function writeFiles(names: string): void {
     writeFileSync(join(root, 'fake.mjs'), FAKE)
     writeFileSync(join(root, 'parent.mjs'), PARENT)
-    writeFileSync(join(root, 'c.yaml'), `cluster: {nodes: 1, master_slaves: [{master: a, slaves: [${names}]}]}\nstorage: {path: d}\n`)
+    writeFileSync(
+      join(root, 'c.yaml'),
+      `cluster: {nodes: 1, master_slaves: [{master: a, slaves: [${names}]}]}\nstorage: {path: d}\n`
+    )
   }
 
-  function local (names: string): Local {
+  function local(names: string): Local {
     writeFiles(names)
-    const child = spawn(process.execPath, ['parent.mjs', join(root, 'fake.mjs')], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(process.execPath, ['parent.mjs', join(root, 'fake.mjs')], {
+      cwd: root,
+      stdio: ['ignore', 'pipe', 'pipe']
+    })
     running = child
     let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => { output += chunk.toString() })
-    return { root, process: child, output: () => output, ended: new Promise((resolve) => { child.on('close', resolve) }) }
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => {
+        output += chunk.toString()
+      })
+    return {
+      root,
+      process: child,
+      output: () => output,
+      ended: new Promise((resolve) => {
+        child.on('close', resolve)
+      })
+    }
   }
 
-  const log = (name: string): string => existsSync(join(root, 'd', name, 'log.jsonl')) ? readFileSync(join(root, 'd', name, 'log.jsonl'), 'utf8') : ''
-  const pids = (): number[] => ['a', 'b', 'stubborn', 'dying'].flatMap((name) => [.../"pid":(\d+)/.exec(log(name))?.slice(1).map(Number) ?? []])
+  const log = (name: string): string =>
+    existsSync(join(root, 'd', name, 'log.jsonl')) ? readFileSync(join(root, 'd', name, 'log.jsonl'), 'utf8') : ''
+  const pids = (): number[] =>
+    ['a', 'b', 'stubborn', 'dying'].flatMap((name) => [...(/"pid":(\d+)/.exec(log(name))?.slice(1).map(Number) ?? [])])
 
   test('runs all nodes, writes their logs, and on SIGINT stops them with exit code 0', async () => {
     const run = local('b')
@@ -78,7 +98,10 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
     if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
     writeFiles('b')
     const terminal = new InTerminal(root, `${process.execPath} parent.mjs ${join(root, 'fake.mjs')}`)
-    await until(() => terminal.screen, () => terminal.screen.includes('/get?key=mykey'))
+    await until(
+      () => terminal.screen,
+      () => terminal.screen.includes('/get?key=mykey')
+    )
     expect.is(await terminal.close(), 0)
     for (const name of ['a', 'b']) expect.match(log(name), '"msg":"stopped"')
   })
@@ -116,7 +139,7 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
   })
 })
 
-function isAlive (pid: number): boolean {
+function isAlive(pid: number): boolean {
   try {
     return !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
   } catch {

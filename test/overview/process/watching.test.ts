@@ -3,7 +3,15 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SAMPLE } from '../../config/sample.js'
 import { expect, skipped, suite } from '../../harness.js'
-import { MAIN, NodeProcess, endWithTests, eventually, freePorts, setKey, temporaryDirectory } from '../../process/processes.js'
+import {
+  MAIN,
+  NodeProcess,
+  endWithTests,
+  eventually,
+  freePorts,
+  setKey,
+  temporaryDirectory
+} from '../../process/processes.js'
 import { hasTerminals } from '../../process/terminal.js'
 import { type Seen, StreamReader } from '../stream-reader.js'
 
@@ -15,26 +23,31 @@ class Top {
   readonly #directory = temporaryDirectory()
   readonly #terminal
 
-  constructor (url: string) {
+  constructor(url: string) {
     const line = `stty cols 120 rows 40; tty > tty; stty -g > before; sh -c 'echo $$ > pid; exec "${process.execPath}" "${MAIN}" top ${url}'; echo $? > code; stty -g > after`
-    this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd: this.#directory, env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' } })
+    this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], {
+      cwd: this.#directory,
+      env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' }
+    })
     endWithTests(this.#terminal)
-    this.#terminal.stdout.setEncoding('utf8').on('data', (text: string) => { this.screen += text })
+    this.#terminal.stdout.setEncoding('utf8').on('data', (text: string) => {
+      this.screen += text
+    })
   }
 
-  file (name: string): string {
+  file(name: string): string {
     return readFileSync(join(this.#directory, name), 'utf8').trim()
   }
 
-  press (key: string): void {
+  press(key: string): void {
     this.#terminal.stdin.write(key)
   }
 
-  shows (part: string): Promise<void> {
+  shows(part: string): Promise<void> {
     return eventually(`top shows ${part}`, () => this.screen.includes(part))
   }
 
-  async hasRestored (): Promise<void> {
+  async hasRestored(): Promise<void> {
     await eventually('top has ended', () => this.file('after') !== '' && this.screen.endsWith(LEAVE_SCREEN))
     expect.equal([this.file('code'), this.file('after')], ['0', this.file('before')])
   }
@@ -53,7 +66,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   const urlOf = (number: number): string => urls[number - 1] as string
   const mastersIn = ({ partitions }: Seen): string => partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
 
-  async function run (...args: string[]): Promise<{ readonly code: number | null, readonly out: string }> {
+  async function run(...args: string[]): Promise<{ readonly code: number | null; readonly out: string }> {
     const command = new NodeProcess(args, environment)
     return { code: (await command.exited).code, out: command.out + command.err }
   }
@@ -61,11 +74,18 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   before(async () => {
     writeFileSync(config, SAMPLE)
     const first = await freePorts(14)
-    environment = { GOKEYDB_STORAGE_PATH: join(directory, 'data'), GOKEYDB_NETWORK_PORT: String(first), GOKEYDB_NETWORK_P2P_PORT: String(first + 7) }
-    nodes = [1, 2, 3, 4, 5, 6].map((number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment))
+    environment = {
+      GOKEYDB_STORAGE_PATH: join(directory, 'data'),
+      GOKEYDB_NETWORK_PORT: String(first),
+      GOKEYDB_NETWORK_P2P_PORT: String(first + 7)
+    }
+    nodes = [1, 2, 3, 4, 5, 6].map(
+      (number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment)
+    )
     urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
     readers = [4, 5, 6].map((number) => new StreamReader(urlOf(number)))
-    for (const reader of readers) await reader.until('all is well', (seen) => seen.health.status === 'ok' && !mastersIn(seen).includes('-'))
+    for (const reader of readers)
+      await reader.until('all is well', (seen) => seen.health.status === 'ok' && !mastersIn(seen).includes('-'))
   })
 
   after(async () => {
@@ -74,7 +94,12 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('check says OK, and top prints one plain frame into a pipe', async () => {
-    await eventually('check says OK', async () => JSON.stringify(await run('check', urlOf(1))) === JSON.stringify({ code: 0, out: 'OK: All is well: 6 nodes, 4 partitions; any 1 node may fail.\n' }))
+    await eventually(
+      'check says OK',
+      async () =>
+        JSON.stringify(await run('check', urlOf(1))) ===
+        JSON.stringify({ code: 0, out: 'OK: All is well: 6 nodes, 4 partitions; any 1 node may fail.\n' })
+    )
     const { code, out } = await run('top', urlOf(1))
     expect.ok(code === 0 && /^node6 +alive/m.test(out) && !out.includes('\u001b'), out)
   })
@@ -90,7 +115,9 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('top follows the size of its terminal', async () => {
-    victim = Number(mastersIn(await (readers[0] as StreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0])
+    victim = Number(
+      mastersIn(await (readers[0] as StreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0]
+    )
     second = victim === 1 ? 2 : 1
     third = 6 - victim - second
     if (!hasTerminals()) return skipped('script from util-linux is not installed')
@@ -103,7 +130,10 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   test('a killed master and its successors are seen on the nodes that have no replica of its partitions', async () => {
     const killedMs = performance.now()
     await nodes[victim - 1]?.kill()
-    const isOver = (seen: Seen): boolean => new RegExp(`^([${second}${third}][456]){2}$`).test(mastersIn(seen)) && seen.members[victim - 1]?.health !== 'alive' && seen.health.status === 'warning'
+    const isOver = (seen: Seen): boolean =>
+      new RegExp(`^([${second}${third}][456]){2}$`).test(mastersIn(seen)) &&
+      seen.members[victim - 1]?.health !== 'alive' &&
+      seen.health.status === 'warning'
     for (const reader of readers) await reader.until('the failover', isOver)
     const times = readers.map(({ seen }) => Math.round((seen.find(isOver)?.atMs ?? NaN) - killedMs))
     process.stdout.write(`\nthe failover was seen on node4, node5 and node6 after ${times.join(', ')} ms\n`)

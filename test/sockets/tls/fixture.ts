@@ -27,17 +27,32 @@ export const DAY_MS = 86_400_000
 
 /** A certificate that is valid from yesterday for a year, unless `order` says otherwise. */
 export const issue = (name: string, order: Partial<CertificateOrder> = {}): KeyPair =>
-  makeCertificate({ name, use: 'server', hosts: ['127.0.0.1'], fromMs: Date.now() - DAY_MS, toMs: Date.now() + 365 * DAY_MS, ...order })
+  makeCertificate({
+    name,
+    use: 'server',
+    hosts: ['127.0.0.1'],
+    fromMs: Date.now() - DAY_MS,
+    toMs: Date.now() + 365 * DAY_MS,
+    ...order
+  })
 
-export function writeFiles ({ cert, key }: Pick<KeyPair, 'cert' | 'key'>, ca?: string, directory = temporaryDirectory()): TlsFiles {
+export function writeFiles(
+  { cert, key }: Pick<KeyPair, 'cert' | 'key'>,
+  ca?: string,
+  directory = temporaryDirectory()
+): TlsFiles {
   const write = (name: string, text: string): string => {
     writeFileSync(join(directory, name), text)
     return join(directory, name)
   }
-  return { cert: write('cert.pem', cert), key: write('key.pem', key), ca: ca === undefined ? undefined : write('ca.pem', ca) }
+  return {
+    cert: write('cert.pem', cert),
+    key: write('key.pem', key),
+    ca: ca === undefined ? undefined : write('ca.pem', ca)
+  }
 }
 
-export function credentialsOf (paths: TlsFiles): Credentials {
+export function credentialsOf(paths: TlsFiles): Credentials {
   const result = checkCredentials(paths, (path) => readFileSync(path, 'utf8'))
   if (!result.ok) throw new Error(JSON.stringify(result.problems))
   return result.credentials
@@ -77,18 +92,33 @@ export const ELSEWHERE = { mayBePlain: () => false }
 let sharedNode: Promise<GatedNode> | undefined
 
 /** Runs `body` with new servers. They share the node behind the Redis port with earlier ones. */
-export async function withTls (options: Options, body: (fixture: TlsFixture) => Promise<void>): Promise<void> {
+export async function withTls(options: Options, body: (fixture: TlsFixture) => Promise<void>): Promise<void> {
   const warnings: string[] = []
-  const note = (message: string): void => { warnings.push(message) }
+  const note = (message: string): void => {
+    warnings.push(message)
+  }
   const log = { ...silentLogger, warn: note, error: note }
   const paths = writeFiles(OWN, options.ca)
-  const gate = new TlsGate(credentialsOf(paths), log, { ...tlsGateOptionsDefault, reloadIntervalMs: 5, ...options.gate })
+  const gate = new TlsGate(credentialsOf(paths), log, {
+    ...tlsGateOptionsDefault,
+    reloadIntervalMs: 5,
+    ...options.gate
+  })
   const node = new FakeNode()
   const redisNode = await (sharedNode ??= startGatedNode())
   const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log, options.access)
-  const http = createHttpServer(node, { ...httpOptionsDefault, ...options.http, tls: gate }, log, undefined, redis, options.access)
+  const http = createHttpServer(
+    node,
+    { ...httpOptionsDefault, ...options.http, tls: gate },
+    log,
+    undefined,
+    redis,
+    options.access
+  )
   const { port } = await http.listen('127.0.0.1', 0)
-  const ownPort = await redis.listen('127.0.0.1', 0, (socket, to) => { http.admit(socket, to) })
+  const ownPort = await redis.listen('127.0.0.1', 0, (socket, to) => {
+    http.admit(socket, to)
+  })
   const sockets: Socket[] = []
   const kept = <Kind extends Socket>(socket: Kind): Kind => {
     sockets.push(socket)
@@ -96,7 +126,15 @@ export async function withTls (options: Options, body: (fixture: TlsFixture) => 
   }
   try {
     await body({
-      node, redisNode, http, redis, gate, paths, port, ownPort, warnings,
+      node,
+      redisNode,
+      http,
+      redis,
+      gate,
+      paths,
+      port,
+      ownPort,
+      warnings,
       plain: (to = port) => kept(connect(to, '127.0.0.1')),
       secure: (more = {}) => kept(connectTls({ host: '127.0.0.1', port, ca: OWN.cert, ...more }))
     })
@@ -108,16 +146,31 @@ export async function withTls (options: Options, body: (fixture: TlsFixture) => 
 }
 
 /** Reads a socket until it closes, even with an error. @returns one character for each byte */
-export function readAll (socket: Socket): Promise<string> {
+export function readAll(socket: Socket): Promise<string> {
   let text = ''
-  socket.on('data', (chunk: Buffer) => { text += chunk.toString('latin1') }).resume()
-  return new Promise((resolve) => { socket.on('close', () => { resolve(text) }) })
+  socket
+    .on('data', (chunk: Buffer) => {
+      text += chunk.toString('latin1')
+    })
+    .resume()
+  return new Promise((resolve) => {
+    socket.on('close', () => {
+      resolve(text)
+    })
+  })
 }
 
 /** What a TLS client sends first. */
-export async function clientHello (): Promise<Buffer> {
-  const wire = new Duplex({ read () {}, write (chunk: Buffer) { this.emit('hello', Buffer.from(chunk)) } })
-  const hello = new Promise<Buffer>((resolve) => { wire.once('hello', resolve) })
+export async function clientHello(): Promise<Buffer> {
+  const wire = new Duplex({
+    read() {},
+    write(chunk: Buffer) {
+      this.emit('hello', Buffer.from(chunk))
+    }
+  })
+  const hello = new Promise<Buffer>((resolve) => {
+    wire.once('hello', resolve)
+  })
   const client = connectTls({ socket: wire }).on('error', () => {})
   return await hello.finally(() => client.destroy())
 }

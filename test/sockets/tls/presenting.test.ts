@@ -24,19 +24,46 @@ await db.close()`
 suite('a client with a certificate', ({ test, before, after }) => {
   let node: RunningNode
   before(async () => {
-    node = await startRealNode('node1', '--tls-cert', nodeFiles.cert, '--tls-key', nodeFiles.key, '--tls-ca', nodeFiles.ca as string, '--partitions', '1')
+    node = await startRealNode(
+      'node1',
+      '--tls-cert',
+      nodeFiles.cert,
+      '--tls-key',
+      nodeFiles.key,
+      '--tls-ca',
+      nodeFiles.ca as string,
+      '--partitions',
+      '1'
+    )
     const token = JSON.stringify({ name: 'web', write: ['a*'], read: ['*'] })
-    await eventually('the token is made', async () => (await ask(node.http.replace('https:', 'http:'), 'POST', '/v1/tokens', token)).status === 201)
+    await eventually(
+      'the token is made',
+      async () => (await ask(node.http.replace('https:', 'http:'), 'POST', '/v1/tokens', token)).status === 201
+    )
   })
   after(() => node.stop())
 
-  async function run (args: readonly string[], variables: Readonly<Record<string, string>>, main?: string): Promise<string> {
-    const process = new NodeProcess([...args, node.http], { NODE_EXTRA_CA_CERTS: nodeFiles.cert, ...variables }, undefined, [], main)
+  async function run(
+    args: readonly string[],
+    variables: Readonly<Record<string, string>>,
+    main?: string
+  ): Promise<string> {
+    const process = new NodeProcess(
+      [...args, node.http],
+      { NODE_EXTRA_CA_CERTS: nodeFiles.cert, ...variables },
+      undefined,
+      [],
+      main
+    )
     return `${(await process.exited).code} ${process.out}${process.err}`
   }
 
   test('has the rights of its token on the command line', async () => {
-    const texts = await Promise.all(['set a 1 --url', 'set b 1 --url', 'members', 'token list', 'scale 2'].map((line) => run(line.split(' '), VARIABLES)))
+    const texts = await Promise.all(
+      ['set a 1 --url', 'set b 1 --url', 'members', 'token list', 'scale 2'].map((line) =>
+        run(line.split(' '), VARIABLES)
+      )
+    )
     const expected = [/^0 /, /^1 .*web/, /^0 .*node1/s, /^1 .*web/, /^1 .*web/s]
     for (const [at, text] of texts.entries()) expect.match(text, expected[at] as RegExp)
   })
@@ -55,7 +82,8 @@ suite('a client with a certificate', ({ test, before, after }) => {
       [{ GOKEYDB_CLIENT_KEY: webFiles.cert }, /the key of the client certificate is not PEM/],
       [{ GOKEYDB_CLIENT_CERT: webFiles.key }, /: the client certificate is not PEM/],
       [{ GOKEYDB_CLIENT_KEY: nodeFiles.key }, /does not match/]
-    ] as const) expect.throws(() => readClientCertificate({ ...VARIABLES, ...variables }), message)
+    ] as const)
+      expect.throws(() => readClientCertificate({ ...VARIABLES, ...variables }), message)
     expect.throws(() => new GoKeyDbLevel({ urls: [node.http], database: 1, certificate: webFiles }), /is not PEM/)
   })
 })

@@ -19,9 +19,9 @@ interface Sent {
 
 const OK = 'the receiver has it'
 
-function send (from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, error?: Error): Sent {
+function send(from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, error?: Error): Sent {
   const sent: Sent = { outcomes: [], isClosed: false }
-  const frames = async function * (): AsyncGenerator<Uint8Array> {
+  const frames = async function* (): AsyncGenerator<Uint8Array> {
     try {
       for (const each of texts) yield Buffer.from(each)
       if (error !== undefined) throw error
@@ -29,20 +29,26 @@ function send (from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, e
       sent.isClosed = true
     }
   }
-  from.transport.sendSnapshot(to.peer, frames(), (reason) => { sent.outcomes.push(reason ?? OK) })
+  from.transport.sendSnapshot(to.peer, frames(), (reason) => {
+    sent.outcomes.push(reason ?? OK)
+  })
   expect.equal(sent.outcomes, [], 'the answer never comes during the call')
   return sent
 }
 
 /** The behaviour of snapshot streams in any transport. */
-export function snapshotCases (test: Suite['test'], { world, two, pair }: Setting): void {
+export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting): void {
   const opened = async (at: Endpoint, count = 1): Promise<number> => {
     await world().until('a snapshot is opened', () => at.of('snapshot-opened').length >= count)
     return at.of('snapshot-opened')[count - 1]?.stream ?? 0
   }
   type Answer = Input<'snapshot-frame'> | Input<'snapshot-closed'>
   const next = async (at: Endpoint, stream: number): Promise<string> => {
-    const answers = (): Answer[] => at.inputs.filter((input): input is Answer => (input.kind === 'snapshot-frame' || input.kind === 'snapshot-closed') && input.stream === stream)
+    const answers = (): Answer[] =>
+      at.inputs.filter(
+        (input): input is Answer =>
+          (input.kind === 'snapshot-frame' || input.kind === 'snapshot-closed') && input.stream === stream
+      )
     const before = answers().length
     at.transport.snapshotNext(stream)
     await world().until('the next frame comes', () => answers().length > before)
@@ -50,7 +56,7 @@ export function snapshotCases (test: Suite['test'], { world, two, pair }: Settin
     return answer?.kind === 'snapshot-frame' ? Buffer.from(answer.payload).toString() : `end: ${answer?.error}`
   }
 
-  test('a snapshot\'s frames arrive one by one on request, and its sender is notified when all are stored', async () => {
+  test("a snapshot's frames arrive one by one on request, and its sender is notified when all are stored", async () => {
     const [a, b] = await pair()
     const sent = send(a, b, ['one', '', 'three'])
     const stream = await opened(b)
@@ -82,7 +88,13 @@ export function snapshotCases (test: Suite['test'], { world, two, pair }: Settin
 
   test('if a receiver refuses a snapshot, its sender gets the reason', async () => {
     const [a, b] = await pair()
-    const sent = send(a, b, (function * () { for (;;) yield Buffer.alloc(50_000) })())
+    const sent = send(
+      a,
+      b,
+      (function* () {
+        for (;;) yield Buffer.alloc(50_000)
+      })()
+    )
     const stream = await opened(b)
     await next(b, stream)
     b.transport.snapshotClose(stream, 'the disk is full')
@@ -117,12 +129,24 @@ export function snapshotCases (test: Suite['test'], { world, two, pair }: Settin
 
   test('a broken connection ends a snapshot on both sides before it is reported', async () => {
     const [a, b] = await pair()
-    const sent = send(a, b, (function * () { for (;;) yield 'more' })())
+    const sent = send(
+      a,
+      b,
+      (function* () {
+        for (;;) yield 'more'
+      })()
+    )
     const stream = await opened(b)
     await next(b, stream)
     world().breakAll()
     await world().until('both sides are notified', () => sent.outcomes.length > 0 && !b.isTold(a.peer))
-    expect.equal(b.news, ['peer-connected', 'snapshot-opened', 'snapshot-frame', 'snapshot-closed', 'peer-disconnected'])
+    expect.equal(b.news, [
+      'peer-connected',
+      'snapshot-opened',
+      'snapshot-frame',
+      'snapshot-closed',
+      'peer-disconnected'
+    ])
     expect.ok(b.of('snapshot-closed')[0]?.error !== undefined && sent.outcomes[0] !== OK)
     expect.is(sent.outcomes.length, 1)
   })
@@ -145,7 +169,13 @@ export function snapshotCases (test: Suite['test'], { world, two, pair }: Settin
     const [a, b] = await two()
     a.transport.dial(b.address)
     await world().until('both are connected', () => a.isTold(b.peer) && b.isTold(a.peer))
-    const sent = send(a, b, (function * () { for (;;) yield Buffer.alloc(50_000) })())
+    const sent = send(
+      a,
+      b,
+      (function* () {
+        for (;;) yield Buffer.alloc(50_000)
+      })()
+    )
     await world().until('the sender is notified', () => sent.outcomes.length > 0)
     expect.not(sent.outcomes.includes(OK))
     expect.is(b.of('snapshot-opened').length, 0)

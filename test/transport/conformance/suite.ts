@@ -13,7 +13,7 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
 export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 
 /** Connects two endpoints, and makes each trust the other, so that it accepts the other's long frames (over 64 KiB). */
-export async function connect (world: TransportWorld, from: Endpoint, to: Endpoint): Promise<void> {
+export async function connect(world: TransportWorld, from: Endpoint, to: Endpoint): Promise<void> {
   from.transport.setAddresses(to.peer, [to.address])
   to.transport.setAddresses(from.peer, [from.address])
   from.transport.dial(to.address)
@@ -23,7 +23,7 @@ export async function connect (world: TransportWorld, from: Endpoint, to: Endpoi
 }
 
 /** Tests the whole contract that a node's main loop relies on (`src/ports/transport.ts`), for both the real and the simulated transport. */
-export function conformance (name: string, makeWorld: () => TransportWorld): void {
+export function conformance(name: string, makeWorld: () => TransportWorld): void {
   suite(`port Transport: ${name}`, ({ test, beforeEach, afterEach }) => {
     let world = makeWorld()
     let started: Endpoint[] = []
@@ -31,7 +31,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       for (let i = 0; i < count; i++) started.push(await world.start())
       return started.slice(-count)
     }
-    const two = async (): Promise<[Endpoint, Endpoint]> => await start(2) as [Endpoint, Endpoint]
+    const two = async (): Promise<[Endpoint, Endpoint]> => (await start(2)) as [Endpoint, Endpoint]
     const pair = async (): Promise<[Endpoint, Endpoint]> => {
       const [a, b] = await two()
       await connect(world, a, b)
@@ -49,7 +49,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     })
     afterEach(async () => {
       await world.end()
-      expect.equal(started.flatMap(({ faults }) => faults), [])
+      expect.equal(
+        started.flatMap(({ faults }) => faults),
+        []
+      )
     })
 
     test('a dial connects both sides, and each is notified once, before the first frame', async () => {
@@ -61,8 +64,12 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
         a.send(b, `to b on ${channel}`, channel)
         b.send(a, `to a on ${channel}`, channel)
       }
-      await world.until('all frames arrive', () => a.texts().length === CHANNELS.length && b.texts().length === CHANNELS.length)
-      for (const channel of CHANNELS) expect.equal([...a.texts(channel), ...b.texts(channel)], [`to a on ${channel}`, `to b on ${channel}`])
+      await world.until(
+        'all frames arrive',
+        () => a.texts().length === CHANNELS.length && b.texts().length === CHANNELS.length
+      )
+      for (const channel of CHANNELS)
+        expect.equal([...a.texts(channel), ...b.texts(channel)], [`to a on ${channel}`, `to b on ${channel}`])
       expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
     })
 
@@ -110,12 +117,14 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       a.transport.dial(world.nowhere)
       await world.until('both addresses are answered', () => a.news.length >= 2 && a.isTold(b.peer))
       a.transport.dial('/no/address' as Multiaddr)
-      await world.until('a later dial is answered', () => a.of('dial-failed').some(({ target }) => target === '/no/address'))
+      await world.until('a later dial is answered', () =>
+        a.of('dial-failed').some(({ target }) => target === '/no/address')
+      )
       expect.equal([...a.news].sort(), ['dial-failed', 'dial-failed', 'peer-connected'])
     })
 
     test('a failed dial reports the address, the reason, and whether the connection was refused', async () => {
-      const [a, b, c] = await start(3) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
       const wrong = `${bare(b.address)}/p2p/${c.peer}` as Multiaddr
       const targets: ReadonlyArray<readonly [Multiaddr, RegExp, boolean]> = [
         [world.nowhere, /nothing listens at/, true],
@@ -138,7 +147,9 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       const [a, b] = await two()
       a.send(b, 'lost')
       await world.until('the failure is reported', () => a.of('dial-failed').length === 1)
-      expect.equal(a.of('dial-failed'), [{ kind: 'dial-failed', target: b.peer, reason: 'no address of this peer is known', refused: false }])
+      expect.equal(a.of('dial-failed'), [
+        { kind: 'dial-failed', target: b.peer, reason: 'no address of this peer is known', refused: false }
+      ])
       a.transport.setAddresses(b.peer, [b.address])
       a.send(b, 'kept')
       await world.until('a later frame arrives', () => b.texts().length > 0)
@@ -150,7 +161,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       a.transport.setAddresses(b.peer, [world.nowhere])
       for (const text of numbered(3)) a.send(b, text)
       await world.until('the failure is reported', () => a.of('dial-failed').length > 0)
-      expect.equal(a.of('dial-failed').map(({ target, refused }) => ({ target, refused })), [{ target: b.peer, refused: true }])
+      expect.equal(
+        a.of('dial-failed').map(({ target, refused }) => ({ target, refused })),
+        [{ target: b.peer, refused: true }]
+      )
       a.transport.setAddresses(b.peer, [b.address])
       a.send(b, 'kept')
       await world.until('a later frame arrives', () => b.texts().length > 0)
@@ -158,7 +172,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     })
 
     test('new addresses replace earlier ones, and all of them are tried', async () => {
-      const [a, b, c] = await start(3) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
       a.transport.setAddresses(b.peer, [b.address])
       a.transport.setAddresses(b.peer, [])
       a.send(b, 'lost')
@@ -174,7 +188,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       a.send(a, 'x')
       a.send(b, 'x')
       await world.until('another frame arrives', () => b.texts().length === 1)
-      expect.equal(a.inputs.map(({ kind }) => kind), ['peer-connected'])
+      expect.equal(
+        a.inputs.map(({ kind }) => kind),
+        ['peer-connected']
+      )
     })
 
     test('while a peer is being dialled, each channel keeps as many frames as its limits allow', async () => {
@@ -186,7 +203,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       const { cluster, membership, replication, kv } = channelLimits
       expect.equal(b.texts('cluster'), [...numbered(cluster.waitingFramesMax), 'the last one'])
       expect.equal(b.texts('kv'), [...numbered(kv.waitingFramesMax), 'the last one'])
-      expect.equal(b.texts('membership'), [...numbered(membership.waitingFramesMax, count - membership.waitingFramesMax), 'the last one'])
+      expect.equal(b.texts('membership'), [
+        ...numbered(membership.waitingFramesMax, count - membership.waitingFramesMax),
+        'the last one'
+      ])
       // on the replication channel, each overflow drops all waiting frames and the new one
       const left = count % (replication.waitingFramesMax + 1)
       expect.equal(b.texts('replication'), [...numbered(left, count - left), 'the last one'])
@@ -195,20 +215,30 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     test('frames sent to a connected peer in one turn have the same limits', async () => {
       const [a, b] = await pair()
       const { cluster, membership } = channelLimits
-      for (const text of numbered(1100)) for (const channel of ['cluster', 'membership'] as const) a.send(b, text, channel)
+      for (const text of numbered(1100))
+        for (const channel of ['cluster', 'membership'] as const) a.send(b, text, channel)
       await settle(a, b, 'cluster')
       await settle(a, b, 'membership')
       expect.equal(b.texts('cluster'), [...numbered(cluster.queueFramesMax), 'the last one'])
-      expect.equal(b.texts('membership'), [...numbered(membership.queueFramesMax, 1100 - membership.queueFramesMax), 'the last one'])
+      expect.equal(b.texts('membership'), [
+        ...numbered(membership.queueFramesMax, 1100 - membership.queueFramesMax),
+        'the last one'
+      ])
     })
 
     test('if there are more bytes than a queue can hold, kv refuses new frames, and replication drops all waiting ones', async () => {
       const [a, b] = await pair()
       const long = (number: number): Buffer => Buffer.alloc(4_000_000, number)
-      for (let i = 1; i <= 6; i++) for (const channel of ['kv', 'replication'] as const) a.transport.send(b.peer, channel, long(i))
+      for (let i = 1; i <= 6; i++)
+        for (const channel of ['kv', 'replication'] as const) a.transport.send(b.peer, channel, long(i))
       await settle(a, b, 'kv')
       await settle(a, b, 'replication')
-      const firstBytes = (channel: ChannelName): number[] => b.of('frame').flatMap((frame) => frame.channel === channel && frame.payload.length === 4_000_000 ? [frame.payload[0] ?? 0] : [])
+      const firstBytes = (channel: ChannelName): number[] =>
+        b
+          .of('frame')
+          .flatMap((frame) =>
+            frame.channel === channel && frame.payload.length === 4_000_000 ? [frame.payload[0] ?? 0] : []
+          )
       expect.equal(firstBytes('kv'), [1, 2, 3, 4])
       expect.equal(firstBytes('replication'), [6])
     })
@@ -216,7 +246,9 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     test('on membership, answers to probes are dropped only after all other frames', async () => {
       const [a, b] = await two()
       a.transport.setAddresses(b.peer, [b.address])
-      const answer = encodeMembershipFrame([{ kind: 'nack', sequence: 7, target: a.peer, epoch: 0 as Epoch, durableBatch: 0 as BatchNumber, updates: [] }])
+      const answer = encodeMembershipFrame([
+        { kind: 'nack', sequence: 7, target: a.peer, epoch: 0 as Epoch, durableBatch: 0 as BatchNumber, updates: [] }
+      ])
       a.transport.send(b.peer, 'membership', answer)
       for (const text of numbered(20)) a.send(b, text, 'membership')
       await settle(a, b, 'membership')
@@ -235,7 +267,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
           await world.until(`a frame of ${size} bytes arrives on ${channel}`, () => b.of('frame').length === number + 1)
         }
         const frames = b.of('frame')
-        expect.equal(frames.map(({ payload }) => payload.length), sizes)
+        expect.equal(
+          frames.map(({ payload }) => payload.length),
+          sizes
+        )
         expect.ok(frames.every(({ payload }, number) => payload.every((byte) => byte === number + 1)))
       }
     })
@@ -243,7 +278,9 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     test('a frame longer than its channel allows is an error of the sender', async () => {
       const [a, b] = await two()
       for (const channel of CHANNELS) {
-        expect.throws(() => { a.transport.send(b.peer, channel, Buffer.alloc(channelLimits[channel].frameBytesMax + 1)) }, /a frame of \d+ bytes/)
+        expect.throws(() => {
+          a.transport.send(b.peer, channel, Buffer.alloc(channelLimits[channel].frameBytesMax + 1))
+        }, /a frame of \d+ bytes/)
       }
     })
 
@@ -305,7 +342,9 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       b.transport.hangUp(a.peer)
       expect.not(b.transport.isConnected(a.peer))
       a.send(b, 'nobody there')
-      await world.until('the other side cannot reach it', () => a.of('dial-failed').some(({ target, refused }) => target === b.peer && refused))
+      await world.until('the other side cannot reach it', () =>
+        a.of('dial-failed').some(({ target, refused }) => target === b.peer && refused)
+      )
       expect.equal([b.inputs.length, a.texts().length], [heard, 21])
     })
 
@@ -333,7 +372,10 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       await world.until('the second process is reported', () => a.of('duplicate-connected').length === 1)
       expect.is(a.of('duplicate-connected')[0]?.peer, b.peer)
       a.of('duplicate-connected')[0]?.refuse(Buffer.from('go away'))
-      await world.until('it is notified and disconnected', () => copy.texts('cluster').includes('go away') && !copy.isTold(a.peer))
+      await world.until(
+        'it is notified and disconnected',
+        () => copy.texts('cluster').includes('go away') && !copy.isTold(a.peer)
+      )
       b.send(a, 'by the first')
       a.send(b, 'to the first')
       await world.until('the first process continues', () => a.texts().length === 1 && b.texts().length === 1)
@@ -342,7 +384,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
     })
 
     test('a peer is found through another one that both are connected to', async () => {
-      const [a, b, c] = await start(3) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
       await connect(world, a, c)
       await connect(world, b, c)
       await world.until('it is found', () => {

@@ -4,41 +4,60 @@ import http from 'node:http'
 
 /** Each answers with status and text; a form is an object of names and values. */
 const clients = {
-  'fetch': () => askByFetch(fetch),
+  fetch: () => askByFetch(fetch),
   'node-fetch': async () => askByFetch((await import('node-fetch')).default),
-  'http': () => {
+  http: () => {
     const agent = new http.Agent({ keepAlive: true })
-    return (method, url, form) => new Promise((resolve, reject) => {
-      const headers = form === undefined ? {} : { 'Content-Type': 'application/x-www-form-urlencoded' }
-      http.request(url, { method, agent, headers }, async (answer) => {
-        const chunks = await answer.toArray()
-        resolve({ status: answer.statusCode, text: Buffer.concat(chunks).toString() })
-      }).on('error', reject).end(form === undefined ? undefined : new URLSearchParams(form).toString())
-    })
+    return (method, url, form) =>
+      new Promise((resolve, reject) => {
+        const headers = form === undefined ? {} : { 'Content-Type': 'application/x-www-form-urlencoded' }
+        http
+          .request(url, { method, agent, headers }, async (answer) => {
+            const chunks = await answer.toArray()
+            resolve({ status: answer.statusCode, text: Buffer.concat(chunks).toString() })
+          })
+          .on('error', reject)
+          .end(form === undefined ? undefined : new URLSearchParams(form).toString())
+      })
   },
-  'undici': async () => {
+  undici: async () => {
     const { request } = await import('undici')
     return async (method, url, form) => {
-      const options = form === undefined ? {} : { body: new URLSearchParams(form).toString(), headers: { 'Content-Type': 'application/x-www-form-urlencoded' } }
+      const options =
+        form === undefined
+          ? {}
+          : {
+              body: new URLSearchParams(form).toString(),
+              headers: { 'Content-Type': 'application/x-www-form-urlencoded' }
+            }
       const { statusCode, body } = await request(url, { method, ...options })
       return { status: statusCode, text: await body.text() }
     }
   },
-  'got': async () => {
+  got: async () => {
     const { got } = await import('got')
     return async (method, url, form) => {
-      const { statusCode, body } = await got(url, { method, throwHttpErrors: false, ...(form === undefined ? {} : { form }) })
+      const { statusCode, body } = await got(url, {
+        method,
+        throwHttpErrors: false,
+        ...(form === undefined ? {} : { form })
+      })
       return { status: statusCode, text: body }
     }
   },
-  'axios': async () => {
+  axios: async () => {
     const { default: axios } = await import('axios')
     return async (method, url, form) => {
-      const { status, data } = await axios({ method, url, validateStatus: null, ...(form === undefined ? {} : { data: new URLSearchParams(form) }) })
+      const { status, data } = await axios({
+        method,
+        url,
+        validateStatus: null,
+        ...(form === undefined ? {} : { data: new URLSearchParams(form) })
+      })
       return { status, text: data }
     }
   },
-  'superagent': async () => {
+  superagent: async () => {
     const { default: superagent } = await import('superagent')
     return async (method, url, form) => {
       const request = superagent(method, url).ok(() => true)
@@ -46,14 +65,14 @@ const clients = {
       return { status, text }
     }
   },
-  'needle': async () => {
+  needle: async () => {
     const { default: needle } = await import('needle')
     return async (method, url, form) => {
       const { statusCode, body } = await needle(method, url, form ?? null)
       return { status: statusCode, text: body }
     }
   },
-  'ky': async () => {
+  ky: async () => {
     const { default: ky } = await import('ky')
     return askByFetch((url, options) => ky(url, { ...options, throwHttpErrors: false }))
   }
@@ -64,7 +83,7 @@ const askByFetch = (fetch) => async (method, url, form) => {
   return { status: answer.status, text: await answer.text() }
 }
 
-async function attempt (ask, base, key, values) {
+async function attempt(ask, base, key, values) {
   const show = (text) => JSON.stringify(text)?.slice(0, 200)
   for (const [name, value] of Object.entries(values)) {
     const set = await ask('POST', `${base}/set`, { key: `${key}${name}`, value })
@@ -77,7 +96,9 @@ async function attempt (ask, base, key, values) {
 }
 
 const [client, directory, ...ways] = process.argv.slice(2)
-const values = Object.fromEntries(['plain', 'umlaut', 'large'].map((name) => [name, readFileSync(`${directory}/${name}`, 'utf8')]))
+const values = Object.fromEntries(
+  ['plain', 'umlaut', 'large'].map((name) => [name, readFileSync(`${directory}/${name}`, 'utf8')])
+)
 const ask = await clients[client]()
 for (const each of ways) {
   const [way, base] = each.split('=')
