@@ -1,5 +1,6 @@
 /**
- * `npm run build`: compiles the sources that have changed into `dist`, and bundles the program and the web page. Types are checked by `npm run lint`.
+ * `npm run build`: compiles the sources that have changed into `dist`, and bundles the program and the web page. Types
+ * are checked by `npm run lint`.
  *
  *   --no-tests    leaves `test` out
  *   --no-bundle   leaves the program's bundle out; `gokeydb` then runs from its modules, and starts more slowly
@@ -101,7 +102,8 @@ const programOptions = () => [
     entryPoints: ['dist/src/program.js'],
     platform: 'node',
     target: 'node20.19',
-    // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a fifth longer.
+    // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
+    // fifth longer.
     splitting: true,
     // Every process keeps the text in memory. Names stay, for stack traces.
     minifyWhitespace: true,
@@ -139,8 +141,8 @@ function pageOptions() {
 }
 
 /**
- * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs, and `npm ls` would then fail in every project
- * that uses it. So they are written into the manifests inside the archive.
+ * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs, and `npm ls`
+ * would then fail in every project that uses it. So they are written into the manifests inside the archive.
  */
 function mendArchive() {
   const { name, version, overrides } = readJson('package.json')

@@ -1,7 +1,7 @@
 /**
- * Converts the numbers and strings of a received frame into types such as `Term` and `PeerId`. Invalid input throws a `DecodeError`, which the
- * receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They check with assertions, so invalid input from
- * a peer would crash this process.
+ * Converts the numbers and strings of a received frame into types such as `Term` and `PeerId`. Invalid input throws a
+ * `DecodeError`, which the receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for
+ * input. They check with assertions, so invalid input from a peer would crash this process.
  */
 import {
   assert,
@@ -42,7 +42,8 @@ import {
 } from './limits.js'
 
 /**
- * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated` fields in such a set.
+ * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated`
+ * fields in such a set.
  * @throws {DecodeError} if the field is already in the set (other protobuf readers use the last occurrence)
  */
 export function markSeen(seen: number, field: number): number {
@@ -68,7 +69,8 @@ type Numbers<Count extends number, Held extends number[] = []> = Held['length'] 
   : Numbers<Count, [...Held, number]>
 
 /**
- * Reads a message whose known fields are 1 to `count`, all varints. Fields numbered above `required` are optional and default to 0.
+ * Reads a message whose known fields are 1 to `count`, all varints. Fields numbered above `required` are optional and
+ * default to 0.
  * @throws {DecodeError}
  */
 export function readUints<const Count extends number>(
@@ -92,7 +94,10 @@ export function readUints<const Count extends number>(
   return values as Numbers<Count>
 }
 
-/** These functions need no checks: `Reader.uint` returns only safe non-negative integers, and counters have no other limits. */
+/**
+ * These functions need no checks: `Reader.uint` returns only safe non-negative integers, and counters have no other
+ * limits.
+ */
 export const termFrom = (uint: number): Term => uint as Term
 export const indexFrom = (uint: number): LogIndex => uint as LogIndex
 export const epochFrom = (uint: number): Epoch => uint as Epoch
@@ -152,7 +157,10 @@ export function readClusterId(reader: Reader): ClusterId {
   return text as ClusterId
 }
 
-/** Whether a text is printable ASCII that begins with `/`. Only the transport can tell whether it is an address that can be dialled. */
+/**
+ * Whether a text is printable ASCII that begins with `/`. Only the transport can tell whether it is an address that can
+ * be dialled.
+ */
 const isMultiaddrText = (text: string): boolean =>
   text.length <= MULTIADDR_SIZE_BYTES_MAX && /^\/[\x21-\x7e]+$/.test(text)
 const isHttpText = (text: string): boolean => text.length <= HTTP_SIZE_BYTES_MAX && /^[\x21-\x7e]*$/.test(text)
@@ -196,7 +204,10 @@ export function writeTruncatedString(writer: Writer, field: number, text: string
   writer.bytes(field, bytes.subarray(0, end))
 }
 
-/** Inverts a name-to-number table: `result[number]` is the name. It is undefined for a number that only a newer version of the program knows. */
+/**
+ * Inverts a name-to-number table: `result[number]` is the name. It is undefined for a number that only a newer version
+ * of the program knows.
+ */
 export function namesByNumber<Name extends string>(
   numbers: Readonly<Record<Name, number>>
 ): ReadonlyArray<Name | undefined> {

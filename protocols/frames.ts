@@ -2,11 +2,17 @@ import { assert, DecodeError, Reader, Writer } from './types/index.js'
 import type { Bytes } from './types/index.js'
 import { FRAME_MESSAGE_COUNT_MAX } from './limits.js'
 
-/** How a protocol's messages are encoded. In all protocols, a frame is `repeated Message messages = 1`, and a message is a `oneof`. */
+/**
+ * How a protocol's messages are encoded. In all protocols, a frame is `repeated Message messages = 1`, and a message is
+ * a `oneof`.
+ */
 export interface FrameCodec<Message> {
   /** The size limit of a frame, checked before decoding and after encoding. */
   readonly frameSizeBytesMax: number
-  /** `encodeFrames` begins another frame when this size would be exceeded. Only a frame with a single message may be larger. */
+  /**
+   * `encodeFrames` begins another frame when this size would be exceeded. Only a frame with a single message may be
+   * larger.
+   */
   readonly frameSizeBytesTarget: number
   /** Estimates how many bytes `write` will write. A good estimate avoids copying bytes. */
   sizeGuess(message: Message): number
@@ -14,7 +20,10 @@ export interface FrameCodec<Message> {
   write(writer: Writer, message: Message): void
   /** The field number of the message's kind in the `oneof`. */
   kindField(message: Message): number
-  /** The decoder of each kind, by field number. A decoder returns undefined for a message that only a newer version understands. */
+  /**
+   * The decoder of each kind, by field number. A decoder returns undefined for a message that only a newer version
+   * understands.
+   */
   readonly decoders: ReadonlyArray<((reader: Reader) => Message | undefined) | undefined>
 }
 
@@ -23,7 +32,10 @@ const MESSAGES = 1
 const REVOKED_EPOCH = 2
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
 const ENVELOPE_SIZE_BYTES = 12
-/** `encodeFrameParts` does not copy values and payloads of this size or more. Shorter ones fit into Node's pool of buffers, where a copy is cheap. */
+/**
+ * `encodeFrameParts` does not copy values and payloads of this size or more. Shorter ones fit into Node's pool of
+ * buffers, where a copy is cheap.
+ */
 const REFERENCED_SIZE_BYTES_MIN = 2048
 /** A guess of the bytes that are copied for a message with such a value. */
 const AROUND_REFERENCE_SIZE_BYTES = 128
@@ -53,7 +65,10 @@ function writerFor<Message>(
   return revokedEpoch === 0 ? writer : writer.uint(REVOKED_EPOCH, revokedEpoch)
 }
 
-/** Encodes all messages as one frame, and asserts that they fit. If they may be too large for one frame, use `encodeFrames`. */
+/**
+ * Encodes all messages as one frame, and asserts that they fit. If they may be too large for one frame, use
+ * `encodeFrames`.
+ */
 export function encodeFrame<Message>(codec: FrameCodec<Message>, messages: readonly Message[]): Buffer {
   assert(messages.length <= FRAME_MESSAGE_COUNT_MAX, 'more messages than a frame may hold')
   const writer = writerFor(codec, messages, codec.frameSizeBytesMax)
@@ -63,9 +78,9 @@ export function encodeFrame<Message>(codec: FrameCodec<Message>, messages: reado
 }
 
 /**
- * Encodes all messages, in order, in as few frames as possible. A new frame begins when the next message would take the current frame over the
- * target size or over `FRAME_MESSAGE_COUNT_MAX` messages. A single message always fits into a frame, because the sizes of its parts are limited.
- * Returns no frame if there are no messages.
+ * Encodes all messages, in order, in as few frames as possible. A new frame begins when the next message would take the
+ * current frame over the target size or over `FRAME_MESSAGE_COUNT_MAX` messages. A single message always fits into a
+ * frame, because the sizes of its parts are limited. Returns no frame if there are no messages.
  * @param revokedEpoch see `revokedEpochOf`
  */
 export function encodeFrames<Message>(
@@ -73,10 +88,14 @@ export function encodeFrames<Message>(
   messages: readonly Message[],
   revokedEpoch = 0
 ): Buffer[] {
-  return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[] // nothing is referred to, so there are no parts
+  // Nothing is referred to, so there are no parts.
+  return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[]
 }
 
-/** Like `encodeFrames`, but the frames refer to large values and payloads instead of holding copies. Those must not be changed afterwards. */
+/**
+ * Like `encodeFrames`, but the frames refer to large values and payloads instead of holding copies. Those must not be
+ * changed afterwards.
+ */
 export function encodeFrameParts<Message>(
   codec: FrameCodec<Message>,
   messages: readonly Message[],
@@ -118,7 +137,10 @@ export function revokedEpochOf(payload: Uint8Array): number {
   return reader.uint()
 }
 
-/** Decodes a frame's messages, in order, and skips those that only a newer version understands. @throws {DecodeError} */
+/**
+ * Decodes a frame's messages, in order, and skips those that only a newer version understands.
+ * @throws {DecodeError}
+ */
 export function decodeFrame<Message>(codec: FrameCodec<Message>, payload: Uint8Array): Message[] {
   if (payload.length > codec.frameSizeBytesMax)
     throw new DecodeError(`a frame of ${payload.length} bytes, at most ${codec.frameSizeBytesMax} allowed`)
@@ -140,7 +162,8 @@ export function decodeFrame<Message>(codec: FrameCodec<Message>, payload: Uint8A
 }
 
 /**
- * Decodes a `oneof`, in which at most one known field may be set. Returns undefined if only a newer version understands the message.
+ * Decodes a `oneof`, in which at most one known field may be set. Returns undefined if only a newer version understands
+ * the message.
  * @throws {DecodeError} if there are two known fields
  */
 export function decodeOneof<Message>(

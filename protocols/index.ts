@@ -1,4 +1,7 @@
-/** GoKeyDB's wire protocols. Each has its own folder with an `index.ts`. The `.proto` files in these folders are the authoritative schemas. */
+/**
+ * GoKeyDB's wire protocols. Each has its own folder with an `index.ts`. The `.proto` files in these folders are the
+ * authoritative schemas.
+ */
 export * from './cluster/index.js'
 export { revokedEpochOf } from './frames.js'
 export * from './kv/index.js'

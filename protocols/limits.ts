@@ -1,8 +1,9 @@
 /** Limits that several protocols share. Limits of a single protocol are in its folder. */
 
 /**
- * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one pass of its main loop: at most a few for
- * each of up to 1024 partitions. Without the limit, a peer could send millions of empty messages in one frame.
+ * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one pass of its
+ * main loop: at most a few for each of up to 1024 partitions. Without the limit, a peer could send millions of empty
+ * messages in one frame.
  */
 export const FRAME_MESSAGE_COUNT_MAX = 4096
 
@@ -14,12 +15,18 @@ export const NODE_NAME_SIZE_BYTES_MAX = 64
 export const CLUSTER_ID_SIZE_BYTES = 32
 /** How many addresses one member may announce. Hardly any host has more than 16 useful ones. */
 export const MULTIADDR_COUNT_MAX = 16
-/** Bytes of one multiaddr (a libp2p address). Most are under 100 bytes. Only one with a very long DNS name (up to 253 bytes) would not fit. */
+/**
+ * Bytes of one multiaddr (a libp2p address). Most are under 100 bytes. Only one with a very long DNS name (up to 253
+ * bytes) would not fit.
+ */
 export const MULTIADDR_SIZE_BYTES_MAX = 256
 /** Bytes of a member's `http://HOST:PORT`. */
 export const HTTP_SIZE_BYTES_MAX = 256
 /** Bytes of a human-readable text, such as the reason for a refusal. A longer text is cut when it is encoded. */
 export const REASON_SIZE_BYTES_MAX = 1024
 
-/** Size limit of frames from a peer that is not known to belong to the cluster yet: a handshake takes a few hundred bytes. */
+/**
+ * Size limit of frames from a peer that is not known to belong to the cluster yet: a handshake takes a few hundred
+ * bytes.
+ */
 export const UNTRUSTED_FRAME_SIZE_BYTES_MAX = 64 * 1024

@@ -3,7 +3,8 @@ import { runCommand } from './cli/index.js'
 import { runMembershipCommand } from './membership/index.js'
 import { runLogCommand } from './segment-log/index.js'
 
-// The production code allocates many small buffers. With a larger pool, Node.js reserves memory for them far less often.
+// The production code allocates many small buffers. With a larger pool, Node.js reserves memory for them far less
+// often.
 Buffer.poolSize = 1024 * 1024
 
 // EPIPE: the process that reads the output has closed the pipe (`| head`), so no more output is needed.
@@ -12,7 +13,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit()
 })
 
-// `npm run sim` simulates whole clusters; with `membership` only that protocol, and with `segment-log` only one node's disk.
+// `npm run sim` simulates whole clusters; with `membership` only that protocol, and with `segment-log` only one node's
+// disk.
 const args = process.argv.slice(2)
 const output = {
   out: (text: string) => {

@@ -1,6 +1,6 @@
 /**
- * Runs GoKeyDB in your own process: `startNode(settings, logger, fatal)` starts a node, as the command `gokeydb start` does. The node's `api`
- * takes the same requests as its HTTP port.
+ * Runs GoKeyDB in your own process: `startNode(settings, logger, fatal)` starts a node, as the command `gokeydb start`
+ * does. The node's `api` takes the same requests as its HTTP port.
  */
 export { describeKvError, KvError, outcomeByCode, silentLogger } from './base/index.js'
 export type { KvErrorCode, KvErrorDetail, LogFields, Logger, Outcome } from './base/index.js'

@@ -12,10 +12,16 @@ import { certificateStatement, INVITE_SEED_SIZE_BYTES, proofStatement } from '..
 import type { Invite } from '../protocols/cluster/index.js'
 import { MULTIADDR_COUNT_MAX } from '../protocols/index.js'
 
-/** An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110 characters longer. */
+/**
+ * An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110
+ * characters longer.
+ */
 const MEMBERS_MAX = 3
 const ADDRESSES_MAX = 2
-/** The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the new node is in. */
+/**
+ * The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the
+ * new node is in.
+ */
 const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
 
 /** The member that makes an invite. */

@@ -4,7 +4,8 @@ import { nowMs, wallClock } from './runtime/index.js'
 import { createSignatures, IDENTITY_FILE, readIdentity } from './transport/index.js'
 
 /**
- * Reads the key in a node's data directory. Returns a function that makes a fresh proof of that key, which a request presents in place of a token.
+ * Reads the key in a node's data directory. Returns a function that makes a fresh proof of that key, which a request
+ * presents in place of a token.
  * @throws {Error} if the key cannot be read
  */
 export async function keyProofs(directory: string): Promise<() => string> {

@@ -1,25 +1,29 @@
 import type { RunningNode } from './start-node.js'
 
 /**
- * How long to wait for the coordinator (the node that decides whether members may leave), in ms. If it does not answer in time, the check reports
- * that this node cannot leave. Electing a new coordinator takes somewhat less time.
+ * How long to wait for the coordinator (the node that decides whether members may leave), in ms. If it does not answer
+ * in time, the check reports that this node cannot leave. Electing a new coordinator takes somewhat less time.
  */
 const SILENCE_MS_MAX = 3000
 
-/** Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node leave. */
+/**
+ * Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node
+ * leave.
+ */
 export function leavingCheck({
   api,
   peer
 }: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
   /**
-   * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the node as staying may simply be
-   * older than the decision to let the node leave.
+   * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the
+   * node as staying may simply be older than the decision to let the node leave.
    */
   let wasLeaving = false
   return (checked) => {
     api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (answer) => {
       const member = api.map()?.members.find((each) => each.peer === peer)
-      if (member === undefined) checked(undefined) // the node has left, and reports that once the new map is on its disk
+      // The node has left, and reports that once the new map is on its disk.
+      if (member === undefined) checked(undefined)
       else if (answer.kind === 'failed') checked('too few other nodes can be reached to take over its data')
       else checked(wasLeaving && !member.leaving ? 'it was asked to stay' : undefined)
       wasLeaving ||= member?.leaving === true

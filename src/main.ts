@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-// The bundle saves a start 0.7 s of processor time for loading modules one by one. `build.js` deletes it when a source changes.
+// The bundle saves a start 0.7 s of processor time for loading modules one by one. `build.js` deletes it when a source
+// changes.
 const bundle = new URL('../bundle/program.js', import.meta.url)
 const usesBundle = existsSync(bundle) && !process.sourceMapsEnabled
 const { run } = usesBundle

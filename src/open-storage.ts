@@ -23,8 +23,8 @@ export interface DataDirectory {
   /** The state that this process starts from. */
   readonly boot: ReturnType<typeof claimDisk>['boot']
   /**
-   * The `cluster` section of the configuration file, as stored before this start. If the node belongs to a cluster, this is the configuration that
-   * the cluster last adopted. Undefined on the node's first start.
+   * The `cluster` section of the configuration file, as stored before this start. If the node belongs to a cluster,
+   * this is the configuration that the cluster last adopted. Undefined on the node's first start.
    */
   readonly configurationBefore: string | undefined
 }
@@ -34,7 +34,8 @@ export interface DirectoryClaim {
   /** If undefined, the node keeps its stored name, or gets a name derived from its identity on the first start. */
   readonly name: NodeName | undefined
   /**
-   * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored configuration is kept.
+   * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored
+   * configuration is kept.
    * @param before the stored configuration, or undefined on the first start
    */
   configuration(before: string | undefined): string
@@ -44,10 +45,11 @@ export interface DirectoryClaim {
 }
 
 /**
- * Opens a node's data directory, or creates it, and records there that a new process of the node has started. A first start has three durable steps:
- * the identity (the node's private key) is written to a temporary file, the database gets its first record, and the temporary file is renamed to
- * `identity.key`. If a start is interrupted, the next start continues with the missing step. Because the rename comes last, an `identity.key` next to
- * an empty database means that the data were lost. Such a directory is refused.
+ * Opens a node's data directory, or creates it, and records there that a new process of the node has started. A first
+ * start has three durable steps: the identity (the node's private key) is written to a temporary file, the database
+ * gets its first record, and the temporary file is renamed to `identity.key`. If a start is interrupted, the next start
+ * continues with the missing step. Because the rename comes last, an `identity.key` next to an empty database means
+ * that the data were lost. Such a directory is refused.
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory(directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
@@ -79,7 +81,10 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
 const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
-/** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft leader can resend them. */
+/**
+ * Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft
+ * leader can resend them.
+ */
 async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
   const refuse = (error: unknown): never => {
     throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error
@@ -110,8 +115,9 @@ function withoutIdentity(directory: string): DiskError {
 }
 
 /**
- * Makes the first write of this process. LevelDB starts to compact as soon as it is open. If the compaction fails because the disk is nearly full,
- * LevelDB accepts no writes until it is reopened. So this write waits until there is free space and LevelDB has been reopened.
+ * Makes the first write of this process. LevelDB starts to compact as soon as it is open. If the compaction fails
+ * because the disk is nearly full, LevelDB accepts no writes until it is reopened. So this write waits until there is
+ * free space and LevelDB has been reopened.
  */
 async function makeFirstWrite(
   disk: NodeDisk,

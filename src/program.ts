@@ -208,7 +208,10 @@ async function keyProofsOf(directory: string): Promise<() => string> {
   return await keyProofs(directory)
 }
 
-/** Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is printed. */
+/**
+ * Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is
+ * printed.
+ */
 async function runCommand(command: (terminal: Terminal) => Promise<number>): Promise<number> {
   const terminal = new Terminal(process.stdout)
   try {
@@ -254,14 +257,18 @@ const after = (ms: number, body: () => void): void => {
   setTimeout(body, ms).unref()
 }
 
-/** Writes sentences to stderr: as plain text if it is a terminal, and otherwise as one log line, because log parsers expect nothing but JSON. */
+/**
+ * Writes sentences to stderr: as plain text if it is a terminal, and otherwise as one log line, because log parsers
+ * expect nothing but JSON.
+ */
 function tell(sentences: readonly string[], log: Logger): void {
   if (isatty(2)) stderrStream.write(`${sentences.join('\n')}\n`)
   else log.info(sentences.join(' '))
 }
 
 /**
- * Applies the memory limit to this process, and returns the settings with that limit. If the limit is too low, prints an error and returns undefined.
+ * Applies the memory limit to this process, and returns the settings with that limit. If the limit is too low, prints
+ * an error and returns undefined.
  */
 function limitMemory(
   settings: StartSettings,
@@ -290,7 +297,8 @@ function limitMemory(
 }
 
 async function start(options: Options): Promise<void> {
-  if (options.invite !== undefined) process.title = 'gokeydb join' // overwrites the command line, where other users of the machine could read the invite
+  // Overwrites the command line, where other users of the machine could read the invite.
+  if (options.invite !== undefined) process.title = 'gokeydb join'
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
     for (const problem of resolved.problems) process.stderr.write(`${formatProblem(problem)}\n`)
@@ -307,7 +315,8 @@ async function start(options: Options): Promise<void> {
     log.error('the node cannot continue', { reason })
     process.exit(FAILED)
   }
-  // These handlers are set before the node starts, because a container's init process (PID 1) ignores every signal for which it has no handler.
+  // These handlers are set before the node starts, because a container's init process (PID 1) ignores every signal for
+  // which it has no handler.
   let onSignal = (signal: StopSignal): void => {
     log.info('stopped before the start was complete', { reason: signal })
     process.exit(STOPPED)
@@ -324,7 +333,8 @@ async function start(options: Options): Promise<void> {
   })
   surviveClosedOutput([process.stdout])
   try {
-    const { startNode } = await import('./start-node.js') // loaded only here, because libp2p and level take long to load and no other command needs them
+    // Loaded only here, because libp2p and level take long to load and no other command needs them.
+    const { startNode } = await import('./start-node.js')
     const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => {
       stopSignals.departed()
     })

@@ -34,14 +34,20 @@ import { VERSION } from './version.js'
 /** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
 const LAST_REQUESTS_MS_MAX = 2000
 /**
- * For this many ms after `RunningNode.drain` is called, the node closes each connection after responding on it. This makes clients switch to another
- * node if they know one.
+ * For this many ms after `RunningNode.drain` is called, the node closes each connection after responding on it. This
+ * makes clients switch to another node if they know one.
  */
 const CLOSE_CONNECTIONS_MS = 1000
-/** How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets `Connection: close`. */
+/**
+ * How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets
+ * `Connection: close`.
+ */
 const LAST_ANSWER_MS = 1000
 
-/** `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the process has an ipc channel. */
+/**
+ * `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the
+ * process has an ipc channel.
+ */
 type NodeSettings = StartSettings & { readonly memory?: MemoryGauge; readonly lab?: LabRelay | undefined }
 
 /** A running node. */
@@ -55,16 +61,23 @@ export interface RunningNode {
   /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`, at which clients reach this node. */
   readonly http: string
   readonly multiaddrs: readonly Multiaddr[]
-  /** Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it is stopped. */
+  /**
+   * Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it
+   * is stopped.
+   */
   drain(): void
-  /** Hands over the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes that it is stopping. */
+  /**
+   * Hands over the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes
+   * that it is stopping.
+   */
   stop(): Promise<void>
 }
 
 /**
  * Opens a node's disk, identity and ports, and starts the node.
  * @param fatal called once if the node cannot continue after it has started
- * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller should then stop it
+ * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller
+ * should then stop it
  * @throws {DiskError | TransportError | ListenError} with a message for the operator; nothing is left open
  */
 export async function startNode(
@@ -287,7 +300,10 @@ async function listen(
   return `${settings.tls === undefined ? 'http' : 'https'}://${formatHost(settings.advertisedHost)}:${port}`
 }
 
-/** A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They are told its first other one. */
+/**
+ * A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They
+ * are told its first other one.
+ */
 function announcedUrl(
   url: string,
   { httpHost, advertisedHost }: StartSettings,
@@ -321,8 +337,8 @@ function warnIfOpen({ secret, fallback, isInsecure }: StartSettings, needsInvite
 }
 
 /**
- * Returns how many client and peer connections may be open at the same time: as configured, or fewer if the limit on memory or on open files
- * is too low.
+ * Returns how many client and peer connections may be open at the same time: as configured, or fewer if the limit on
+ * memory or on open files is too low.
  */
 function connectionLimits(budgets: MemoryBudgets | undefined, log: Logger): ReturnType<typeof shareDescriptors> {
   const descriptors = descriptorsMax()
@@ -427,8 +443,8 @@ const delay = (ms: number): Promise<void> =>
   })
 
 /**
- * An API that answers "not ready" until the driver (the node's main loop) exists. The HTTP server starts first, because the driver announces the
- * server's port.
+ * An API that answers "not ready" until the driver (the node's main loop) exists. The HTTP server starts first, because
+ * the driver announces the server's port.
  */
 function lateApi(driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
@@ -486,8 +502,8 @@ function lateApi(driver: () => NodeDriver | undefined): NodeApi {
 }
 
 /**
- * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join` stores this marker instead.
- * Such a node never bootstraps a cluster, even at a later start without `--join`.
+ * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
+ * stores this marker instead. Such a node never bootstraps a cluster, even at a later start without `--join`.
  */
 const JOINED = 'join'
 

@@ -1,10 +1,11 @@
 /**
- * Defines and runs the suites of all tests. It wraps the test framework uvu, which tests must not use directly. uvu 0.5.6 has no time limits, and
- * reports success even if a `before` or an `after.each` throws, `.run()` is forgotten, a suite is empty, a thrown value cannot be printed, or a late
- * suite hides an earlier failure.
+ * Defines and runs the suites of all tests. It wraps the test framework uvu, which tests must not use directly. uvu
+ * 0.5.6 has no time limits, and reports success even if a `before` or an `after.each` throws, `.run()` is forgotten, a
+ * suite is empty, a thrown value cannot be printed, or a late suite hides an earlier failure.
  *
- * Here, hooks run inside ordinary cases, `.run()` is called automatically, and an empty suite fails. Every case has a time limit, and the process
- * must exit in time after the last case. One failure makes the exit code 1, whatever happens later.
+ * Here, hooks run inside ordinary cases, `.run()` is called automatically, and an empty suite fails. Every case has a
+ * time limit, and the process must exit in time after the last case. One failure makes the exit code 1, whatever
+ * happens later.
  */
 import { suite as uvuSuite } from 'uvu'
 
@@ -30,11 +31,14 @@ const LIMIT_MS_MIN = Number(process.env['TEST_CASE_LIMIT_MS'] ?? 0)
 const CASE_LIMIT_MS = 120_000
 const HOOK_LIMIT_MS = Math.max(120_000, LIMIT_MS_MIN)
 /**
- * After one case has hung, all later time limits are multiplied by this, because the same mistake often makes other cases hang too. That way the test
- * file still ends within the time limit that `run.ts` sets for it.
+ * After one case has hung, all later time limits are multiplied by this, because the same mistake often makes other
+ * cases hang too. That way the test file still ends within the time limit that `run.ts` sets for it.
  */
 const PART_AFTER_HANG = 0.1
-/** The process must end within this time after its last case. `TEST_EXIT_LIMIT_MS` replaces the limit in the harness's own tests. */
+/**
+ * The process must end within this time after its last case. `TEST_EXIT_LIMIT_MS` replaces the limit in the harness's
+ * own tests.
+ */
 const EXIT_LIMIT_MS = 60_000
 
 interface Case {
@@ -43,7 +47,10 @@ interface Case {
   readonly limitMs: number
 }
 
-/** Defines and runs one suite. A suite without a case fails, and adding a case after `define` has returned throws an error. */
+/**
+ * Defines and runs one suite. A suite without a case fails, and adding a case after `define` has returned throws an
+ * error.
+ */
 export function suite(name: string, define: (suite: Suite) => void): void {
   const cases: Case[] = []
   const hooks = { before: [] as Body[], after: [] as Body[], beforeEach: [] as Body[], afterEach: [] as Body[] }
@@ -107,7 +114,10 @@ let hasHung = false
 let suitesLeft = 0
 let exitTimer: NodeJS.Timeout | undefined
 
-/** Ends the process some time after its last suite. Otherwise a server or connection that a case left open would keep it alive for ever. */
+/**
+ * Ends the process some time after its last suite. Otherwise a server or connection that a case left open would keep it
+ * alive for ever.
+ */
 function suiteEnded(): void {
   if (--suitesLeft > 0) return
   const limitMs = Number(process.env['TEST_EXIT_LIMIT_MS'] ?? EXIT_LIMIT_MS) * (hasHung ? PART_AFTER_HANG : 1)
@@ -171,8 +181,9 @@ function fail(failures: readonly Error[]): never {
 }
 
 /**
- * uvu reads name, message, stack, operator and details of a thrown value, and shows a diff for errors of node:assert. If reading
- * them throws an error, uvu ends the suite as if it had passed. So uvu gets a plain error with the same text.
+ * uvu reads name, message, stack, operator and details of a thrown value, and shows a diff for errors of node:assert.
+ * If reading them throws an error, uvu ends the suite as if it had passed. So uvu gets a plain error with the same
+ * text.
  */
 function toError(thrown: unknown): Error {
   if (!(thrown instanceof Error)) return new Error(`thrown: ${describe(thrown)}`)

@@ -1,10 +1,12 @@
 /**
  * The test runner for `npm test`. It runs every `test/**\/*.test.ts` as a separate process, from the compiled file.
- * Usage: `node dist/test/run.js [part of a path …]`, or `--long` for the files in `LONG_FILES`, which run only if they are asked for.
+ * Usage: `node dist/test/run.js [part of a path …]`, or `--long` for the files in `LONG_FILES`, which run only if they
+ * are asked for.
  *
- * Two files run at the same time. Files in a directory named `process` start whole nodes, so each of them runs alone, after all others.
- * A file passes only if it exits with 0 in time and its summary shows that at least one case ran and all cases passed. Using `test.skip` from uvu
- * (the test library) makes the file fail. A case that cannot run on this machine calls the harness's `skipped` with the reason instead, and passes.
+ * Two files run at the same time. Files in a directory named `process` start whole nodes, so each of them runs alone,
+ * after all others. A file passes only if it exits with 0 in time and its summary shows that at least one case ran and
+ * all cases passed. Using `test.skip` from uvu (the test library) makes the file fail. A case that cannot run on this
+ * machine calls the harness's `skipped` with the reason instead, and passes.
  */
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
@@ -20,8 +22,8 @@ const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 600_000)
 const PROCESS_FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
 /**
- * Files that compute for long, in virtual time and without processes of their own. `npm run test:long` runs them, and CI does so at a low priority
- * beside the soak. So their cases get more time.
+ * Files that compute for long, in virtual time and without processes of their own. `npm run test:long` runs them, and
+ * CI does so at a low priority beside the soak. So their cases get more time.
  */
 const LONG_FILES = [
   /^test\/sim\/(scenarios-\d|kept-seeds|lying-membership|membership-interval|membership-threshold)\.test/,
@@ -133,8 +135,8 @@ function judge({ code, signal, timedOut, output }: Ended, limitMs: number): Outc
 }
 
 /**
- * Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. A long file stays in this session, because
- * Linux may share the processors equally between sessions, whatever their priorities.
+ * Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. A long file
+ * stays in this session, because Linux may share the processors equally between sessions, whatever their priorities.
  */
 async function runFile(compiled: string, limitMs: number, isLongFile: boolean): Promise<Ended> {
   const environment: NodeJS.ProcessEnv = {

@@ -4,8 +4,8 @@ const STEPS = 4_000_000
 const USUAL_MS = 10
 
 /**
- * How many times longer than usual this machine now takes for a fixed amount of work; at least 1. Tests multiply their time limits by this factor, so
- * that they also pass on a slow or busy machine.
+ * How many times longer than usual this machine now takes for a fixed amount of work; at least 1. Tests multiply their
+ * time limits by this factor, so that they also pass on a slow or busy machine.
  */
 export function slowness(): number {
   const took = Array.from({ length: ROUNDS }, () => {

@@ -6,8 +6,8 @@ import type { ActivityReply, ActivityRequest, BucketLoad, HotKey, SlowKey } from
 import { ACTIVITY_KEY_COUNT_MAX, ACTIVITY_LOAD_COUNT_MAX } from './limits.js'
 
 /**
- * The upper bounds of the histograms of latency, in ms: 0.01, 0.015, 0.02, … 80,000. They are part of the protocol, since only the counts are sent.
- * A bound is at most half as much again as the one before.
+ * The upper bounds of the histograms of latency, in ms: 0.01, 0.015, 0.02, … 80,000. They are part of the protocol,
+ * since only the counts are sent. A bound is at most half as much again as the one before.
  */
 export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 1e6].flatMap((scale) =>
   [10, 15, 20, 25, 30, 40, 50, 60, 80].map((step) => (step * scale) / 1000)
@@ -116,7 +116,10 @@ function readCounts(list: Reader, counts: number[]): void {
   while (list.remaining > 0) append(counts, LATENCY_BOUNDS_MS.length + 1, list.varint())
 }
 
-/** Reads a message of `fieldCount` fields: a database, a key, and then numbers. The key is copied, so that it does not keep its frame in memory. */
+/**
+ * Reads a message of `fieldCount` fields: a database, a key, and then numbers. The key is copied, so that it does not
+ * keep its frame in memory.
+ */
 function readKeyed(
   message: string,
   reader: Reader,

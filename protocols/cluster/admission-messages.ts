@@ -1,8 +1,14 @@
 import type { ClusterId, Epoch, Multiaddr, PeerId } from '../types/index.js'
 
-/** The part of the cluster map that says who may become a member (`src/cluster-map/DESIGN.md`, "Invites and revoked nodes"). */
+/**
+ * The part of the cluster map that says who may become a member (`src/cluster-map/DESIGN.md`,
+ * "Invites and revoked nodes").
+ */
 export interface MapAdmission {
-  /** Defined while the cluster is closed, which means that only invited nodes are admitted: the last epoch with a new invite or a revocation. */
+  /**
+   * Defined while the cluster is closed, which means that only invited nodes are admitted: the last epoch with a new
+   * invite or a revocation.
+   */
   readonly closedEpoch: Epoch | undefined
   /** The oldest first. Used and cancelled invites stay at least until they expire. */
   readonly invites: readonly MapInvite[]
@@ -23,17 +29,21 @@ export type AdmissionCommand =
   /** Adds an invite and closes the cluster. Invites that had expired at `createdAtMs` are dropped. */
   | { readonly kind: 'add-invite'; readonly key: PeerId; readonly expiresAtMs: number; readonly createdAtMs: number }
   /**
-   * Cancels all unused invites. With `reopens`, nodes need no invite from now on. `epoch` is that of the asking node's map: a late copy of the
-   * command must not undo a newer invite or revocation.
+   * Cancels all unused invites. With `reopens`, nodes need no invite from now on. `epoch` is that of the asking node's
+   * map: a late copy of the command must not undo a newer invite or revocation.
    */
   | { readonly kind: 'cancel-invites'; readonly epoch: Epoch; readonly reopens: boolean }
   /**
-   * Shuts a peer out for good, declares its member lost, cancels all unused invites, and closes the cluster. In a request, `force` allows that groups
-   * lose their quorum. In the log it says that they do: the member is then not declared lost, so that a `recover` command can still name it.
+   * Shuts a peer out for good, declares its member lost, cancels all unused invites, and closes the cluster. In a
+   * request, `force` allows that groups lose their quorum. In the log it says that they do: the member is then not
+   * declared lost, so that a `recover` command can still name it.
    */
   | { readonly kind: 'revoke-node'; readonly peer: PeerId; readonly force: boolean }
 
-/** A member's statement that it has made an invite. A node whose map is too old to have the invite can still verify this. */
+/**
+ * A member's statement that it has made an invite. A node whose map is too old to have the invite can still verify
+ * this.
+ */
 export interface InviteCertificate extends Pick<MapInvite, 'key' | 'expiresAtMs'> {
   /** Maps have the invite from this epoch on. */
   readonly epoch: Epoch

@@ -27,8 +27,8 @@ import type {
 } from './messages.js'
 
 /**
- * This file encodes and decodes the messages for placement reports (which members hold a Raft group's replicas), for changes of the cluster map, and
- * for plans to change the number of partitions.
+ * This file encodes and decodes the messages for placement reports (which members hold a Raft group's replicas), for
+ * changes of the cluster map, and for plans to change the number of partitions.
  */
 
 type PlacementReport = Extract<ClusterMessage, { kind: 'placement-report' }>
@@ -36,10 +36,16 @@ type ChangeRequest = Extract<ClusterMessage, { kind: 'change-request' }>
 type ChangeReply = Extract<ClusterMessage, { kind: 'change-reply' }>
 type PlanReply = Extract<ClusterMessage, { kind: 'plan-reply' }>
 
-/** The most placements in one report: one for each partition of the key space, and one for the group that replicates the cluster map. */
+/**
+ * The most placements in one report: one for each partition of the key space, and one for the group that replicates the
+ * cluster map.
+ */
 export const PLACEMENTS_PER_REPORT_MAX = MAP_PARTITION_COUNT_MAX + 1
 
-/** The most replicas of one group, voters and learners. A group can only have this many while it is being moved to other members. */
+/**
+ * The most replicas of one group, voters and learners. A group can only have this many while it is being moved to other
+ * members.
+ */
 const GROUP_MEMBER_COUNT_MAX = GROUP_VOTER_COUNT_MAX + PARTITION_REPLICA_COUNT_MAX
 
 /** Approximate bytes of one group's placement in a report. */
@@ -91,8 +97,8 @@ function writeSliceReport(writer: Writer, field: number, { range, keyCount, size
 
 const SLICE_REQUIRED = fieldSet(1, 2, 3, 4)
 /**
- * The fields of a seal (the log entry that closes a partition for a merge): the epoch (cluster map version) of the merge, and the entry's position in
- * the log. Either both fields are present, or neither is.
+ * The fields of a seal (the log entry that closes a partition for a merge): the epoch (cluster map version) of the
+ * merge, and the entry's position in the log. Either both fields are present, or neither is.
  */
 const SLICE_SEALED = fieldSet(5, 6)
 

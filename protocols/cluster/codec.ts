@@ -355,8 +355,8 @@ function writeForward(writer: Writer, { to, from, message }: Forward): void {
 const FORWARD_REQUIRED = fieldSet(1, 2, 3)
 
 /**
- * Returns undefined if this version does not know the contained message, or does not allow it to be forwarded. Both can happen if the sender runs a
- * newer version.
+ * Returns undefined if this version does not know the contained message, or does not allow it to be forwarded. Both can
+ * happen if the sender runs a newer version.
  */
 function readForward(reader: Reader): ClusterMessage | undefined {
   let seen = 0

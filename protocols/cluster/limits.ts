@@ -7,47 +7,66 @@ const KIB = 1024
 
 /** Bytes of a cluster's name, which is text for people. */
 export const CLUSTER_NAME_SIZE_BYTES_MAX = 256
-/** Bytes of the configuration text that nodes compare when they form a new cluster: enough to list hundreds of nodes by name. */
+/**
+ * Bytes of the configuration text that nodes compare when they form a new cluster: enough to list hundreds of nodes by
+ * name.
+ */
 export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
-/** Members in the cluster map (the replicated list of nodes and partitions). The map and the failure detector are designed for hundreds of nodes. */
+/**
+ * Members in the cluster map (the replicated list of nodes and partitions). The map and the failure detector are
+ * designed for hundreds of nodes.
+ */
 export const MAP_MEMBER_COUNT_MAX = 512
-/** Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only slow its writes. */
+/**
+ * Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only
+ * slow its writes.
+ */
 export const SYSTEM_VOTER_COUNT_MAX = 5
 /** Replicas of one partition. Seven tolerate three failures. */
 export const PARTITION_REPLICA_COUNT_MAX = 7
-/** The `replicaCount` of a map, plan or placement whose replicas are placed by the configuration file instead of the coordinator. */
+/**
+ * The `replicaCount` of a map, plan or placement whose replicas are placed by the configuration file instead of the
+ * coordinator.
+ */
 export const PLACED_BY_FILE = 0
-/** Voters of one Raft group: twice the replicas of a partition, because new replicas are added before old ones are removed. */
+/**
+ * Voters of one Raft group: twice the replicas of a partition, because new replicas are added before old ones are
+ * removed.
+ */
 export const GROUP_VOTER_COUNT_MAX = 2 * PARTITION_REPLICA_COUNT_MAX
 /** Partitions of a map, a power of two. */
 export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
 
 /**
- * Recipients of one forwarded message. The messages with the most recipients are placement reports, in which a master (Raft leader) says which
- * members hold its partition's replicas. A master sends a report to at most this many members.
+ * Recipients of one forwarded message. The messages with the most recipients are placement reports, in which a master
+ * (Raft leader) says which members hold its partition's replicas. A master sends a report to at most this many members.
  */
 export const FORWARD_MEMBER_COUNT_MAX = 32
 
-/** Replica groups listed in a configuration file (`master_slaves`). With more groups than partitions, some would have no partition. */
+/**
+ * Replica groups listed in a configuration file (`master_slaves`). With more groups than partitions, some would have no
+ * partition.
+ */
 export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /**
- * Plan steps in one reply. A plan is the list of steps that change the number of partitions or their placement. A plan that splits or merges each
- * partition once, and moves it once, needs half this many steps.
+ * Plan steps in one reply. A plan is the list of steps that change the number of partitions or their placement. A plan
+ * that splits or merges each partition once, and moves it once, needs half this many steps.
  */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /** Stages of a plan: one for each of the three kinds of step, plus room for kinds that newer versions might add. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**
- * The map remembers at most this many requests to change a setting: 16 for each of the two settings (partition count and placement). Editing a node's
- * configuration file makes such a request. The same edit on further nodes is recognised as a repeat only while the map remembers that request.
+ * The map remembers at most this many requests to change a setting: 16 for each of the two settings (partition count
+ * and placement). Editing a node's configuration file makes such a request. The same edit on further nodes is
+ * recognised as a repeat only while the map remembers that request.
  */
 export const SETTING_REQUEST_COUNT_MAX = 32
 /** Bytes of a setting's value as text. About eight groups of three nodes fit; a longer text is shortened. */
 export const SETTING_VALUE_SIZE_BYTES_MAX = 256
 /**
- * Entries in each of these lists: `leaving` and `missing` (node names) of a `SettingRequest`, and `before` (a setting's earlier values) of a
- * `SettingEdit`. With this limit, all requests in a map take at most 78 KiB.
+ * Entries in each of these lists: `leaving` and `missing` (node names) of a `SettingRequest`, and `before` (a setting's
+ * earlier values) of a `SettingEdit`. With this limit, all requests in a map take at most 78 KiB.
  */
 export const SETTING_NAME_COUNT_MAX = 16
 
@@ -58,9 +77,14 @@ export const TOKEN_PATTERN_COUNT_MAX = 32
 export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
 export const TOKEN_DATABASE_COUNT_MAX = 16
 
-/** Invites in the map, used or not: enough to grow to the largest cluster at once. With the revoked nodes, they take about 50 KiB. */
+/**
+ * Invites in the map, used or not: enough to grow to the largest cluster at once. With the revoked nodes, they take
+ * about 50 KiB.
+ */
 export const INVITE_COUNT_MAX = MAP_MEMBER_COUNT_MAX
-/** Revoked nodes in the map. Beyond that the oldest is forgotten, and is then a node without an invite like any other. */
+/**
+ * Revoked nodes in the map. Beyond that the oldest is forgotten, and is then a node without an invite like any other.
+ */
 export const REVOKED_COUNT_MAX = 256
 /** Bytes of an invite's private key. */
 export const INVITE_SEED_SIZE_BYTES = 32
@@ -68,31 +92,35 @@ export const INVITE_SEED_SIZE_BYTES = 32
 export const INVITE_SECRET_SIZE_BYTES_MAX = 4 * KIB
 
 /**
- * Partitions in each of the lists `mastered` and `reported` of a `SurveyReply`, in which a node tells another about the leaders of partitions.
- * A node only reports on the partitions in its map.
+ * Partitions in each of the lists `mastered` and `reported` of a `SurveyReply`, in which a node tells another about the
+ * leaders of partitions. A node only reports on the partitions in its map.
  */
 export const SURVEY_PARTITION_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /** Bytes of a program's version, such as `1.2.0-rc.1`. A longer text is cut when it is encoded. */
 export const VERSION_SIZE_BYTES_MAX = 64
 
 /**
- * Changes of the map that a node keeps, and sends in one reply. Doubling the partitions of a cluster takes a few hundred changes. A node that missed
- * more changes than this gets the whole map instead. Applying a long list of changes takes longer than reading the whole map.
+ * Changes of the map that a node keeps, and sends in one reply. Doubling the partitions of a cluster takes a few
+ * hundred changes. A node that missed more changes than this gets the whole map instead. Applying a long list of
+ * changes takes longer than reading the whole map.
  */
 export const MAP_CHANGE_COUNT_MAX = 1024
 /**
- * Total bytes of the changes that a node keeps, so that all of them fit into one frame. Most changes take 30 bytes. A change that places replicas on
- * groups of 512 nodes takes 75 KiB.
+ * Total bytes of the changes that a node keeps, so that all of them fit into one frame. Most changes take 30 bytes. A
+ * change that places replicas on groups of 512 nodes takes 75 KiB.
  */
 export const MAP_CHANGES_SIZE_BYTES_MAX = 256 * KIB
 
 /**
- * Bytes of a frame: well above the size of the largest messages. A plan with 4096 steps takes 362 KiB. A map with 512 members and 1024
- * partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to 1024 others, and 695 KiB with all
- * requests and tokens.
+ * Bytes of a frame: well above the size of the largest messages. A plan with 4096 steps takes 362 KiB. A map with 512
+ * members and 1024 partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to
+ * 1024 others, and 695 KiB with all requests and tokens.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
-/** A batch of messages with more bytes than this is spread over several frames. Only a frame with a single message may be larger. */
+/**
+ * A batch of messages with more bytes than this is spread over several frames. Only a frame with a single message may
+ * be larger.
+ */
 export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
 /** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
 export const ACTIVITY_KEY_COUNT_MAX = 32

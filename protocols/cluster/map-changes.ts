@@ -45,7 +45,10 @@ export function writeMapChanges(writer: Writer, { after, commands }: MapChanges)
   }
 }
 
-/** If a change is unknown to this software version, drops that change and all later ones, because each change builds on the one before. */
+/**
+ * If a change is unknown to this software version, drops that change and all later ones, because each change builds on
+ * the one before.
+ */
 export function readMapChanges(reader: Reader): MapChanges {
   const commands: MapCommand[] = []
   let seen = 0

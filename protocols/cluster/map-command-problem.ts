@@ -4,9 +4,10 @@ import type { ConfiguredPlacement, MapCommand } from './messages.js'
 import { revocationProblem, tokenProblem } from './tokens.js'
 
 /**
- * Returns why a command is invalid, or undefined if it is valid. The checks do not depend on the contents of the cluster map. Every replica of the
- * system partition (the Raft group that replicates the map) applies each command. So without these checks, an invalid command, such as one that
- * splits partitions without end, would stop every node that holds such a replica.
+ * Returns why a command is invalid, or undefined if it is valid. The checks do not depend on the contents of the
+ * cluster map. Every replica of the system partition (the Raft group that replicates the map) applies each command. So
+ * without these checks, an invalid command, such as one that splits partitions without end, would stop every node that
+ * holds such a replica.
  */
 export function mapCommandProblem(command: MapCommand): string | undefined {
   switch (command.kind) {
@@ -48,8 +49,9 @@ function placementProblem({ replicaCount, names, groups }: ConfiguredPlacement):
 }
 
 /**
- * Returns why a placement is invalid, or undefined if it is valid. Either the cluster itself places `replicaCount` replicas of each partition, or
- * `replicaCount` is `PLACED_BY_FILE` and `groups` lists the nodes that hold the replicas. No group may list a node twice.
+ * Returns why a placement is invalid, or undefined if it is valid. Either the cluster itself places `replicaCount`
+ * replicas of each partition, or `replicaCount` is `PLACED_BY_FILE` and `groups` lists the nodes that hold the
+ * replicas. No group may list a node twice.
  * @param subject the subject of the returned sentence
  */
 export function groupsProblem(

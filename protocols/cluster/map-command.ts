@@ -50,7 +50,10 @@ const fieldByCommand = {
   'revoke-node': 22
 } as const satisfies Record<MapCommand['kind'], number>
 
-/** Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that the command is valid. */
+/**
+ * Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that
+ * the command is valid.
+ */
 export function writeMapCommand(writer: Writer, command: MapCommand): void {
   const problem = mapCommandProblem(command)
   assert(problem === undefined, problem ?? '')
@@ -122,14 +125,20 @@ export function writeMapCommand(writer: Writer, command: MapCommand): void {
   writer.end(begun)
 }
 
-/** Returns the payload of a `map` log entry with only a command. `encodeMapEntry` can also include requests to change settings. */
+/**
+ * Returns the payload of a `map` log entry with only a command. `encodeMapEntry` can also include requests to change
+ * settings.
+ */
 export function encodeMapCommand(command: MapCommand): Buffer {
   const writer = new Writer()
   writeMapCommand(writer, command)
   return writer.finish()
 }
 
-/** @throws {DecodeError} if the command is invalid. A command of an unknown kind throws too, because a replica must understand its whole log. */
+/**
+ * @throws {DecodeError} if the command is invalid. A command of an unknown kind throws too, because a replica must
+ * understand its whole log.
+ */
 export const decodeMapCommand = (payload: Uint8Array): MapCommand => readMapCommand(new Reader(payload))
 
 /** @throws {DecodeError} */

@@ -16,15 +16,18 @@ import { tokenProblem } from './tokens.js'
 /**
  * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
  * - The epoch is at least 1. The level is absent, or at least 2.
- * - There are at most 512 members, with unique ids, names and peer ids. The system partition (the Raft group of the map) has 1 to 5 voters.
+ * - There are at most 512 members, with unique ids, names and peer ids. The system partition (the Raft group of the
+ *   map) has 1 to 5 voters.
  * - The partitions cover all buckets (the fixed parts of the key space), and have 1 to 7 replicas each.
- * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being cancelled.
- * - No member is listed twice in a Raft group. The voters that a group started with must once have been members, but need not be any more.
+ * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being
+ *   cancelled.
+ * - No member is listed twice in a Raft group. The voters that a group started with must once have been members, but
+ *   need not be any more.
  * - There are at most 256 tokens, each valid, with unique names and hashes.
  * - There are at most 512 invites, with unique keys, and 256 revoked nodes.
  * - The desired number of replicas per partition is 0 to 7.
- * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have the same size, and their
- *   replicas are on the same members.
+ * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have
+ *   the same size, and their replicas are on the same members.
  */
 export function clusterMapProblem(map: ClusterMap): string | undefined {
   const { members, memberIdMax, systemVoters, systemInitialVoters, replicaCount, partitions } = map
@@ -60,7 +63,8 @@ export function clusterMapProblem(map: ClusterMap): string | undefined {
 }
 
 /**
- * Checks that the partitions cover all buckets without a gap. The size of each must be a power of two, and its first bucket a multiple of its size.
+ * Checks that the partitions cover all buckets without a gap. The size of each must be a power of two, and its first
+ * bucket a multiple of its size.
  */
 function bucketRangesProblem({
   partitions,
@@ -129,7 +133,10 @@ function planProblem({ epoch, plan, memberIdMax }: ClusterMap): string | undefin
   return shapeProblem(plan.from, memberIdMax) ?? shapeProblem(plan.to, memberIdMax)
 }
 
-/** Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or former member. */
+/**
+ * Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or
+ * former member.
+ */
 function shapeProblem(
   { partitionCount, replicaCount, groups }: ClusterShape,
   memberIdMax: MemberId

@@ -273,7 +273,10 @@ function readMember(reader: Reader): MapMember {
   }
 }
 
-/** A partition as it is encoded. The start of its range of hash buckets is left out, because the range begins where the previous one ends. */
+/**
+ * A partition as it is encoded. The start of its range of hash buckets is left out, because the range begins where the
+ * previous one ends.
+ */
 interface FoundPartition extends Pick<MapPartition, 'replicas' | 'initialVoters' | 'merge' | 'recovery'> {
   /** Undefined if the id equals the partition's position in the list. */
   readonly id: number | undefined

@@ -20,7 +20,10 @@ export function readMembers(reader: Reader, countMax: number): MemberId[] {
   return members
 }
 
-/** Writes the nodes of one replica group. Each group gets its own message, because a reader could not separate packed lists in the same field. */
+/**
+ * Writes the nodes of one replica group. Each group gets its own message, because a reader could not separate packed
+ * lists in the same field.
+ */
 export function writeGroup(writer: Writer, field: number, group: readonly number[]): void {
   const begun = writer.begin(field)
   const list = writer.begin(1)
@@ -28,7 +31,10 @@ export function writeGroup(writer: Writer, field: number, group: readonly number
   writer.end(list).end(begun)
 }
 
-/** Reads the nodes of one replica group, as member ids or as indexes into a list of node names. @throws {DecodeError} */
+/**
+ * Reads the nodes of one replica group, as member ids or as indexes into a list of node names.
+ * @throws {DecodeError}
+ */
 export function readGroup(reader: Reader): number[] {
   const group: number[] = []
   let seen = 0

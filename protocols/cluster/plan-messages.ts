@@ -5,13 +5,13 @@ export interface ClusterShape {
   /** A power of two. */
   readonly partitionCount: number
   /**
-   * The number of replicas per partition. The coordinator (the leader of the Raft group that replicates the cluster map) chooses their nodes. The
-   * special value `PLACED_BY_FILE` means that `groups` dictates the placement instead.
+   * The number of replicas per partition. The coordinator (the leader of the Raft group that replicates the cluster
+   * map) chooses their nodes. The special value `PLACED_BY_FILE` means that `groups` dictates the placement instead.
    */
   readonly replicaCount: number
   /**
-   * Each group lists the members that hold the same partitions, the preferred master first. Partition i belongs to group i modulo the number of
-   * groups. Empty unless `replicaCount` is `PLACED_BY_FILE`.
+   * Each group lists the members that hold the same partitions, the preferred master first. Partition i belongs to
+   * group i modulo the number of groups. Empty unless `replicaCount` is `PLACED_BY_FILE`.
    */
   readonly groups: ReadonlyArray<readonly MemberId[]>
 }
@@ -29,8 +29,8 @@ export interface ScalePlan {
   /** Why the plan was cancelled; empty if it was not. */
   readonly reason: string
   /**
-   * Set if an operator has cancelled the plan, which then must not be restarted automatically. Absent if the coordinator cancelled it, or if it was
-   * not cancelled.
+   * Set if an operator has cancelled the plan, which then must not be restarted automatically. Absent if the
+   * coordinator cancelled it, or if it was not cancelled.
    */
   readonly cancelledByOperator?: true
 }
@@ -42,7 +42,10 @@ export type PlanStepKind = 'split' | 'move' | 'merge'
 
 export interface PlanStep {
   readonly kind: PlanStepKind
-  /** The partition's position in the key space, from 0, at the time of this step. For a merge, the position of the left partition. */
+  /**
+   * The partition's position in the key space, from 0, at the time of this step. For a merge, the position of the left
+   * partition.
+   */
   readonly partition: number
   /** The members with replicas before and after the step. Neither list is empty. */
   readonly from: readonly MemberId[]
@@ -56,8 +59,8 @@ export interface PlanStage {
   readonly kind: PlanStepKind
   readonly state: 'waiting' | 'running' | 'done'
   /**
-   * How long until the plan is cancelled for lack of progress, in ms. Undefined if the stage is not running, or if the plan is already being
-   * cancelled.
+   * How long until the plan is cancelled for lack of progress, in ms. Undefined if the stage is not running, or if the
+   * plan is already being cancelled.
    */
   readonly deadlineMs: number | undefined
   /** How often a part of the stage had to be restarted. */

@@ -27,7 +27,10 @@ import type {
   ScalePlan
 } from './plan-messages.js'
 
-/** Encodes and decodes plans, which change the number of partitions. The cluster map contains a `ScalePlan`, and nodes report a `PlanView`. */
+/**
+ * Encodes and decodes plans, which change the number of partitions. The cluster map contains a `ScalePlan`, and nodes
+ * report a `PlanView`.
+ */
 
 const numberByState = {
   none: 1,
@@ -98,7 +101,10 @@ export function writeScalePlan(writer: Writer, plan: ScalePlan): void {
 
 const SCALE_PLAN_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
-/** @throws {DecodeError} if the plan is malformed, and also if its state is unknown, because a node must understand the whole cluster map */
+/**
+ * @throws {DecodeError} if the plan is malformed, and also if its state is unknown, because a node must understand the
+ * whole cluster map
+ */
 export function readScalePlan(reader: Reader): ScalePlan {
   let seen = 0
   let epoch = 0
@@ -188,7 +194,10 @@ export function writePlanView(writer: Writer, view: PlanView): void {
 
 const VIEW_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7, 8, 9, 10)
 
-/** Returns undefined if the plan's state or the kind of a step has an unknown value, sent by a newer version. @throws {DecodeError} */
+/**
+ * Returns undefined if the plan's state or the kind of a step has an unknown value, sent by a newer version.
+ * @throws {DecodeError}
+ */
 export function readPlanView(reader: Reader): PlanView | undefined {
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   const stages: Array<PlanStage | undefined> = []

@@ -18,8 +18,8 @@ import { readMembers, writeMembers } from './members.js'
 import type { ClusterMessage, GroupCopy, GroupRecovery, MapCommand } from './messages.js'
 
 /**
- * The wire format for recovery after Raft groups have lost their quorum: the messages with which the coordinator asks members for their surviving
- * replicas ("copies"), and the cluster map command `recover` that follows.
+ * The wire format for recovery after Raft groups have lost their quorum: the messages with which the coordinator asks
+ * members for their surviving replicas ("copies"), and the cluster map command `recover` that follows.
  */
 
 type Recover = Extract<MapCommand, { kind: 'recover' }>

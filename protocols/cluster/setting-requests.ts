@@ -48,8 +48,8 @@ export function writeSettingRequests(writer: Writer, field: number, requests: re
 const REQUEST_REQUIRED = fieldSet(1, 2, 3, 4, 5)
 
 /**
- * Reads a request to change a cluster setting, and adds it to `into`. The request is skipped if its setting, source or state is unknown to this
- * version of the program.
+ * Reads a request to change a cluster setting, and adds it to `into`. The request is skipped if its setting, source or
+ * state is unknown to this version of the program.
  * @throws {DecodeError}
  */
 export function readSettingRequest(reader: Reader, into: SettingRequest[]): void {
@@ -111,8 +111,8 @@ export function writeSettingEdits(writer: Writer, field: number, edits: readonly
 }
 
 /**
- * Reads an edit (a setting that was changed in a node's configuration file), and adds it to `into`. The edit is skipped if its setting is unknown to
- * this version of the program.
+ * Reads an edit (a setting that was changed in a node's configuration file), and adds it to `into`. The edit is skipped
+ * if its setting is unknown to this version of the program.
  * @throws {DecodeError}
  */
 export function readSettingEdit(reader: Reader, into: SettingEdit[]): void {

@@ -18,12 +18,16 @@ import { readSettingEdit, readSettingRequest, writeSettingEdits, writeSettingReq
 export interface MapEntry {
   readonly command: MapCommand
   /**
-   * The requested changes to the cluster's settings. If present, this list replaces `ClusterMap.requests`, whatever the command does.
+   * The requested changes to the cluster's settings. If present, this list replaces `ClusterMap.requests`, whatever the
+   * command does.
    */
   readonly requests: readonly SettingRequest[] | undefined
 }
 
-/** The field number of `requests` in a `map` log entry. The command is encoded in the same message, so no kind of command may use this number. */
+/**
+ * The field number of `requests` in a `map` log entry. The command is encoded in the same message, so no kind of
+ * command may use this number.
+ */
 const ENTRY_REQUESTS_FIELD = 30
 
 export function encodeMapEntry({ command, requests = [] }: MapEntry): Buffer {

@@ -1,8 +1,8 @@
 import type { LogIndex, MemberId, PartitionId, Revision, Term } from '../types/index.js'
 
 /**
- * A node's description of itself. When an operator asks a node for a report, that node collects these descriptions from the other members. No
- * decision of the cluster depends on them.
+ * A node's description of itself. When an operator asks a node for a report, that node collects these descriptions from
+ * the other members. No decision of the cluster depends on them.
  */
 export interface NodeCondition {
   /** The version of the node's program, as text for people. */
@@ -28,17 +28,24 @@ export interface MasteredPartition {
   readonly keyCount: number
 }
 
-/** A partition's master, according to the last report that the sender received from a master. Another member may have taken over since. */
+/**
+ * A partition's master, according to the last report that the sender received from a master. Another member may have
+ * taken over since.
+ */
 export interface ReportedMaster {
   readonly partition: PartitionId
   readonly term: Term
   readonly master: MemberId
-  /** The members that are to get a replica, and do not have all of it yet. Absent if there are none, or if the sender's version does not tell. */
+  /**
+   * The members that are to get a replica, and do not have all of it yet. Absent if there are none, or if the sender's
+   * version does not tell.
+   */
   readonly arriving?: readonly MemberId[]
 }
 
 /**
- * Asks a member for its `NodeCondition`, and which partitions it is the master of. Versions that do not know this message skip it, and never answer.
+ * Asks a member for its `NodeCondition`, and which partitions it is the master of. Versions that do not know this
+ * message skip it, and never answer.
  */
 export interface SurveyRequest {
   readonly kind: 'survey-request'

@@ -25,7 +25,10 @@ import type { MasteredPartition, NodeCondition, ReportedMaster, SurveyReply, Sur
 const numberByRoom = { ample: 1, short: 2, none: 3 } as const satisfies Record<NodeCondition['room'], number>
 const roomByNumber = namesByNumber(numberByRoom)
 
-/** Estimates the encoded size of a reply. Each entry of `mastered` takes about 24 bytes, and each entry of `reported` about 10. */
+/**
+ * Estimates the encoded size of a reply. Each entry of `mastered` takes about 24 bytes, and each entry of `reported`
+ * about 10.
+ */
 export const surveyReplySizeGuess = ({ condition, mastered, reported }: SurveyReply): number =>
   96 + 2 * condition.unreached.length + 24 * mastered.length + 10 * reported.length
 

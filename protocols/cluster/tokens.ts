@@ -17,7 +17,10 @@ export const TOKEN_SIZE_BYTES_MAX =
 
 export const isTokenName = (name: string): boolean => NAME.test(name)
 
-/** Why a token cannot exist, as the field and the reason, in words for the person who has asked for it. Undefined if it is valid. */
+/**
+ * Why a token cannot exist, as the field and the reason, in words for the person who has asked for it. Undefined if it
+ * is valid.
+ */
 export function tokenProblem({
   name,
   hash,

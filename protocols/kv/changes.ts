@@ -17,11 +17,17 @@ export interface Change {
   /** Only for `set`. */
   readonly value?: Uint8Array | undefined
   readonly expiresAtMs?: number | undefined
-  /** The value before, if the key existed. `omitted`: it did, but the changes of this revision would be too large with it. */
+  /**
+   * The value before, if the key existed. `omitted`: it did, but the changes of this revision would be too large with
+   * it.
+   */
   readonly previous: Uint8Array | 'omitted' | undefined
 }
 
-/** Claims that `changes` are all changes of these buckets with revisions above `after`, up to and including `upTo`. They are in the log's order. */
+/**
+ * Claims that `changes` are all changes of these buckets with revisions above `after`, up to and including `upTo`. They
+ * are in the log's order.
+ */
 export interface ChangeSpan {
   readonly range: BucketRange
   readonly after: Revision
@@ -68,7 +74,10 @@ export function writeChangeSpan(writer: Writer, { range, after, upTo, changes }:
   }
 }
 
-/** Keys and values are views of the reader's bytes. @throws {DecodeError} also if a change lies outside of the span, or out of order */
+/**
+ * Keys and values are views of the reader's bytes.
+ * @throws {DecodeError} also if a change lies outside of the span, or out of order
+ */
 export function readChangeSpan(reader: Reader): ChangeSpan {
   const numbers = [0, 0, 0, 0, 0]
   const changes: Change[] = []

@@ -15,8 +15,8 @@ import { transactionBytes } from './transaction.js'
 import type { Transaction } from './transaction.js'
 
 /**
- * The short form of a transaction with one operation, no check and no expiry in database 0. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any
- * bytes. Members of every level know it.
+ * The short form of a transaction with one operation, no check and no expiry in database 0. Keys are 1–1024 bytes of
+ * UTF-8, values 0–1 MiB of any bytes. Members of every level know it.
  */
 export type WriteOperation =
   | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -27,32 +27,41 @@ export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
   /**
-   * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that partition has. The result says
-   * where it ended, so that the rest can be cleared by another command.
+   * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that
+   * partition has. The result says where it ended, so that the rest can be cleared by another command.
    */
   | { readonly op: 'clear'; readonly database: number | 'all'; readonly buckets: BucketRange }
   /** Does nothing but make the master of this bucket log its time. */
   | { readonly op: 'time'; readonly bucket: Bucket }
 
 /**
- * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures that the write is applied only
- * once, even if the log contains it several times.
+ * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures
+ * that the write is applied only once, even if the log contains it several times.
  */
 export interface Command {
   readonly sequence: number
   readonly write: LoggedWrite
 }
 
-/** The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation (count of starts). */
+/**
+ * The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation
+ * (count of starts).
+ */
 export interface OriginCommands {
   readonly peer: PeerId
   readonly generation: Generation
-  /** The origin's lowest unfinished sequence number over all partitions. The origin never sends a command with a lower number again. */
+  /**
+   * The origin's lowest unfinished sequence number over all partitions. The origin never sends a command with a lower
+   * number again.
+   */
   readonly floor: number
   readonly commands: readonly Command[]
 }
 
-/** A record that the master has found to have ended, or to belong to a database that was cleared. `record` is its key in the bucket (src/kv). */
+/**
+ * A record that the master has found to have ended, or to belong to a database that was cleared. `record` is its key in
+ * the bucket (src/kv).
+ */
 export interface Removal {
   readonly bucket: Bucket
   readonly record: Uint8Array
@@ -61,9 +70,14 @@ export interface Removal {
 /** The payload of a `commands` log entry. Its parts take effect in this order: the time, the removals, the commands. */
 export interface CommandEntry {
   readonly origins: readonly OriginCommands[]
-  /** Raises the partition's logged time, in ms since 1970. Absent while nothing in the partition depends on the time. */
+  /**
+   * Raises the partition's logged time, in ms since 1970. Absent while nothing in the partition depends on the time.
+   */
   readonly timeMs?: number
-  /** How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' points in time are shifted by as much. */
+  /**
+   * How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' points in time are shifted
+   * by as much.
+   */
   readonly aheadMs?: number
   readonly removals?: readonly Removal[]
 }
@@ -125,7 +139,8 @@ export function writeCommand(writer: Writer, field: number, command: Command): v
 const COMMAND_REQUIRED = fieldSet(1, 2)
 
 /**
- * Decodes a command. Its keys and values are views of the input, not copies. Returns undefined for an operation that only a newer version knows.
+ * Decodes a command. Its keys and values are views of the input, not copies. Returns undefined for an operation that
+ * only a newer version knows.
  * @throws {DecodeError}
  */
 export function readCommand(reader: Reader): Command | undefined {
@@ -200,7 +215,10 @@ function originSizeGuess(origin: OriginCommands): number {
   return size
 }
 
-/** Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit their number. */
+/**
+ * Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit
+ * their number.
+ */
 export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: CommandEntry): Buffer {
   assert(removals.length <= ENTRY_REMOVAL_COUNT_MAX, 'a log entry must not have more removals than the decoder accepts')
   assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
@@ -229,7 +247,8 @@ export function encodeCommandEntry({ origins, timeMs, aheadMs, removals = [] }: 
 
 /**
  * Decodes the payload of a `commands` log entry. Keys and values are views of the payload.
- * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its whole log)
+ * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its
+ * whole log)
  */
 export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
   const reader = new Reader(payload)

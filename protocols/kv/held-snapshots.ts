@@ -1,6 +1,7 @@
 /**
- * The queries with which a backup reads a partition at one point of its log. `hold` is a linearizable read: the replica that answers it keeps its
- * state of that moment under a number. `held` goes straight to that replica's node, and reads a page of the state or releases it.
+ * The queries with which a backup reads a partition at one point of its log. `hold` is a linearizable read: the replica
+ * that answers it keeps its state of that moment under a number. `held` goes straight to that replica's node, and reads
+ * a page of the state or releases it.
  */
 import { DecodeError } from '../types/index.js'
 import type { BucketRange, Reader, Writer } from '../types/index.js'
@@ -68,7 +69,10 @@ export function writeHoldResult(
   writer.uint(8, timeMs).uint(9, keyCount).bytes(10, list)
 }
 
-/** Reads a message whose first `numberCount` fields are required numbers, and whose next ones are bytes of at most the given sizes. */
+/**
+ * Reads a message whose first `numberCount` fields are required numbers, and whose next ones are bytes of at most the
+ * given sizes.
+ */
 function readFields(
   what: string,
   reader: Reader,

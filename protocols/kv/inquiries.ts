@@ -1,4 +1,7 @@
-/** The messages with which a node finds out whether forwarded requests were lost (`src/node/DESIGN.md`, "When a request is sent again"). */
+/**
+ * The messages with which a node finds out whether forwarded requests were lost (`src/node/DESIGN.md`,
+ * "When a request is sent again").
+ */
 import { markSeen } from '../fields.js'
 import { assert, DecodeError } from '../types/index.js'
 import type { Reader, Writer } from '../types/index.js'
@@ -9,7 +12,10 @@ export const INQUIRY_ID_COUNT_MAX = 4096
 export type InquiryMessage =
   /** Names unanswered requests that were sent earlier on the same stream. */
   | { readonly kind: 'inquiry'; readonly ids: readonly number[] }
-  /** Names those of them that do not wait at the sender of this reply: they have never arrived, or were answered. There may be none. */
+  /**
+   * Names those of them that do not wait at the sender of this reply: they have never arrived, or were answered. There
+   * may be none.
+   */
   | { readonly kind: 'inquiry-reply'; readonly ids: readonly number[] }
 
 export function writeInquiryMessage(writer: Writer, { ids }: InquiryMessage): void {

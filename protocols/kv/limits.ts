@@ -1,6 +1,9 @@
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const KV_PROTOCOL = '/gokeydb/kv/1.0.0'
-/** The id of a second stream with the same frame format. It carries the messages with large values, so that small ones do not wait behind them. */
+/**
+ * The id of a second stream with the same frame format. It carries the messages with large values, so that small ones
+ * do not wait behind them.
+ */
 export const KV_VALUES_PROTOCOL = '/gokeydb/kv-values/1.0.0'
 
 const MIB = 1024 * 1024
@@ -13,8 +16,8 @@ export const VALUE_SIZE_BYTES_MAX = MIB
 /** Maximum bytes of a frame: enough for several of the largest values, or for a transaction of 4 MiB. */
 export const KV_FRAME_SIZE_BYTES_MAX = 8 * MIB
 /**
- * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently (`docs/measured.md`, "Many
- * messages in one send"), and decoded in a few ms.
+ * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently
+ * (`docs/measured.md`, "Many messages in one send"), and decoded in a few ms.
  */
 export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 
@@ -22,11 +25,14 @@ export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 export const KV_TIMEOUT_MS_MAX = 0xffffffff
 
 /**
- * Maximum number of origins in one log entry. An origin is a process that received writes from clients. The limit is twice the maximum number of
- * members (512), because a restarted node is a new origin.
+ * Maximum number of origins in one log entry. An origin is a process that received writes from clients. The limit is
+ * twice the maximum number of members (512), because a restarted node is a new origin.
  */
 export const ENTRY_ORIGIN_COUNT_MAX = 1024
-/** Maximum number of commands that the decoder accepts in one log entry. Leaders of this version put at most 1024 into an entry. */
+/**
+ * Maximum number of commands that the decoder accepts in one log entry. Leaders of this version put at most 1024 into
+ * an entry.
+ */
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
 /** Maximum number of records that one log entry removes because they have ended or were cleared. */
 export const ENTRY_REMOVAL_COUNT_MAX = 1000
@@ -44,18 +50,27 @@ export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
-/** The most keys that a scan query asks for: a client's largest page, and one key more, which shows whether that page is the last. */
+/**
+ * The most keys that a scan query asks for: a client's largest page, and one key more, which shows whether that page is
+ * the last.
+ */
 export const SCAN_COUNT_MAX = 10_001
-/** A page of a scan ends after the key with which its keys and values exceed this many bytes. With one more value, it still fits into a frame. */
+/**
+ * A page of a scan ends after the key with which its keys and values exceed this many bytes. With one more value, it
+ * still fits into a frame.
+ */
 export const SCAN_BYTES_MAX = 4 * MIB
-/** The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. No key ends later than that. */
+/**
+ * The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. No key ends later than
+ * that.
+ */
 export const TIME_MS_MAX = 2 ** 47 - 1
 /** The range of the integers that `add` works with. */
 export const INTEGER_MIN = -(2n ** 63n)
 export const INTEGER_MAX = 2n ** 63n - 1n
 
 /**
- * The level of commands that this version knows. A version that adds a command takes the next level, and uses the command only once its cluster has
- * that level (`src/cluster-map/DESIGN.md`, "Levels").
+ * The level of commands that this version knows. A version that adds a command takes the next level, and uses the
+ * command only once its cluster has that level (`src/cluster-map/DESIGN.md`, "Levels").
  */
 export const COMMAND_LEVEL_KNOWN = 1

@@ -17,29 +17,33 @@ import type { StoreResult } from './transaction.js'
 import type { WatchMessage } from './watch-messages.js'
 
 /**
- * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition holds a range of buckets, which
- * are fixed parts of the key space. Its master is its Raft leader.
+ * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition
+ * holds a range of buckets, which are fixed parts of the key space. Its master is its Raft leader.
  */
 export type SliceCommand = {
   /**
-   * The epoch (version) of the cluster map that the master acted on when it proposed the entry. The entry is ignored if an earlier `slice` entry has
-   * a higher epoch.
+   * The epoch (version) of the cluster map that the master acted on when it proposed the entry. The entry is ignored if
+   * an earlier `slice` entry has a higher epoch.
    */
   readonly mapEpoch: Epoch
 } &
   /**
-   * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions (results of recent writes).
-   * `master` is the member that proposed the entry. Applying the entry counts as a vote for that member as the first master of `right`.
+   * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions
+   * (results of recent writes). `master` is the member that proposed the entry. Applying the entry counts as a vote for
+   * that member as the first master of `right`.
    */
   (
     | { readonly kind: 'split'; readonly at: Bucket; readonly right: PartitionId; readonly master: MemberId }
-    /** The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the epoch that began the merge. */
+    /**
+     * The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the
+     * epoch that began the merge.
+     */
     | { readonly kind: 'seal'; readonly seal: Epoch }
     /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
     | { readonly kind: 'unseal'; readonly seal: Epoch }
     /**
-     * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state that `right` had at the
-     * entry (`index`, `term`) of `right`'s log.
+     * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state
+     * that `right` had at the entry (`index`, `term`) of `right`'s log.
      */
     | {
         readonly kind: 'absorb'
@@ -58,7 +62,8 @@ export type CommandResult =
   | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
   /**
    * It is no longer known whether the command was applied. There are two possible causes:
-   * - The command's sequence number is below `floor`, the lowest number for which the requesting node still expects an answer.
+   * - The command's sequence number is below `floor`, the lowest number for which the requesting node still expects an
+   *   answer.
    * - The requesting node has restarted, and has sent another write since the restart.
    */
   | { readonly kind: 'expired' }
@@ -87,11 +92,14 @@ export type KvRequestMessage = {
       /**
        * The peer that the client sent the write to.
        * - If absent, that peer is the sender of this message, and expects the receiver to be the master.
-       * - If it is the sender's own id, the sender cannot reach the master, and asks the receiver to relay the write to the master.
+       * - If it is the sender's own id, the sender cannot reach the master, and asks the receiver to relay the write to
+       *   the master.
        * - If it is another peer's id, the sender is relaying the write for that peer.
        */
       readonly origin?: PeerId | undefined
-      /** Only with an idempotency key: a number that stands for the client, so that the master can keep room for others. */
+      /**
+       * Only with an idempotency key: a number that stands for the client, so that the master can keep room for others.
+       */
       readonly client?: number
     }
 )
@@ -103,8 +111,8 @@ export type KvFailureCode =
   /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
   | 'misrouted'
   /**
-   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender should retry at the next master,
-   * using the same sequence number.
+   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender
+   * should retry at the next master, using the same sequence number.
    */
   | 'mastership_lost'
   | 'overloaded'

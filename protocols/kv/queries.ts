@@ -1,4 +1,7 @@
-/** Reads other than a plain get. To add a kind: extend both types, give it the same field number in both codecs, and answer it in `Queries` of src/node. */
+/**
+ * Reads other than a plain get. To add a kind: extend both types, give it the same field number in both codecs, and
+ * answer it in `Queries` of src/node.
+ */
 import type { BucketRange, Reader, Revision, Writer } from '../types/index.js'
 import { readUints, revisionFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'

@@ -55,7 +55,10 @@ function timeoutMsFrom(uint: number): number {
 
 const GET_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
 
-/** Returns undefined if the requested consistency level is unknown to this version of the protocol. @throws {DecodeError} */
+/**
+ * Returns undefined if the requested consistency level is unknown to this version of the protocol.
+ * @throws {DecodeError}
+ */
 export function readGet(reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
@@ -112,7 +115,10 @@ export function readGet(reader: Reader): KvMessage | undefined {
 
 const QUERY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
-/** Returns undefined if the query or its consistency level is unknown to this version of the protocol. @throws {DecodeError} */
+/**
+ * Returns undefined if the query or its consistency level is unknown to this version of the protocol.
+ * @throws {DecodeError}
+ */
 export function readQueryRequest(reader: Reader): KvMessage | undefined {
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   let seen = 0

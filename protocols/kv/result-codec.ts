@@ -1,4 +1,7 @@
-/** Encodes the results of transactions and clears: for other nodes, for sessions, and for the records of idempotency keys. */
+/**
+ * Encodes the results of transactions and clears: for other nodes, for sessions, and for the records of idempotency
+ * keys.
+ */
 import { DecodeError, Reader, Writer } from '../types/index.js'
 import { bucketFrom, markSeen, namesByNumber, revisionFrom } from '../fields.js'
 import { readInteger, readValue, writeInteger, writeValue } from './keys-and-values.js'

@@ -1,6 +1,7 @@
 /**
- * The queries for many buckets at once: scans and counts. Each goes to the partition that has the first of its `buckets`, and is answered for as many
- * of them as that partition has. So it does not matter how the sender believes the buckets to be divided among partitions.
+ * The queries for many buckets at once: scans and counts. Each goes to the partition that has the first of its
+ * `buckets`, and is answered for as many of them as that partition has. So it does not matter how the sender believes
+ * the buckets to be divided among partitions.
  */
 import { DecodeError } from '../types/index.js'
 import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
@@ -8,7 +9,10 @@ import { bucketFrom, fieldSet, markSeen, readUints, requireFields, revisionFrom 
 import { readAnyKey, readDatabase, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, SCAN_BYTES_MAX, SCAN_COUNT_MAX } from './limits.js'
 
-/** Clients' keys from `from` (included) to `to` (excluded), in byte order. Without `to` there is no upper end. Both have at most 1,025 bytes. */
+/**
+ * Clients' keys from `from` (included) to `to` (excluded), in byte order. Without `to` there is no upper end. Both have
+ * at most 1,025 bytes.
+ */
 export interface KeySpan {
   readonly from: Uint8Array
   readonly to: Uint8Array | undefined
@@ -44,7 +48,10 @@ export interface ScanResult {
   readonly keys: readonly FoundKey[]
   /** The last bucket that the result is about. */
   readonly last: Bucket
-  /** The `after` with which to continue: in the same buckets, or with the order `any` in `last`. Undefined if these buckets have no more keys. */
+  /**
+   * The `after` with which to continue: in the same buckets, or with the order `any` in `last`. Undefined if these
+   * buckets have no more keys.
+   */
   readonly after: Uint8Array | undefined
 }
 
@@ -62,7 +69,10 @@ export interface CountResult {
   readonly sizeBytes: number
 }
 
-/** Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. `subject` is a checksum of what is scanned. */
+/**
+ * Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. `subject` is a
+ * checksum of what is scanned.
+ */
 export interface PlaceQuery {
   readonly kind: 'place'
   readonly bucket: Bucket
@@ -76,7 +86,10 @@ export interface PlaceResult {
   readonly after: Uint8Array | undefined
 }
 
-/** Upper bounds on the encoded bytes of a query or result without its keys and values, and of one found key without them. */
+/**
+ * Upper bounds on the encoded bytes of a query or result without its keys and values, and of one found key without
+ * them.
+ */
 export const SCAN_OVERHEAD_BYTES_MAX = 64
 const FOUND_OVERHEAD_BYTES_MAX = 32
 

@@ -6,8 +6,8 @@ import type { SliceCommand } from './messages.js'
 const fieldByKind = { split: 1, seal: 2, unseal: 3, absorb: 4 } as const satisfies Record<SliceCommand['kind'], number>
 
 /**
- * Returns what is wrong with a slice command (a split of a partition, or a step of a merge), or undefined if it is valid. Checks that need the
- * partition's state are not made here.
+ * Returns what is wrong with a slice command (a split of a partition, or a step of a merge), or undefined if it is
+ * valid. Checks that need the partition's state are not made here.
  */
 function sliceCommandProblem(command: SliceCommand): string | undefined {
   if (command.mapEpoch === 0) return NO_MAP
@@ -54,7 +54,9 @@ export function encodeSliceCommand(command: SliceCommand): Buffer {
   return writer.end(begun).finish()
 }
 
-/** @throws {DecodeError} if the payload is malformed or its kind is unknown (a replica must understand its whole log) */
+/**
+ * @throws {DecodeError} if the payload is malformed or its kind is unknown (a replica must understand its whole log)
+ */
 export function decodeSliceCommand(payload: Uint8Array): SliceCommand {
   const command = decodeOneof(decoders, new Reader(payload))
   if (command === undefined) throw new DecodeError('slice command of an unknown kind')

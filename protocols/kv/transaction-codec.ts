@@ -86,8 +86,8 @@ function writeOperation(writer: Writer, operation: Operation): void {
 }
 
 /**
- * Reads a transaction. Its keys and values are views of the input. Unlike other messages, a transaction must not have unknown fields or kinds: without
- * them it would mean something else. @throws {DecodeError}
+ * Reads a transaction. Its keys and values are views of the input. Unlike other messages, a transaction must not have
+ * unknown fields or kinds: without them it would mean something else. @throws {DecodeError}
  */
 export function readTransaction(reader: Reader): Transaction {
   let seen = 0

@@ -1,14 +1,23 @@
-/** What a partition's log says about data: transactions, and their results. `src/kv/DESIGN.md`, "Transactions", says how they are evaluated. */
+/**
+ * What a partition's log says about data: transactions, and their results. `src/kv/DESIGN.md`, "Transactions", says how
+ * they are evaluated.
+ */
 import type { Bucket, Revision } from '../types/index.js'
 import { INTEGER_MAX, INTEGER_MIN } from './limits.js'
 
-/** When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole numbers. */
+/**
+ * When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole
+ * numbers.
+ */
 export type Expiry = { readonly kind: 'after'; readonly ms: number } | { readonly kind: 'at'; readonly ms: number }
 
 /** A condition of a transaction. A key that has ended counts as absent. */
 export type Check =
   | { readonly kind: 'absent' | 'present'; readonly key: Uint8Array }
-  /** Renewing a key keeps its revision. To notice that too, give `expiresAtMs`: the key must still end at this time, or `never`. */
+  /**
+   * Renewing a key keeps its revision. To notice that too, give `expiresAtMs`: the key must still end at this time, or
+   * `never`.
+   */
   | {
       readonly kind: 'revision'
       readonly key: Uint8Array
@@ -22,11 +31,17 @@ export type Operation =
   | { readonly op: 'get' | 'delete' | 'persist'; readonly key: Uint8Array }
   /** Without `expiry` the key does not end, even if it was going to. With `keep` it ends when it was going to. */
   | { readonly op: 'set'; readonly key: Uint8Array; readonly value: Uint8Array; readonly expiry?: Expiry | 'keep' }
-  /** Adds a signed 64-bit integer to a value in decimal. A missing key counts as 0, and gets `expiry`. An existing key keeps its own. */
+  /**
+   * Adds a signed 64-bit integer to a value in decimal. A missing key counts as 0, and gets `expiry`. An existing key
+   * keeps its own.
+   */
   | { readonly op: 'add'; readonly key: Uint8Array; readonly by: bigint; readonly expiry?: Expiry }
   | { readonly op: 'expire'; readonly key: Uint8Array; readonly expiry: Expiry }
 
-/** Checks and operations on keys of one bucket: keys with the same `{tag}` in database 0, or any keys of one other database. */
+/**
+ * Checks and operations on keys of one bucket: keys with the same `{tag}` in database 0, or any keys of one other
+ * database.
+ */
 export interface Transaction {
   /** 0 to 65,535. */
   readonly database: number
@@ -34,11 +49,17 @@ export interface Transaction {
   readonly operations: readonly Operation[]
   /** What an impossible operation does. `abort`: nothing changes. `continue`: the other operations hold. */
   readonly onFailure: 'abort' | 'continue'
-  /** 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result, through any node, and changes nothing. */
+  /**
+   * 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result, through any node,
+   * and changes nothing.
+   */
   readonly idempotencyKey?: Uint8Array
 }
 
-/** Why an operation is impossible. `answer_too_large`: one transaction may read 4 MiB of values, and change the expiry of another 4 MiB. */
+/**
+ * Why an operation is impossible. `answer_too_large`: one transaction may read 4 MiB of values, and change the expiry
+ * of another 4 MiB.
+ */
 export type InvalidReason = 'not_an_integer' | 'overflow' | 'answer_too_large'
 
 /** The result of one operation. `expiresAtMs` is in ms since 1970, and absent if the key does not end. */
@@ -49,26 +70,36 @@ export type OperationResult =
   | { readonly kind: 'set'; readonly created: boolean; readonly expiresAtMs?: number }
   | { readonly kind: 'delete'; readonly deleted: boolean }
   | { readonly kind: 'add'; readonly sum: bigint; readonly expiresAtMs?: number }
-  /** Of `expire` and `persist`. `revision` is that of the key, which they keep. `hadExpiry`: whether the key was going to end before. */
+  /**
+   * Of `expire` and `persist`. `revision` is that of the key, which they keep. `hadExpiry`: whether the key was going
+   * to end before.
+   */
   | { readonly kind: 'expiry'; readonly revision: Revision; readonly hadExpiry: boolean; readonly expiresAtMs?: number }
   /** Only with `onFailure: 'continue'`. */
   | { readonly kind: 'invalid'; readonly reason: InvalidReason }
 
 export type TransactionResult =
   /**
-   * `revision` is that of all keys that the transaction changed. If it changed none, it is the partition's newest revision. `results` has one result
-   * for each operation. It is undefined if the transaction was repeated, and its first answer was too large or too old to be kept.
+   * `revision` is that of all keys that the transaction changed. If it changed none, it is the partition's newest
+   * revision. `results` has one result for each operation. It is undefined if the transaction was repeated, and its
+   * first answer was too large or too old to be kept.
    */
   | {
       readonly kind: 'committed'
       readonly revision: Revision
       readonly results: readonly OperationResult[] | undefined
     }
-  /** The check with this index failed, and nothing changed. `revision` is that of the check's key, or 0 if the key is absent. */
+  /**
+   * The check with this index failed, and nothing changed. `revision` is that of the check's key, or 0 if the key is
+   * absent.
+   */
   | { readonly kind: 'conflict'; readonly check: number; readonly revision: Revision }
   /** The operation with this index is impossible, and nothing changed. */
   | { readonly kind: 'invalid'; readonly operation: number; readonly reason: InvalidReason }
-  /** Nothing changed: the idempotency key belongs to another transaction, or the partition has no room for more idempotency keys. */
+  /**
+   * Nothing changed: the idempotency key belongs to another transaction, or the partition has no room for more
+   * idempotency keys.
+   */
   | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' }
 
 /** The result of a command other than a plain set or delete. */

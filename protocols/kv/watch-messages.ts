@@ -5,7 +5,10 @@ import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/ind
 import { bucketRangeFrom, readChangeSpan, spanBytes, writeChangeSpan } from './changes.js'
 import type { ChangeSpan } from './changes.js'
 
-/** Asks for the changes of `bucket` after a revision. The answer also covers the other buckets that its partition had at that revision. */
+/**
+ * Asks for the changes of `bucket` after a revision. The answer also covers the other buckets that its partition had at
+ * that revision.
+ */
 export interface PullRequest {
   readonly kind: 'pull'
   readonly id: number
@@ -13,7 +16,10 @@ export interface PullRequest {
   readonly recoveryCount: number
   readonly bucket: Bucket
   readonly after: Revision
-  /** If there are no changes yet, a replica may wait for some, but only while it has all of `range`. `range` contains `bucket`. */
+  /**
+   * If there are no changes yet, a replica may wait for some, but only while it has all of `range`. `range` contains
+   * `bucket`.
+   */
   readonly mayWait: boolean
   readonly range: BucketRange
 }

@@ -220,8 +220,8 @@ export const encodeMembershipFrames = (messages: readonly MembershipMessage[]): 
 export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] => decodeFrame(codec, payload)
 
 /**
- * Whether the frame contains an answer that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence 0
- * answers no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
+ * Whether the frame contains an answer that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence
+ * 0 answers no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
  */
 export function holdsAnswer(payload: Uint8Array): boolean {
   try {

@@ -3,21 +3,37 @@ export const MEMBERSHIP_PROTOCOL = '/gokeydb/membership/1.0.0'
 
 const MIB = 1024 * 1024
 
-/** Records in one `sync` message: twice the maximum number of members (512), because dead members stay listed for a while. */
+/**
+ * Records in one `sync` message: twice the maximum number of members (512), because dead members stay listed for a
+ * while.
+ */
 export const SYNC_RECORD_COUNT_MAX = 1024
-/** A `digest` message lists the versions of member records, in two lists: current members and former members. This is the maximum length of each. */
+/**
+ * A `digest` message lists the versions of member records, in two lists: current members and former members. This is
+ * the maximum length of each.
+ */
 export const DIGEST_VERSION_COUNT_MAX = SYNC_RECORD_COUNT_MAX
-/** Maximum number of member records piggybacked as gossip on one probe or its answer. SWIM and memberlist send about six. */
+/**
+ * Maximum number of member records piggybacked as gossip on one probe or its answer. SWIM and memberlist send about
+ * six.
+ */
 export const PROBE_UPDATE_COUNT_MAX = 32
 /** Bytes of an Ed25519 signature (RFC 8032 section 5.1.6). */
 export const SIGNATURE_SIZE_BYTES = 64
-/** Bytes of the largest record: 16 multiaddrs of 256 bytes, an HTTP address of 256, a signature, three ids, and overhead. */
+/**
+ * Bytes of the largest record: 16 multiaddrs of 256 bytes, an HTTP address of 256, a signature, three ids, and
+ * overhead.
+ */
 export const MEMBER_RECORD_SIZE_BYTES_MAX = 4856
 
 /**
- * Bytes of a frame: enough for a `sync` of 1024 records of the maximum size, because a node must be able to pass on all records that it has received.
- * Usual frames are much smaller: for 512 members, a `sync` has about 120 KiB and a `digest` 32 KiB. A probe has less than 2 KiB.
+ * Bytes of a frame: enough for a `sync` of 1024 records of the maximum size, because a node must be able to pass on all
+ * records that it has received. Usual frames are much smaller: for 512 members, a `sync` has about 120 KiB and a
+ * `digest` 32 KiB. A probe has less than 2 KiB.
  */
 export const MEMBERSHIP_FRAME_SIZE_BYTES_MAX = 5 * MIB
-/** Messages whose combined size exceeds this many bytes are spread over several frames, so that probes do not wait behind a large frame. */
+/**
+ * Messages whose combined size exceeds this many bytes are spread over several frames, so that probes do not wait
+ * behind a large frame.
+ */
 export const MEMBERSHIP_FRAME_SIZE_BYTES_TARGET = 64 * 1024

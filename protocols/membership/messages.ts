@@ -7,10 +7,10 @@ export type { ClockReading }
 export type MemberHealth = 'alive' | 'suspect' | 'dead' | 'left'
 
 /**
- * One statement about one member. `alive` and `left` are announced by the member itself. `suspect` and `dead` are opinions
- * of other members; the rest of such a record is copied from the member's own announcement. The generation counts the
- * starts of the member's process. The incarnation counts the member's announcements since the last start. Of two
- * statements, the one with the higher (generation, incarnation) is newer.
+ * One statement about one member. `alive` and `left` are announced by the member itself. `suspect` and `dead` are
+ * opinions of other members; the rest of such a record is copied from the member's own announcement. The generation
+ * counts the starts of the member's process. The incarnation counts the member's announcements since the last start. Of
+ * two statements, the one with the higher (generation, incarnation) is newer.
  */
 export interface MemberRecord {
   readonly peer: PeerId
@@ -24,8 +24,8 @@ export interface MemberRecord {
   readonly http: string
   /**
    * The member's own signature of its announcement (`encodeSelfStatement`). `suspect` and `dead` records carry the same
-   * signature, so they too prove that the member made the announcement. Always SIGNATURE_SIZE_BYTES long on the wire; empty
-   * only in records that an earlier version of the program wrote to disk.
+   * signature, so they too prove that the member made the announcement. Always SIGNATURE_SIZE_BYTES long on the wire;
+   * empty only in records that an earlier version of the program wrote to disk.
    */
   readonly signature: Uint8Array
   /** Only with `suspect`: the member whose own probe of the suspect failed. The signature does not cover this field. */
@@ -46,7 +46,10 @@ export interface ProbeHeader {
   readonly sequence: number
   /** The epoch (version) of the sender's cluster map, or 0 if it has no map yet. */
   readonly epoch: Epoch
-  /** The number of the sender's newest synced disk write. If this number is lower after a restart, the sender's disk was rolled back. */
+  /**
+   * The number of the sender's newest synced disk write. If this number is lower after a restart, the sender's disk was
+   * rolled back.
+   */
   readonly durableBatch: BatchNumber
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
@@ -62,11 +65,13 @@ export type MembershipMessage =
   | ({ readonly kind: 'ping-request'; readonly target: PeerId } & ProbeHeader)
   | ({ readonly kind: 'nack'; readonly target: PeerId } & ProbeHeader)
   /**
-   * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a digest with the versions of
-   * all A's records, and sets `reply` to true. B answers with two messages: a `sync` with the records that are newer on B, and a digest that requests
-   * the records that are newer on A. In this second digest, `reply` is false.
-   * `listed` names current members, whose records can be requested. `remembered` names former members. The receiver sends its record of a former
-   * member only if that record is newer than the version in the digest, or has the same version and says `alive` or `suspect`.
+   * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a
+   * digest with the versions of all A's records, and sets `reply` to true. B answers with two messages: a `sync` with
+   * the records that are newer on B, and a digest that requests the records that are newer on A. In this second digest,
+   * `reply` is false.
+   * `listed` names current members, whose records can be requested. `remembered` names former members. The receiver
+   * sends its record of a former member only if that record is newer than the version in the digest, or has the same
+   * version and says `alive` or `suspect`.
    */
   | {
       readonly kind: 'digest'
@@ -74,5 +79,8 @@ export type MembershipMessage =
       readonly listed: readonly MemberVersion[]
       readonly remembered: readonly MemberVersion[]
     }
-  /** Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just connected. */
+  /**
+   * Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just
+   * connected.
+   */
   | { readonly kind: 'sync'; readonly records: readonly MemberRecord[] }

@@ -22,7 +22,10 @@ import type { MemberHealth, MemberRecord, MemberVersion } from './messages.js'
 const numberByHealth = { alive: 1, suspect: 2, dead: 3, left: 4 } as const satisfies Record<MemberHealth, number>
 const healthByNumber = namesByNumber<MemberHealth>(numberByHealth)
 
-/** Estimates a record's encoded size in bytes: 166 for the peer id, the counters and the signature, plus the parts that vary in length. */
+/**
+ * Estimates a record's encoded size in bytes: 166 for the peer id, the counters and the signature, plus the parts that
+ * vary in length.
+ */
 function recordSizeGuess(record: MemberRecord): number {
   let size =
     166 + record.name.length + record.http.length + (record.accuser === undefined ? 0 : record.accuser.length + 2)
@@ -54,7 +57,10 @@ export function writeRecord(writer: Writer, field: number, record: MemberRecord)
 
 const RECORD_REQUIRED = fieldSet(1, 2, 3, 4, 5, 7, 8)
 
-/** Decodes a record. Returns undefined if its `health` is one that only a newer version of the program knows. @throws {DecodeError} */
+/**
+ * Decodes a record. Returns undefined if its `health` is one that only a newer version of the program knows.
+ * @throws {DecodeError}
+ */
 export function readRecord(reader: Reader): MemberRecord | undefined {
   const multiaddrs: Multiaddr[] = []
   let seen = 0
@@ -142,7 +148,10 @@ export function writeVersion(writer: Writer, field: number, version: MemberVersi
 export const VERSION_SIZE_GUESS = 70
 const VERSION_REQUIRED = fieldSet(1, 2, 3, 4)
 
-/** Decodes a `MemberVersion`. Returns undefined if its `health` is one that only a newer version of the program knows. @throws {DecodeError} */
+/**
+ * Decodes a `MemberVersion`. Returns undefined if its `health` is one that only a newer version of the program knows.
+ * @throws {DecodeError}
+ */
 export function readVersion(reader: Reader): MemberVersion | undefined {
   let seen = 0
   let peer: PeerId | undefined

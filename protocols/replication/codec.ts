@@ -327,5 +327,8 @@ export const encodeReplicationFrames = (messages: readonly Message[], revokedEpo
 export const encodeReplicationFrameParts = (messages: readonly Message[], revokedEpoch?: number): Bytes[] =>
   encodeFrameParts(codec, messages, revokedEpoch)
 
-/** Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies. @throws {DecodeError} */
+/**
+ * Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies.
+ * @throws {DecodeError}
+ */
 export const decodeReplicationFrame = (payload: Uint8Array): Message[] => decodeFrame(codec, payload)

@@ -66,7 +66,10 @@ export function decodeConfiguration(payload: Uint8Array): Configuration {
   return readConfiguration(voters, learners)
 }
 
-/** Reads one of the two fields that `writeConfiguration` writes. @throws {DecodeError} if there are too many members, or they are out of order */
+/**
+ * Reads one of the two fields that `writeConfiguration` writes.
+ * @throws {DecodeError} if there are too many members, or they are out of order
+ */
 export function readMembers(reader: Reader, countMax: number): MemberId[] {
   const members: MemberId[] = []
   while (reader.remaining > 0) {
@@ -79,7 +82,10 @@ export function readMembers(reader: Reader, countMax: number): MemberId[] {
   return members
 }
 
-/** Combines the two fields after `readMembers` has read them. @throws {DecodeError} if there is no voter, or a member is in both fields */
+/**
+ * Combines the two fields after `readMembers` has read them.
+ * @throws {DecodeError} if there is no voter, or a member is in both fields
+ */
 export function readConfiguration(voters: readonly MemberId[], learners: readonly MemberId[]): Configuration {
   const problem = findConfigurationProblem({ voters, learners })
   if (problem !== undefined) throw new DecodeError(`a configuration ${problem}`)

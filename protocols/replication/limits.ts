@@ -3,22 +3,22 @@ import { PARTITION_COUNT_MAX } from '../types/index.js'
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const REPLICATION_PROTOCOL = '/gokeydb/replication/1.0.0'
 /**
- * A second stream with the same frames, for small messages that must not wait behind large entries. A node that does not support this protocol gets
- * these messages on the main stream.
+ * A second stream with the same frames, for small messages that must not wait behind large entries. A node that does
+ * not support this protocol gets these messages on the main stream.
  */
 export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
 
 const MIB = 1024 * 1024
 
 /**
- * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may be a transaction with
- * 4 MiB of keys and values.
+ * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may
+ * be a transaction with 4 MiB of keys and values.
  */
 export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
 
 /**
- * Payload bytes of all entries of one append. A leader sends at most 512 KiB (`appendBytesMax`), or one larger entry of up to 5 MiB. The limit leaves
- * room for a later version that sends more at once.
+ * Payload bytes of all entries of one append. A leader sends at most 512 KiB (`appendBytesMax`), or one larger entry of
+ * up to 5 MiB. The limit leaves room for a later version that sends more at once.
  */
 export const APPEND_PAYLOADS_SIZE_BYTES_MAX = 6 * MIB
 
@@ -28,21 +28,31 @@ export const APPEND_ENTRY_COUNT_MAX = 65_536
 /** Upper bound of the bytes that an entry takes in addition to its payload: tags, lengths, term and kind. */
 export const LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX = 21
 
-/** Bytes of a frame. The largest append needs 7.3 MiB: 6 MiB of payloads, and 1.3 MiB for the other bytes of its 65,536 entries. */
+/**
+ * Bytes of a frame. The largest append needs 7.3 MiB: 6 MiB of payloads, and 1.3 MiB for the other bytes of its 65,536
+ * entries.
+ */
 export const REPLICATION_FRAME_SIZE_BYTES_MAX = 8 * MIB
 
 /**
- * If the messages to be sent add up to more bytes than this, they are spread over several frames. A frame of this size is large enough to be sent
- * efficiently (`docs/measured.md`, "Many messages in one send"), and small enough to be decoded in a few ms.
+ * If the messages to be sent add up to more bytes than this, they are spread over several frames. A frame of this size
+ * is large enough to be sent efficiently (`docs/measured.md`, "Many messages in one send"), and small enough to be
+ * decoded in a few ms.
  */
 export const REPLICATION_FRAME_SIZE_BYTES_TARGET = MIB
 
-/** Voters of one group: twice the 7 replicas that a partition may have, because new replicas are added before old ones are removed. */
+/**
+ * Voters of one group: twice the 7 replicas that a partition may have, because new replicas are added before old ones
+ * are removed.
+ */
 export const CONFIGURATION_VOTER_COUNT_MAX = 14
 /** Maximum number of learners in one group. It equals the maximum number of replicas of a partition. */
 export const CONFIGURATION_LEARNER_COUNT_MAX = 7
 
-/** Raft groups that one `node-heartbeat` message may list: one for each data partition, and the one that replicates the cluster map. */
+/**
+ * Raft groups that one `node-heartbeat` message may list: one for each data partition, and the one that replicates the
+ * cluster map.
+ */
 export const NODE_HEARTBEAT_WOKEN_COUNT_MAX = PARTITION_COUNT_MAX + 1
 
 /** Consecutive log entries in one record on disk: enough for sixteen full appends that were received together. */

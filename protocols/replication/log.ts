@@ -8,7 +8,10 @@ import {
 } from './limits.js'
 import type { EntryKind, HardState, LogEntry } from './messages.js'
 
-/** This file encodes and decodes log entries (in messages and on disk) and Raft's hard state (term, vote and commit index). */
+/**
+ * This file encodes and decodes log entries (in messages and on disk) and Raft's hard state (term, vote and commit
+ * index).
+ */
 
 const numberByKind = { noop: 1, commands: 2, map: 3, configuration: 4, slice: 5 } as const satisfies Record<
   EntryKind,
@@ -23,7 +26,10 @@ export function entriesSizeGuess(entries: readonly LogEntry[]): number {
   return size
 }
 
-/** Writes consecutive entries as the repeated field `field`. The first one follows the entry at `prevIndex`, which has the term `prevTerm`. */
+/**
+ * Writes consecutive entries as the repeated field `field`. The first one follows the entry at `prevIndex`, which has
+ * the term `prevTerm`.
+ */
 export function writeEntries(
   writer: Writer,
   field: number,
@@ -53,7 +59,10 @@ export function writeEntries(
 
 const noPayload: Uint8Array = new Uint8Array(0)
 
-/** Reads the entry at `index`. `prevTerm` is the term of the entry before it. The payload is a view of the input, not a copy. */
+/**
+ * Reads the entry at `index`. `prevTerm` is the term of the entry before it. The payload is a view of the input, not a
+ * copy.
+ */
 export function readEntry(reader: Reader, index: number, prevTerm: number): LogEntry {
   if (!Number.isSafeInteger(index)) throw new DecodeError('log index beyond 2^53 - 1')
   let seen = 0

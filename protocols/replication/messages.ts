@@ -1,12 +1,16 @@
 import type { LogIndex, MemberId, PartitionId, Term } from '../types/index.js'
 
 /**
- * `noop` is the first entry of each leader's term. `commands` contains writes for the key-value state machine, `map` a change of the cluster map, and
- * `configuration` a change of the group's members. `slice` splits the partition, or is one step in merging it with a neighbouring partition.
+ * `noop` is the first entry of each leader's term. `commands` contains writes for the key-value state machine, `map` a
+ * change of the cluster map, and `configuration` a change of the group's members. `slice` splits the partition, or is
+ * one step in merging it with a neighbouring partition.
  */
 export type EntryKind = 'noop' | 'commands' | 'map' | 'configuration' | 'slice'
 
-/** The members of a group. Voters form quorums; learners are sent the whole log but do not count for quorums (Ongaro's thesis, section 4.2.1). */
+/**
+ * The members of a group. Voters form quorums; learners are sent the whole log but do not count for quorums (Ongaro's
+ * thesis, section 4.2.1).
+ */
 export interface Configuration {
   /** At least one. */
   readonly voters: readonly MemberId[]
@@ -14,7 +18,10 @@ export interface Configuration {
   readonly learners: readonly MemberId[]
 }
 
-/** A configuration and the index of the log entry that contains it. The index is 0 if the group was created with this configuration. */
+/**
+ * A configuration and the index of the log entry that contains it. The index is 0 if the group was created with this
+ * configuration.
+ */
 export interface LoggedConfiguration extends Configuration {
   readonly index: LogIndex
 }
@@ -28,12 +35,15 @@ export interface LogEntry {
 }
 
 /**
- * Free space on a replica's disk. `short` means that only a reserve is left, which is kept for deletions and other work that frees space. `none`
- * means that the remaining space is needed to open and compact the database, so every write that can wait should be postponed.
+ * Free space on a replica's disk. `short` means that only a reserve is left, which is kept for deletions and other work
+ * that frees space. `none` means that the remaining space is needed to open and compact the database, so every write
+ * that can wait should be postponed.
  */
 export type DiskRoom = 'ample' | 'short' | 'none'
 
-/** Raft's messages (Ongaro's thesis, figures 3.1 and 3.13, sections 6.4 and 9.6), each naming its partition and term. */
+/**
+ * Raft's messages (Ongaro's thesis, figures 3.1 and 3.13, sections 6.4 and 9.6), each naming its partition and term.
+ */
 export type ReplicationMessage =
   | {
       readonly kind: 'append'
@@ -43,27 +53,30 @@ export type ReplicationMessage =
       readonly prevTerm: Term
       readonly commitIndex: LogIndex
       /**
-       * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that the
-       * follower still recognized this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
+       * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its
+       * answer. This proves that the follower still recognized this leader after the number was raised. ReadIndex and
+       * check-quorum depend on this proof.
        */
       readonly round: number
       /** Empty in a heartbeat. */
       readonly entries: readonly LogEntry[]
       /**
-       * If this is not 0, the group is idle, and a receiver that has the whole log is allowed to become quiescent: it then gets no heartbeats for this
-       * group. Instead, one `node-heartbeat` covers all quiescent groups that the two nodes share, and shows that the leader is alive. This field holds
-       * the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
+       * If this is not 0, the group is idle, and a receiver that has the whole log is allowed to become quiescent: it
+       * then gets no heartbeats for this group. Instead, one `node-heartbeat` covers all quiescent groups that the two
+       * nodes share, and shows that the leader is alive. This field holds the `session` of those node heartbeats. If it
+       * is 0, the receiver must not become quiescent.
        */
       readonly quiesceSession: number
       /**
-       * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
-       * staleness of local reads. Suppose the receiver sent that answer at time T. The leader filled in `commitIndex` after the answer had arrived. So
-       * once the receiver has applied all entries up to `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
+       * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The
+       * receiver uses this to bound the staleness of local reads. Suppose the receiver sent that answer at time T. The
+       * leader filled in `commitIndex` after the answer had arrived. So once the receiver has applied all entries up to
+       * `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
        */
       readonly heardRound: number
       /**
-       * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is 0 if the leader has had contact
-       * with a quorum since that answer arrived.
+       * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is
+       * 0 if the leader has had contact with a quorum since that answer arrived.
        */
       readonly quorumAgeMs: number
     }
@@ -73,30 +86,40 @@ export type ReplicationMessage =
       readonly term: Term
       readonly accepted: boolean
       /**
-       * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index at which the logs might match.
+       * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index
+       * at which the logs might match.
        */
       readonly index: LogIndex
-      /** If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis section 3.5). Otherwise 0. */
+      /**
+       * If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis
+       * section 3.5). Otherwise 0.
+       */
       readonly hintTerm: Term
       /** The newest `round` that the sender received. */
       readonly round: number
       /** The sender's log is intact, but its state machine's data is missing, so it needs a snapshot. */
       readonly snapshotWanted: boolean
       /**
-       * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the
-       * leader.
+       * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show
+       * that it still follows the leader.
        */
       readonly quiesceSession: number
       /**
-       * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by its own clock. A value of 0
-       * means that it makes no promise.
+       * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by
+       * its own clock. A value of 0 means that it makes no promise.
        */
       readonly promiseMs: number
-      /** The sender should not become leader: its node is stopping, or its disk or event loop is too slow or was too slow until recently. */
+      /**
+       * The sender should not become leader: its node is stopping, or its disk or event loop is too slow or was too
+       * slow until recently.
+       */
       readonly unfit: boolean
       /** Free space on the sender's disk. */
       readonly room: DiskRoom
-      /** The sender's log has reached its size limit, and cannot be compacted because its state machine's data is missing. */
+      /**
+       * The sender's log has reached its size limit, and cannot be compacted because its state machine's data is
+       * missing.
+       */
       readonly logFull: boolean
     }
   | {
@@ -105,7 +128,10 @@ export type ReplicationMessage =
       /** The term of the election. With `preVote`, the sender has not entered this term yet. */
       readonly term: Term
       readonly preVote: boolean
-      /** Whether this election is part of a leadership transfer. If so, a voter can grant its vote even though it still hears from the leader. */
+      /**
+       * Whether this election is part of a leadership transfer. If so, a voter can grant its vote even though it still
+       * hears from the leader.
+       */
       readonly transfer: boolean
       readonly lastIndex: LogIndex
       readonly lastTerm: Term
@@ -117,16 +143,20 @@ export type ReplicationMessage =
       readonly preVote: boolean
       readonly granted: boolean
     }
-  /** The sender's log or votes are damaged. Its earlier acknowledgements no longer count, and it acknowledges nothing until the group removes it. */
+  /**
+   * The sender's log or votes are damaged. Its earlier acknowledgements no longer count, and it acknowledges nothing
+   * until the group removes it.
+   */
   | { readonly kind: 'lost'; readonly partition: PartitionId; readonly term: Term }
   /** Leadership transfer: the receiver should start an election now (thesis section 3.10). */
   | { readonly kind: 'timeout-now'; readonly partition: PartitionId; readonly term: Term }
   /** A follower asks its leader for a read index. One `id` stands for all reads that wait for the same answer. */
   | { readonly kind: 'read-request'; readonly partition: PartitionId; readonly term: Term; readonly id: number }
   /**
-   * The group has removed the receiver: the sender's log is committed up to `index`, and the configuration at that index does not contain the
-   * receiver. `agreedIndex` and `agreedTerm` identify a committed entry in the sender's log, or are both 0. If the receiver has that entry too, it
-   * can commit its own log up to `agreedIndex` before its replica is deleted.
+   * The group has removed the receiver: the sender's log is committed up to `index`, and the configuration at that
+   * index does not contain the receiver. `agreedIndex` and `agreedTerm` identify a committed entry in the sender's log,
+   * or are both 0. If the receiver has that entry too, it can commit its own log up to `agreedIndex` before its replica
+   * is deleted.
    */
   | {
       readonly kind: 'removal-notice'
@@ -152,14 +182,15 @@ export interface WokenGroup {
 }
 
 /**
- * One heartbeat between two nodes for all quiescent groups that both of them belong to. It says that the sender still has the same role and term in
- * each of these groups as when the group became quiescent. The groups listed in `woken` are excluded.
+ * One heartbeat between two nodes for all quiescent groups that both of them belong to. It says that the sender still
+ * has the same role and term in each of these groups as when the group became quiescent. The groups listed in `woken`
+ * are excluded.
  */
 export interface NodeHeartbeat {
   readonly kind: 'node-heartbeat'
   /**
-   * A random number, drawn when the sender began to send node heartbeats to this peer. The heartbeat only counts for groups that became quiescent
-   * with this number as their `quiesceSession`.
+   * A random number, drawn when the sender began to send node heartbeats to this peer. The heartbeat only counts for
+   * groups that became quiescent with this number as their `quiesceSession`.
    */
   readonly session: number
   /** The receiver's session, or 0 if the sender does not know it yet. */
@@ -168,13 +199,16 @@ export interface NodeHeartbeat {
   readonly round: number
   /** The newest round of `peerSession` that the sender received. */
   readonly echo: number
-  /** Groups that are no longer quiescent on the sender. Each is listed until the receiver has echoed the `round` of a heartbeat that listed it. */
+  /**
+   * Groups that are no longer quiescent on the sender. Each is listed until the receiver has echoed the `round` of a
+   * heartbeat that listed it.
+   */
   readonly woken: readonly WokenGroup[]
 }
 
 /**
- * Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` is undefined if the replica has not voted in
- * this term.
+ * Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` is
+ * undefined if the replica has not voted in this term.
  */
 export interface HardState {
   readonly term: Term

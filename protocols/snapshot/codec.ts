@@ -34,7 +34,9 @@ import {
 } from './limits.js'
 import type { SnapshotFrame, SnapshotHeader, SnapshotRecord } from './messages.js'
 
-/** Upper bound on the encoding overhead of one record: a tag and a length each for the record, its key and its value. */
+/**
+ * Upper bound on the encoding overhead of one record: a tag and a length each for the record, its key and its value.
+ */
 const RECORD_OVERHEAD_SIZE_BYTES = 12
 
 const fieldByKind = { header: 1, records: 2, end: 3 } as const satisfies Record<SnapshotFrame['kind'], number>
@@ -46,7 +48,10 @@ function sizeGuess(frame: SnapshotFrame): number {
   return size
 }
 
-/** Encodes one frame of a snapshot stream. Asserts that the records fit: the caller has to distribute them over enough frames. */
+/**
+ * Encodes one frame of a snapshot stream. Asserts that the records fit: the caller has to distribute them over enough
+ * frames.
+ */
 export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
   const size = sizeGuess(frame)
   const writer = new Writer(size + 8)

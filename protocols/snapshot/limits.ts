@@ -4,17 +4,23 @@ export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/** The maximum size of a key in the database. The longest keys consist of a short prefix and a client's key of 1 KiB. */
+/**
+ * The maximum size of a key in the database. The longest keys consist of a short prefix and a client's key of 1 KiB.
+ */
 export const SNAPSHOT_KEY_SIZE_BYTES_MAX = 2 * KIB
 /**
- * The maximum size of a record in the database, without its key. The largest records contain a client's value of 1 MiB, its revision and a checksum.
- * The limit also applies to the cluster map and to sessions (the results of recent writes).
+ * The maximum size of a record in the database, without its key. The largest records contain a client's value of 1 MiB,
+ * its revision and a checksum. The limit also applies to the cluster map and to sessions (the results of recent
+ * writes).
  */
 export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = MIB + 64 * KIB
-/** The maximum size of a frame: enough for 256 KiB of records plus one record of the maximum size. Senders end a frame after about 48 KiB. */
+/**
+ * The maximum size of a frame: enough for 256 KiB of records plus one record of the maximum size. Senders end a frame
+ * after about 48 KiB.
+ */
 export const SNAPSHOT_FRAME_SIZE_BYTES_MAX = 1.5 * MIB
 /**
- * The maximum number of records in a frame. Senders stay far below it: even the smallest records have 16 bytes (prefix, key, checksum, revision),
- * so a frame would need at least 1 MiB of records to reach this limit.
+ * The maximum number of records in a frame. Senders stay far below it: even the smallest records have 16 bytes (prefix,
+ * key, checksum, revision), so a frame would need at least 1 MiB of records to reach this limit.
  */
 export const SNAPSHOT_RECORD_COUNT_MAX = 65_536

@@ -15,9 +15,10 @@ export interface SnapshotHeader {
   /** The members of the partition's group as of `lastIndex`. */
   readonly configuration: LoggedConfiguration
   /**
-   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed. A sealed partition accepts no reads or writes
-   * because it is about to be merged. The fields are those of the type `Slice` in src/base, except for the key count of each bucket: the receiver
-   * counts the keys itself. Undefined for the system partition, which replicates the cluster map and holds no buckets.
+   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed. A sealed partition
+   * accepts no reads or writes because it is about to be merged. The fields are those of the type `Slice` in src/base,
+   * except for the key count of each bucket: the receiver counts the keys itself. Undefined for the system partition,
+   * which replicates the cluster map and holds no buckets.
    */
   readonly slice:
     | {
@@ -30,7 +31,10 @@ export interface SnapshotHeader {
     | undefined
 }
 
-/** A stream consists of one header, any number of frames with records, and an `end` frame with the total number of records. */
+/**
+ * A stream consists of one header, any number of frames with records, and an `end` frame with the total number of
+ * records.
+ */
 export type SnapshotFrame =
   | { readonly kind: 'header'; readonly header: SnapshotHeader }
   /** The values are exactly those of the sender's database, including checksums. */

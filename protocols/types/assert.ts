@@ -1,4 +1,7 @@
-/** Reports a bug in this program, after which the process has to stop. Bad input from a peer, a client or a disk must never cause this error. */
+/**
+ * Reports a bug in this program, after which the process has to stop. Bad input from a peer, a client or a disk must
+ * never cause this error.
+ */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }

@@ -4,12 +4,15 @@ import type { Bytes } from './bytes.js'
 import { viewOf } from './views.js'
 
 /**
- * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times as fast as with a generated
- * codec (`docs/measured.md`, "Protobuf by hand"). Only wire types 0 (varint) and 2 (length-delimited) are used. Unknown fields of types 0, 1, 2
- * and 5 are skipped, so that newer nodes can add fields.
+ * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times
+ * as fast as with a generated codec (`docs/measured.md`, "Protobuf by hand"). Only wire types 0 (varint) and 2
+ * (length-delimited) are used. Unknown fields of types 0, 1, 2 and 5 are skipped, so that newer nodes can add fields.
  */
 
-/** Data from the network or a disk does not match its schema. This is not a bug in this program, so the caller has to handle it. */
+/**
+ * Data from the network or a disk does not match its schema. This is not a bug in this program, so the caller has to
+ * handle it.
+ */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
@@ -18,10 +21,16 @@ export class DecodeError extends Error {
 const FIELD_MAX = 0x1fffffff
 /** Bytes of the longest valid varint: a 64-bit number with its top bit set. */
 const VARINT_SIZE_BYTES_MAX = 10
-/** Size of the longest varint that `Writer` produces. The greatest value, 2^53 - 1, takes eight bytes, at seven bits per byte. */
+/**
+ * Size of the longest varint that `Writer` produces. The greatest value, 2^53 - 1, takes eight bytes, at seven bits per
+ * byte.
+ */
 const VARINT_WRITTEN_SIZE_BYTES_MAX = 8
 
-/** The place value of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need at most eight. */
+/**
+ * The place value of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need
+ * at most eight.
+ */
 const SCALE_MAX = 2 ** 49
 
 const WIRE_VARINT = 0
@@ -56,7 +65,8 @@ export class Writer {
 
   /**
    * @param capacity initial size in bytes; a good estimate saves copies when the buffer grows
-   * @param referencedBytesMin if given, `bytes` does not copy values of this size or more, and the result has to be taken with `finishParts`
+   * @param referencedBytesMin if given, `bytes` does not copy values of this size or more, and the result has to be
+   * taken with `finishParts`
    */
   constructor(capacity = 256, referencedBytesMin?: number) {
     this.#buffer = Buffer.allocUnsafe(capacity)
@@ -110,7 +120,10 @@ export class Writer {
     return this
   }
 
-  /** A varint field. Unlike in proto3's default encoding, zero is written too, because decoders check which fields are present. */
+  /**
+   * A varint field. Unlike in proto3's default encoding, zero is written too, because decoders check which fields are
+   * present.
+   */
   uint(field: number, value: number): this {
     this.#tag(field, WIRE_VARINT)
     return this.varint(value)
@@ -150,10 +163,11 @@ export class Writer {
   }
 
   /**
-   * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned number to `end`. A message that begins inside
-   * another message must end before the outer message.
-   * @param sizeGuess the expected size of the message in bytes. It decides how many bytes are reserved for the message's length prefix, a varint.
-   * If the actual size needs a longer or shorter prefix, `end` has to move the message
+   * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned number to `end`.
+   * A message that begins inside another message must end before the outer message.
+   * @param sizeGuess the expected size of the message in bytes. It decides how many bytes are reserved for the
+   * message's length prefix, a varint. If the actual size needs a longer or shorter prefix, `end` has to move the
+   * message
    */
   begin(field: number, sizeGuess = 0): number {
     this.#tag(field, WIRE_BYTES)
@@ -198,7 +212,8 @@ export class Writer {
   }
 
   /**
-   * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in use.
+   * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in
+   * use.
    * @param length what `length` was between two outermost fields, if the later ones are to be left out
    */
   finishParts(length = this.length): Bytes {
@@ -217,7 +232,9 @@ export class Writer {
   }
 }
 
-/** Reads the fields of one message. Every length is checked against the remaining bytes before anything is allocated. */
+/**
+ * Reads the fields of one message. Every length is checked against the remaining bytes before anything is allocated.
+ */
 export class Reader {
   readonly #bytes: Uint8Array
   #at: number
@@ -300,7 +317,10 @@ export class Reader {
       : viewOf(this.#memory, this.#bytes.byteOffset + start, this.#at - start)
   }
 
-  /** Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so need not be decoded. */
+  /**
+   * Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so
+   * need not be decoded.
+   */
   utf8(sizeMax: number): Uint8Array {
     const bytes = this.bytes(sizeMax)
     if (!isShortAscii(bytes) && !isUtf8(bytes)) throw new DecodeError('malformed UTF-8')
@@ -340,7 +360,9 @@ export class Reader {
     }
   }
 
-  /** Accepts larger numbers than `varint` does, because the unknown field of a newer version may hold any 64-bit number. */
+  /**
+   * Accepts larger numbers than `varint` does, because the unknown field of a newer version may hold any 64-bit number.
+   */
   #skipVarint(): void {
     for (let size = 1; size <= VARINT_SIZE_BYTES_MAX; size++) {
       if (this.#at >= this.#end) throw new DecodeError('truncated varint')

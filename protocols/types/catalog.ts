@@ -24,8 +24,9 @@ export interface BucketCounts {
 }
 
 /**
- * A partition's logged time, and the counts of everything beyond plain keys. Both lists are sorted by bucket, and leave out what is all 0. Generation 0
- * of database 0 has no entry: its keys are what the other entries leave of the partition's keys.
+ * A partition's logged time, and the counts of everything beyond plain keys. Both lists are sorted by bucket, and leave
+ * out what is all 0. Generation 0 of database 0 has no entry: its keys are what the other entries leave of the
+ * partition's keys.
  */
 export interface Catalog {
   /** In ms since 1970. */

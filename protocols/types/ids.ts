@@ -3,11 +3,17 @@ import type { Brand } from './brand.js'
 
 /** A node's libp2p identity in its base58 form (`12D3KooW…`). It stays the same when addresses change. */
 export type PeerId = Brand<string, 'PeerId'>
-/** Where a peer can be reached, e.g. `/ip4/127.0.0.1/tcp/9080/p2p/12D3KooW…`. It may change, so it never identifies a node. */
+/**
+ * Where a peer can be reached, e.g. `/ip4/127.0.0.1/tcp/9080/p2p/12D3KooW…`. It may change, so it never identifies a
+ * node.
+ */
 export type Multiaddr = Brand<string, 'Multiaddr'>
 /** The name that an operator gave a node (`node1`), unique in its cluster. */
 export type NodeName = Brand<string, 'NodeName'>
-/** A member's number in the cluster map, from 1, never reused. The voters and learners of Raft groups are listed by this number. */
+/**
+ * A member's number in the cluster map, from 1, never reused. The voters and learners of Raft groups are listed by this
+ * number.
+ */
 export type MemberId = Brand<number, 'MemberId'>
 /** 32 lower-case hex digits, drawn at random when a cluster is founded. */
 export type ClusterId = Brand<string, 'ClusterId'>
@@ -22,8 +28,8 @@ export type LogIndex = Brand<number, 'LogIndex'>
 /** The version of the cluster map. It starts at 1 and only grows. */
 export type Epoch = Brand<number, 'Epoch'>
 /**
- * Each partition's change counter. Every change of a key raises the counter, and the new number is stored with the key. The counter stays below 2^53,
- * and no number is reused.
+ * Each partition's change counter. Every change of a key raises the counter, and the new number is stored with the key.
+ * The counter stays below 2^53, and no number is reused.
  */
 export type Revision = Brand<number, 'Revision'>
 /** How many times a node's process has started. The number is on disk before the process sends anything. */
@@ -34,14 +40,18 @@ export type Incarnation = Brand<number, 'Incarnation'>
 export type BatchNumber = Brand<number, 'BatchNumber'>
 
 /**
- * The id of the system partition, which replicates the cluster map. Its Raft leader is the cluster's coordinator. No other partition gets this id.
+ * The id of the system partition, which replicates the cluster map. Its Raft leader is the cluster's coordinator. No
+ * other partition gets this id.
  */
 export const SYSTEM_PARTITION = 0xffff as PartitionId
 /** Buckets in the key space, and so the maximum number of partitions. */
 export const BUCKET_COUNT = 1024
 /** The maximum number of partitions: one for each bucket. */
 export const PARTITION_COUNT_MAX = BUCKET_COUNT
-/** Partition ids are never reused, but 2^32 of them are enough to scale from 1 partition to 1024 and back four million times. */
+/**
+ * Partition ids are never reused, but 2^32 of them are enough to scale from 1 partition to 1024 and back four million
+ * times.
+ */
 export const PARTITION_ID_MAX = 0xffffffff
 
 /** The consecutive buckets that one partition holds, both ends included. */

@@ -1,18 +1,21 @@
 /**
- * A lineage identifies a node's disk by random numbers (marks), which the node adds when it starts. Only this many of the newest marks are stored and
- * sent. If a peer has missed more than this many starts of a node, it cannot tell the node's disk from a copy.
+ * A lineage identifies a node's disk by random numbers (marks), which the node adds when it starts. Only this many of
+ * the newest marks are stored and sent. If a peer has missed more than this many starts of a node, it cannot tell the
+ * node's disk from a copy.
  */
 export const LINEAGE_MARK_COUNT_MAX = 32
 /** Marks are random numbers below this: six bytes. */
 export const LINEAGE_MARK_MAX = 2 ** 48
 
 /**
- * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a mark) to its disk before it
- * sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk and its copy diverge when a process next starts on either
- * of them. There is one exception: after a start has added a mark, later starts add none until a peer has accepted a process that runs on this disk.
+ * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a
+ * mark) to its disk before it sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk
+ * and its copy diverge when a process next starts on either of them. There is one exception: after a start has added a
+ * mark, later starts add none until a peer has accepted a process that runs on this disk.
  *
- * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark (`descentOf`). It does not store
- * the mark of a copy that it refuses. Otherwise that copy would match the stored mark at its next start and be accepted.
+ * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark
+ * (`descentOf`). It does not store the mark of a copy that it refuses. Otherwise that copy would match the stored mark
+ * at its next start and be accepted.
  */
 export interface Lineage {
   /** How many marks were ever added. */
@@ -44,7 +47,8 @@ export function newestMark({ length, marks }: Lineage): LineageMark | undefined 
  * - `descends`: this disk is the accepted disk, perhaps in a later state.
  * - `behind`: this disk is an earlier state of the accepted disk, or a copy of an earlier state.
  * - `forked`: one of the two disks is a copy of the other, and both were used after the copy was made.
- * - `unknown`: the lineage no longer contains the mark at the position of `seen`, because too many marks were added later.
+ * - `unknown`: the lineage no longer contains the mark at the position of `seen`, because too many marks were added
+ *   later.
  */
 export function descentOf({ length, marks }: Lineage, seen: LineageMark): 'descends' | 'behind' | 'forked' | 'unknown' {
   if (seen.position > length) return 'behind'

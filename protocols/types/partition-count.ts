@@ -5,8 +5,8 @@ export const isPartitionCount = (value: number): boolean =>
   Number.isInteger(value) && value >= 1 && value <= PARTITION_COUNT_MAX && (value & (value - 1)) === 0
 
 /**
- * Returns why a requested number of partitions is invalid. The text omits the number itself, so a caller may append it, as in "…, found 7".
- * Returns undefined for a power of two from 1 to 1024. `NaN` is invalid too.
+ * Returns why a requested number of partitions is invalid. The text omits the number itself, so a caller may append it,
+ * as in "…, found 7". Returns undefined for a power of two from 1 to 1024. `NaN` is invalid too.
  */
 export function partitionCountProblem(value: number): string | undefined {
   if (isPartitionCount(value)) return undefined

@@ -5,13 +5,18 @@ import type { ScenarioKind } from './jobs.js'
 export interface SimArguments {
   /** Seeds to run, in order. If empty, the default seeds are run. */
   readonly seeds: readonly string[]
-  /** How long faults are injected, in µs of virtual time. If undefined, the scenario file's own duration or the default is used. */
+  /**
+   * How long faults are injected, in µs of virtual time. If undefined, the scenario file's own duration or the default
+   * is used.
+   */
   readonly timeUs: number | undefined
   readonly scenario: string | undefined
   readonly list: boolean
   readonly trace: boolean
   readonly report: string | undefined
-  /** The file to which a failing scenario is written after it has been shrunk. If undefined, failures are not shrunk. */
+  /**
+   * The file to which a failing scenario is written after it has been shrunk. If undefined, failures are not shrunk.
+   */
   readonly shrink: string | undefined
   readonly firstFailure: boolean
   readonly jobs: number
@@ -184,8 +189,8 @@ const VALUES: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Parses a duration into µs. Returns null if the text is not a duration of at most a day, and undefined if there is no text. A number without a unit
- * means seconds.
+ * Parses a duration into µs. Returns null if the text is not a duration of at most a day, and undefined if there is no
+ * text. A number without a unit means seconds.
  */
 function duration(text: string | undefined): number | null | undefined {
   if (text === undefined) return undefined

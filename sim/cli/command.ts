@@ -51,7 +51,9 @@ function list(): number {
   return OK
 }
 
-/** Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors. */
+/**
+ * Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors.
+ */
 export function jobsOf(
   args: SimArguments
 ): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {

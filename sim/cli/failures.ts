@@ -8,11 +8,15 @@ import { commitOf, SEEDS } from './files.js'
 import { again, runOnce, scenarioOf } from './jobs.js'
 import type { Job } from './jobs.js'
 
-/** Maximum number of simulation runs spent on shrinking a failing scenario (reducing it to fewer events that still fail). */
+/**
+ * Maximum number of simulation runs spent on shrinking a failing scenario (reducing it to fewer events that still
+ * fail).
+ */
 const SHRINK_RUNS_MAX = 2000
 
 /**
- * Writes the scenario of a failed seed to a file, because later versions of the simulator may generate a different scenario from the same seed.
+ * Writes the scenario of a failed seed to a file, because later versions of the simulator may generate a different
+ * scenario from the same seed.
  * @returns the file's path
  */
 export function keepFailure(job: Job): string {

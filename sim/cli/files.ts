@@ -5,7 +5,9 @@ import { fileURLToPath } from 'node:url'
 import { readScenario } from '../scenario/index.js'
 import type { Scenario } from '../scenario/index.js'
 
-/** The root directory of the package: the nearest one above this file (`dist/sim/cli/files.js`) with a `package.json`. */
+/**
+ * The root directory of the package: the nearest one above this file (`dist/sim/cli/files.js`) with a `package.json`.
+ */
 export const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)))
 export const SCENARIOS = join(ROOT, 'sim', 'scenarios')
 export const SEEDS = join(ROOT, 'sim', 'seeds')
@@ -26,7 +28,9 @@ export function scenarioFiles(directory: string): string[] {
     .map((name) => join(directory, name))
 }
 
-/** Reads a scenario file. Returns the scenario, or one line per problem, in the form `file:line:column: what is wrong`. */
+/**
+ * Reads a scenario file. Returns the scenario, or one line per problem, in the form `file:line:column: what is wrong`.
+ */
 export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
   let text: string
   try {

@@ -3,7 +3,9 @@ const WIDTH = 24
 /** Milliseconds between two updates of the bar. */
 const EVERY_MS = 200
 
-/** A one-line progress bar for the simulator: finished seeds (runs), failures, and simulated seconds per real second. */
+/**
+ * A one-line progress bar for the simulator: finished seeds (runs), failures, and simulated seconds per real second.
+ */
 export class Progress {
   readonly #total: number
   readonly #stream: { write(text: string): unknown } | undefined

@@ -4,7 +4,10 @@ import type { Fact, Violation } from '../observe/index.js'
 import { formatFact, formatFault, formatLine, formatOperation, formatViolation } from '../report/index.js'
 import type { RecordedFault, RecordedOperation, RunSink } from '../run/index.js'
 
-/** Writes a trace of a simulation run: one line per event, as it happens. Client operations are written last, at the end of the run. */
+/**
+ * Writes a trace of a simulation run: one line per event, as it happens. Client operations are written last, at the end
+ * of the run.
+ */
 export class TraceSink implements RunSink {
   readonly #stream: { write(text: string): unknown }
 

@@ -2,7 +2,10 @@ import { fork } from 'node:child_process'
 import { runJob } from './jobs.js'
 import type { Job, JobResult } from './jobs.js'
 
-/** The only command-line argument of a worker process. Each worker runs many jobs, so that V8 compiles the code only once per worker. */
+/**
+ * The only command-line argument of a worker process. Each worker runs many jobs, so that V8 compiles the code only
+ * once per worker.
+ */
 export const WORKER = '--worker'
 
 /**
@@ -58,7 +61,10 @@ async function work(next: () => Job | undefined, done: (job: Job, result: JobRes
   }
 }
 
-/** Runs in the worker process: runs each job that the parent process sends, until the connection to the parent is closed. */
+/**
+ * Runs in the worker process: runs each job that the parent process sends, until the connection to the parent is
+ * closed.
+ */
 export async function serveJobs(): Promise<void> {
   process.on('message', (job: Job) => {
     runJob(job, { trace: false }).then(

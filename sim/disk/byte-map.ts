@@ -4,8 +4,8 @@ interface Table {
   /** The entries, indexed by id. An id is the entry's key converted to a string (`idOf`). */
   readonly entries: Map<string, DiskEntry>
   /**
-   * The ids in byte order. Reset to undefined when a key is added or removed, and rebuilt when a range is next read. The array itself is never
-   * changed.
+   * The ids in byte order. Reset to undefined when a key is added or removed, and rebuilt when a range is next read.
+   * The array itself is never changed.
    */
   order: readonly string[] | undefined
   /** Number of maps that use this table. The table is changed in place only if a single map uses it. */
@@ -21,9 +21,9 @@ export interface ByteImage {
 }
 
 /**
- * A map from bytes to bytes. A change costs one hash lookup; keys are sorted only when a range is read. A fork is a second map
- * with the same content. Forking is cheap (copy-on-write): both maps share one table until either is changed.
- * Keys and values are stored by reference, not copied.
+ * A map from bytes to bytes. A change costs one hash lookup; keys are sorted only when a range is read. A fork is a
+ * second map with the same content. Forking is cheap (copy-on-write): both maps share one table until either is
+ * changed. Keys and values are stored by reference, not copied.
  */
 export class ByteMap implements ByteImage {
   #table: Table
@@ -41,7 +41,9 @@ export class ByteMap implements ByteImage {
     return this.#table.entries.get(idOf(key))?.value
   }
 
-  /** The entries of a range in byte order of the keys: the first `countMax` of them, or with `isFromEnd` the last ones. */
+  /**
+   * The entries of a range in byte order of the keys: the first `countMax` of them, or with `isFromEnd` the last ones.
+   */
   entries({ from, to }: KeyRange, countMax = Infinity, isFromEnd = false): DiskEntry[] {
     const table = this.#table
     // Each character of an id is one byte of the key, so the default string sort puts the ids in byte order.

@@ -59,8 +59,8 @@ export function difference(found: readonly DiskEntry[], expected: readonly DiskE
 }
 
 /**
- * The `SegmentLog` of one process, with every read compared to a model. The cluster's invariants alone would miss many bugs of the log, because a
- * node replaces what it cannot read with a copy from another node.
+ * The `SegmentLog` of one process, with every read compared to a model. The cluster's invariants alone would miss many
+ * bugs of the log, because a node replaces what it cannot read with a copy from another node.
  */
 export class CheckedLog implements OpenDisk {
   readonly batchBytesMax: number
@@ -79,7 +79,10 @@ export class CheckedLog implements OpenDisk {
     this.#host = host
   }
 
-  /** The process has ended. @returns the one batch that may be in the files although it was not acknowledged, if there is any */
+  /**
+   * The process has ended.
+   * @returns the one batch that may be in the files although it was not acknowledged, if there is any
+   */
   end(): Batch | undefined {
     this.#ended = new DiskError('closed', 'the process has ended')
     for (const reject of this.#waiting) reject(this.#ended)
@@ -164,7 +167,10 @@ export class CheckedLog implements OpenDisk {
     this.#compare('a snapshot', [], expected)
   }
 
-  /** Fails when the process ends: its reads are never answered then, and the world would wait for this promise after every event. */
+  /**
+   * Fails when the process ends: its reads are never answered then, and the world would wait for this promise after
+   * every event.
+   */
   async #next<Item>(items: AsyncIterator<Item, void>): Promise<IteratorResult<Item, void>> {
     return await new Promise((resolve, reject) => {
       void this.#read(() => items.next())

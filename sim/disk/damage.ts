@@ -5,7 +5,10 @@ import type { Medium } from './medium.js'
 import { recordsOf } from './record-class.js'
 import type { RecordClass } from './record-class.js'
 
-/** A misdirected write: the record for the key `missing` is stored under the key `overwritten` instead. Both keys are given as readable text. */
+/**
+ * A misdirected write: the record for the key `missing` is stored under the key `overwritten` instead. Both keys are
+ * given as readable text.
+ */
 export interface Misdirection {
   readonly missing: string
   readonly overwritten: string
@@ -25,7 +28,10 @@ export function flipBit(medium: Medium, { key, value }: DiskEntry, bit: number):
   medium.damage(key, value, [{ kind: 'put', key, value: damaged }])
 }
 
-/** Moves a random record of a class to the key of another record, which is overwritten. Returns undefined if the class has fewer than two records. */
+/**
+ * Moves a random record of a class to the key of another record, which is overwritten. Returns undefined if the class
+ * has fewer than two records.
+ */
 export function misdirect(medium: Medium, recordClass: RecordClass, random: Prng): Misdirection | undefined {
   const records = recordsOf(medium.visible, recordClass)
   if (records.length < 2) return undefined

@@ -3,7 +3,9 @@ import type { DiskOperation } from '../../src/ports/index.js'
 import { ByteMap } from './byte-map.js'
 import type { ByteImage } from './byte-map.js'
 
-/** Functions that are called when data are reported as durable. They are called even if the disk lies (ignores fsync). */
+/**
+ * Functions that are called when data are reported as durable. They are called even if the disk lies (ignores fsync).
+ */
 export interface MediumHooks {
   /** A batch has been written. `operations` is the same array that was passed to `write`. */
   readonly onDurable?: ((operations: readonly DiskOperation[]) => void) | undefined
@@ -19,15 +21,15 @@ interface Failure {
 }
 
 /**
- * The content of a disk, and its faults. A disk lies if it reports flushes as done without doing them. There are then two maps: the data that
- * processes read, and the data that remain after a power failure.
+ * The content of a disk, and its faults. A disk lies if it reports flushes as done without doing them. There are then
+ * two maps: the data that processes read, and the data that remain after a power failure.
  */
 export class Medium {
   readonly #hooks: MediumHooks
   #visible = new ByteMap()
   /**
-   * The data that remain after a power failure. Undefined if the disk has not lied since the last power failure, in which case all visible data
-   * remain.
+   * The data that remain after a power failure. Undefined if the disk has not lied since the last power failure, in
+   * which case all visible data remain.
    */
   #durable: ByteMap | undefined
   #lies = false
@@ -84,13 +86,19 @@ export class Medium {
     this.#nextFailure = { error, reachesDisk }
   }
 
-  /** If `lies` is true, flushes from now on are acknowledged but do nothing. If it is false, new writes become durable again. */
+  /**
+   * If `lies` is true, flushes from now on are acknowledged but do nothing. If it is false, new writes become durable
+   * again.
+   */
   lie(lies: boolean): void {
     if (lies) this.#durable ??= this.#visible.fork()
     this.#lies = lies
   }
 
-  /** To be called when the process has ended. If a failed write has reached the disk anyway, the next process sees its data. */
+  /**
+   * To be called when the process has ended. If a failed write has reached the disk anyway, the next process sees its
+   * data.
+   */
   endProcess(): void {
     const written = this.#writtenDespiteFailure
     this.#nextFailure = undefined

@@ -9,23 +9,32 @@ type Job =
 interface Clear {
   readonly range: KeyRange
   readonly done: DiskDone
-  /** The keys that were in the range when the clear began. No further keys appear in the range, because writes into it wait. */
+  /**
+   * The keys that were in the range when the clear began. No further keys appear in the range, because writes into it
+   * wait.
+   */
   readonly keys: readonly Uint8Array[]
   deletedCount: number
-  /** Whether the last write to the medium was a chunk of this clear. If so, a write outside the range can overtake the next chunk. */
+  /**
+   * Whether the last write to the medium was a chunk of this clear. If so, a write outside the range can overtake the
+   * next chunk.
+   */
   wroteLast: boolean
 }
 
-/** Writes a batch or one chunk of a clear to the medium (the simulated disk). `cleared` lists a chunk's keys. Returns the error, if any. */
+/**
+ * Writes a batch or one chunk of a clear to the medium (the simulated disk). `cleared` lists a chunk's keys. Returns
+ * the error, if any.
+ */
 export type WriteToMedium = (
   operations: readonly DiskOperation[],
   cleared: readonly Uint8Array[] | undefined
 ) => DiskError | undefined
 
 /**
- * Writes and clears whose callbacks have not been called yet. Batches are written one at a time. A clear deletes a range of keys
- * in chunks, and writes outside the range may overtake it. After a failure, all pending and later writes and clears fail with the same
- * error, in the order of the calls.
+ * Writes and clears whose callbacks have not been called yet. Batches are written one at a time. A clear deletes a
+ * range of keys in chunks, and writes outside the range may overtake it. After a failure, all pending and later writes
+ * and clears fail with the same error, in the order of the calls.
  */
 export class PendingQueue {
   readonly #clearKeysMax: number
@@ -49,7 +58,10 @@ export class PendingQueue {
     return this.#jobs.length + this.#dueCallbacks.length + (this.#clear === undefined ? 0 : 1)
   }
 
-  /** Whether a write or clear has finished but its callback has not been called yet. Nothing else may be written until then. */
+  /**
+   * Whether a write or clear has finished but its callback has not been called yet. Nothing else may be written until
+   * then.
+   */
   get hasDueCallback(): boolean {
     return this.#dueCallbacks.length > 0
   }
@@ -90,8 +102,8 @@ export class PendingQueue {
   }
 
   /**
-   * Empties the queue when the process has ended. `write` decides which pending writes still reach the disk. No callback is called, and an earlier
-   * failure no longer counts.
+   * Empties the queue when the process has ended. `write` decides which pending writes still reach the disk. No
+   * callback is called, and an earlier failure no longer counts.
    */
   end(write: WriteToMedium): void {
     do this.#dueCallbacks.length = 0

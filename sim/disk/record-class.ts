@@ -4,8 +4,8 @@ import type { DiskEntry, KeyRange } from '../../src/ports/index.js'
 import type { ByteImage } from './byte-map.js'
 
 /**
- * Classes of records that can be damaged. `log`: log entries; `data`: clients' values; `meta`: everything else that a node
- * stores (its identity, hard states, applied positions, cluster map, sessions, peers).
+ * Classes of records that can be damaged. `log`: log entries; `data`: clients' values; `meta`: everything else that a
+ * node stores (its identity, hard states, applied positions, cluster map, sessions, peers).
  */
 export type RecordClass = 'log' | 'data' | 'meta'
 

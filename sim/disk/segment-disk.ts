@@ -17,7 +17,10 @@ import { AVAILABLE_BYTES, VirtualDisk } from './virtual-disk.js'
 import type { DiskImage, OpenDisk } from './virtual-disk.js'
 import { VirtualFiles } from './virtual-files.js'
 
-/** One in four steps of the database takes up to this many µs longer, so that batches are appended during checkpoints and surveys. */
+/**
+ * One in four steps of the database takes up to this many µs longer, so that batches are appended during checkpoints
+ * and surveys.
+ */
 const DATABASE_LAG_US_MAX = 30_000
 const NO_LIMIT = 2 ** 30
 
@@ -31,8 +34,9 @@ export interface SegmentDiskOptions extends MediumHooks {
 }
 
 /**
- * A disk on which processes run the real `SegmentLog`. What it inherits is that log's database, beside which it has the files. The hooks, `contents`
- * and `image` show a model of what the node has stored, without references. `lie`, and damage to records, are not supported.
+ * A disk on which processes run the real `SegmentLog`. What it inherits is that log's database, beside which it has the
+ * files. The hooks, `contents` and `image` show a model of what the node has stored, without references. `lie`, and
+ * damage to records, are not supported.
  */
 export class SegmentDisk extends VirtualDisk {
   readonly #options: SegmentDiskOptions
@@ -103,7 +107,10 @@ export class SegmentDisk extends VirtualDisk {
     return process
   }
 
-  /** The sizes from which bytes stay in a segment are those of production, because nodes divide their records by them. @throws {DiskError} */
+  /**
+   * The sizes from which bytes stay in a segment are those of production, because nodes divide their records by them.
+   * @throws {DiskError}
+   */
   #openLog(): SegmentLog {
     const {
       setup: { segmentBytes, checkpointBytes, youngCount },
@@ -160,8 +167,9 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * `nothing` kills the process, `everything` cuts the power, and the others do either. In each case, the append in progress may survive or tear.
-   * The power stays on while a batch that the hooks have reported is only cached, because they cannot take it back (`../segment-log` has that case).
+   * `nothing` kills the process, `everything` cuts the power, and the others do either. In each case, the append in
+   * progress may survive or tear. The power stays on while a batch that the hooks have reported is only cached, because
+   * they cannot take it back (`../segment-log` has that case).
    * @returns the outcome for the database
    */
   override crash(loses: CrashLoss = 'everything'): CrashOutcome {
@@ -204,7 +212,10 @@ export class SegmentDisk extends VirtualDisk {
     for (const step of steps) this.#deferFiles(step, false)
   }
 
-  /** Fails the next append and the next write of the database. Whether that append survives is up to the crash that follows. */
+  /**
+   * Fails the next append and the next write of the database. Whether that append survives is up to the crash that
+   * follows.
+   */
   override failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     super.failNextWrite(error, options)
     this.#files.nextWriteFailure = error

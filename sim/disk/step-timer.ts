@@ -1,11 +1,14 @@
 import { assert } from '../../src/base/index.js'
 
-/** What the next step of a disk does: make a batch durable (`flush`), call its callback (`notify`), or finish reading ranges (`read`). */
+/**
+ * What the next step of a disk does: make a batch durable (`flush`), call its callback (`notify`), or finish reading
+ * ranges (`read`).
+ */
 export type StepKind = 'flush' | 'notify' | 'read'
 
 /**
- * Runs `step` later, never during the call. The delay is the usual time for a step of this kind, multiplied by `factor`. The
- * node may run between a batch's flush and its callback, as with a real disk.
+ * Runs `step` later, never during the call. The delay is the usual time for a step of this kind, multiplied by
+ * `factor`. The node may run between a batch's flush and its callback, as with a real disk.
  */
 export type DeferStep = (step: () => void, kind: StepKind, factor: number) => void
 
@@ -15,7 +18,10 @@ export class StepTimer {
   readonly #run: () => void
   #isScheduled = false
   #isDeferring = false
-  /** The callback that is scheduled for every step. `reset` replaces it, and an old callback that is still scheduled then does nothing. */
+  /**
+   * The callback that is scheduled for every step. `reset` replaces it, and an old callback that is still scheduled
+   * then does nothing.
+   */
   #step: () => void
 
   /** @param run does one step, and calls `schedule` for the next one */

@@ -16,16 +16,19 @@ export interface CrashOutcome {
 }
 
 /**
- * Decides which of the pending batches (atomic writes) survive the end of a process. The parameter `loses` selects one of four modes:
+ * Decides which of the pending batches (atomic writes) survive the end of a process. The parameter `loses` selects one
+ * of four modes:
  *
  * - `everything` is lost: the power fails before the drive has written any of them.
- * - `tail` is lost: the power fails while the drive writes. The first batches survive, because LevelDB's log is written in order.
- * - `subset` is lost: any of the batches may survive. This cannot happen with an intact write-ahead log, which never contains a later batch without
- *   the earlier ones. This mode is therefore only for scenarios that expect the node to notice the damage.
+ * - `tail` is lost: the power fails while the drive writes. The first batches survive, because LevelDB's log is written
+ *   in order.
+ * - `subset` is lost: any of the batches may survive. This cannot happen with an intact write-ahead log, which never
+ *   contains a later batch without the earlier ones. This mode is therefore only for scenarios that expect the node to
+ *   notice the damage.
  * - `nothing` is lost: only the process died, and the kernel still writes its data.
  *
- * A crash can also tear a batch, so that only some of its operations survive. This cannot happen with an intact log either, because its checksums
- * cover whole batches.
+ * A crash can also tear a batch, so that only some of its operations survive. This cannot happen with an intact log
+ * either, because its checksums cover whole batches.
  */
 export class Survival {
   readonly #medium: Medium
@@ -48,8 +51,8 @@ export class Survival {
     this.#loses = loses
     this.#random = random
     this.#tears = tears && !medium.lies // a disk that lies (ignores fsync) has written nothing
-    // If the disk lies, earlier batches are lost although they were reported as durable. So no pending batch can survive, because LevelDB's log has
-    // no gaps.
+    // If the disk lies, earlier batches are lost although they were reported as durable. So no pending batch can
+    // survive, because LevelDB's log has no gaps.
     this.#prefixIsOver = medium.lies
   }
 

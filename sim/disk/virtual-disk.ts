@@ -34,10 +34,14 @@ import type { CrashOutcome } from './survival.js'
 import { VirtualSnapshot } from './virtual-snapshot.js'
 
 export interface VirtualDiskOptions extends MediumHooks {
-  /** Schedules the disk's flushes and callbacks, so that writes complete automatically. Without it, the simulation has to call `completeNext`. */
+  /**
+   * Schedules the disk's flushes and callbacks, so that writes complete automatically. Without it, the simulation has
+   * to call `completeNext`.
+   */
   readonly defer?: DeferStep | undefined
   /**
-   * `clear` deletes a range in chunks of this many keys (default 64). A lower value gives a crash more points at which to interrupt `clear`.
+   * `clear` deletes a range in chunks of this many keys (default 64). A lower value gives a crash more points at which
+   * to interrupt `clear`.
    */
   readonly clearKeysMax?: number | undefined
 }
@@ -52,13 +56,15 @@ export type DiskImage = ByteImage
 export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
 
 /**
- * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like `LevelDisk`, the disk of real
- * nodes (test/storage/conformance.ts). Batches are written one at a time, and become visible when they are durable. Then their callbacks are called.
- * `clear` deletes a range in chunks, and writes outside the range may overtake it. Once a write has failed, all writes fail until `crash` ends
- * the process. Keys and values are stored by reference, so the caller must not change them.
+ * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like
+ * `LevelDisk`, the disk of real nodes (test/storage/conformance.ts). Batches are written one at a time, and become
+ * visible when they are durable. Then their callbacks are called. `clear` deletes a range in chunks, and writes outside
+ * the range may overtake it. Once a write has failed, all writes fail until `crash` ends the process. Keys and values
+ * are stored by reference, so the caller must not change them.
  *
- * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine: they outlast the process,
- * and must be turned off explicitly. A damaged record remains until it is written again.
+ * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the
+ * machine: they outlast the process, and must be turned off explicitly. A damaged record remains until it is written
+ * again.
  */
 export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
@@ -67,7 +73,10 @@ export class VirtualDisk implements Disk {
   readonly #medium: Medium
   readonly #pending: PendingQueue
   readonly #reads = new ReadFaults()
-  /** The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and `room` reports `none`. */
+  /**
+   * The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and
+   * `room` reports `none`.
+   */
   availableBytes = AVAILABLE_BYTES
   /** The slowdown factor for flushes that are scheduled from now on; passed to `defer`. */
   flushFactor = 1
@@ -111,7 +120,9 @@ export class VirtualDisk implements Disk {
     })
   }
 
-  /** Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`. */
+  /**
+   * Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`.
+   */
   readRanges(
     reads: readonly RangeRead[],
     done: (outcome: readonly RangeResult[] | DiskError) => void,
@@ -153,7 +164,10 @@ export class VirtualDisk implements Disk {
     return this.#medium.visible.entries(range)
   }
 
-  /** A hash of a range, as 16 hex digits. Two disks with different content in the range have the same hash with a probability of 2^-64. */
+  /**
+   * A hash of a range, as 16 hex digits. Two disks with different content in the range have the same hash with a
+   * probability of 2^-64.
+   */
   digest(range: KeyRange = EVERYTHING): string {
     const hash = new TraceHash()
     for (const { key, value } of this.contents(range)) {
@@ -173,7 +187,10 @@ export class VirtualDisk implements Disk {
     return this.#pending.count
   }
 
-  /** Makes the next batch, or the next chunk of a `clear`, durable and visible without calling back. Returns false if nothing can be flushed. */
+  /**
+   * Makes the next batch, or the next chunk of a `clear`, durable and visible without calling back. Returns false if
+   * nothing can be flushed.
+   */
   flushNext(): boolean {
     return !this.#isStalled && !this.#pending.hasDueCallback && this.#pending.writeNext(this.#writeToMedium)
   }
@@ -187,11 +204,12 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Ends the process that uses the disk, and leaves the disk ready for the next process. The old process gets no more callbacks, and its disk
-   * snapshots can no longer be read. `Survival` decides which pending writes are lost. Data that the disk reported as durable during a `lie` fault
-   * are lost too, except with `loses = 'nothing'`.
+   * Ends the process that uses the disk, and leaves the disk ready for the next process. The old process gets no more
+   * callbacks, and its disk snapshots can no longer be read. `Survival` decides which pending writes are lost. Data
+   * that the disk reported as durable during a `lie` fault are lost too, except with `loses = 'nothing'`.
    * @param random decides which writes survive; not needed for `everything` and `nothing`
-   * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them survive
+   * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them
+   * survive
    */
   crash(
     loses: CrashLoss = 'everything',
@@ -212,20 +230,26 @@ export class VirtualDisk implements Disk {
     this.restore(new ByteMap())
   }
 
-  /** The current content. Later writes do not change the image: the table of entries is copy-on-write, and the values are shared. */
+  /**
+   * The current content. Later writes do not change the image: the table of entries is copy-on-write, and the values
+   * are shared.
+   */
   image(): DiskImage {
     return this.#medium.visible.fork()
   }
 
-  /** Ends the process and replaces the content with an image. The image of another node's disk simulates swapped disks. */
+  /**
+   * Ends the process and replaces the content with an image. The image of another node's disk simulates swapped disks.
+   */
   restore(image: DiskImage): void {
     this.crash()
     this.#medium.replace(image)
   }
 
   /**
-   * Ends the process and deletes the database, but keeps the marker file which shows that a database existed. Every later use then fails with `lost`,
-   * as in `openLevelDisk`, until `wipe` or `restore` is called. If the disk is empty, only the process is ended.
+   * Ends the process and deletes the database, but keeps the marker file which shows that a database existed. Every
+   * later use then fails with `lost`, as in `openLevelDisk`, until `wipe` or `restore` is called. If the disk is empty,
+   * only the process is ended.
    */
   loseDirectory(): void {
     this.crash()
@@ -244,15 +268,19 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * While `on`, the disk lies: flushes are acknowledged and their data are visible, but the next crash loses these data (except for
-   * `crash('nothing')`). Writes made after this fault has ended are durable, even though those made during it are not. A real disk does the same
-   * after an ignored fsync error, when the kernel considers the pages clean (fsyncgate).
+   * While `on`, the disk lies: flushes are acknowledged and their data are visible, but the next crash loses these data
+   * (except for `crash('nothing')`). Writes made after this fault has ended are durable, even though those made during
+   * it are not. A real disk does the same after an ignored fsync error, when the kernel considers the pages clean
+   * (fsyncgate).
    */
   lie(on: boolean): void {
     this.#medium.lie(on)
   }
 
-  /** While true, there is no free space, and every write fails with `full`. To simulate little free space, set `availableBytes` instead. */
+  /**
+   * While true, there is no free space, and every write fails with `full`. To simulate little free space, set
+   * `availableBytes` instead.
+   */
   get isFull(): boolean {
     return this.#medium.isFull
   }
@@ -261,7 +289,10 @@ export class VirtualDisk implements Disk {
     this.#medium.isFull = isFull
   }
 
-  /** Makes the next write fail. With `reachesDisk`, its data are on the disk after a restart anyway, which can happen after a failed fsync. */
+  /**
+   * Makes the next write fail. With `reachesDisk`, its data are on the disk after a restart anyway, which can happen
+   * after a failed fsync.
+   */
   failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     this.#medium.failNext(error, options.reachesDisk ?? false)
   }
@@ -279,7 +310,10 @@ export class VirtualDisk implements Disk {
     return true
   }
 
-  /** Flips a random bit of a random record in `recordClass`. Returns the record's key as readable text; undefined if the class has no record. */
+  /**
+   * Flips a random bit of a random record in `recordClass`. Returns the record's key as readable text; undefined if the
+   * class has no record.
+   */
   rot(recordClass: RecordClass, random: Prng): string | undefined {
     const record = pickRecord(this.#medium, recordClass, random)
     if (record === undefined) return undefined
@@ -288,16 +322,16 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Simulates a misdirected write: moves a random record in `recordClass` to the key of another record, which is overwritten. Returns undefined if
-   * the class has fewer than two records.
+   * Simulates a misdirected write: moves a random record in `recordClass` to the key of another record, which is
+   * overwritten. Returns undefined if the class has fewer than two records.
    */
   misdirect(recordClass: RecordClass, random: Prng): Misdirection | undefined {
     return misdirect(this.#medium, recordClass, random)
   }
 
   /**
-   * Until `endShortReads`, reads of one random record in `recordClass` return only a part of its value. Returns the record's key as readable text;
-   * undefined if the class has no record.
+   * Until `endShortReads`, reads of one random record in `recordClass` return only a part of its value. Returns the
+   * record's key as readable text; undefined if the class has no record.
    */
   shorten(recordClass: RecordClass, random: Prng): string | undefined {
     const record = pickRecord(this.#medium, recordClass, random)

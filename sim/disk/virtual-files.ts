@@ -18,7 +18,10 @@ export const FILE_DAMAGES = [
 export type FileDamage = (typeof FILE_DAMAGES)[number]
 
 class VirtualFile {
-  /** What processes read, and what is left after a power failure. Both have the same length, which is at least `sizeBytes`. */
+  /**
+   * What processes read, and what is left after a power failure. Both have the same length, which is at least
+   * `sizeBytes`.
+   */
   cached = Buffer.alloc(0)
   durable = Buffer.alloc(0)
   sizeBytes = 0
@@ -51,7 +54,10 @@ class VirtualFile {
   }
 }
 
-/** The files of a simulated node's log. They outlive its processes. Each change takes two steps, and a crash may come before, between or after them. */
+/**
+ * The files of a simulated node's log. They outlive its processes. Each change takes two steps, and a crash may come
+ * before, between or after them.
+ */
 export class VirtualFiles implements SegmentFiles {
   /** While true, writes and new files wait, as they do on a full disk. */
   isFull = false
@@ -194,7 +200,10 @@ export class VirtualFiles implements SegmentFiles {
     })
   }
 
-  /** Ends the process. If it was only killed, its unfinished write stays in the cache, and the next power failure may still take it. */
+  /**
+   * Ends the process. If it was only killed, its unfinished write stays in the cache, and the next power failure may
+   * still take it.
+   */
   crash(how: 'killed' | 'without power'): void {
     this.#session++
     this.#isWriting = false
@@ -227,7 +236,10 @@ export class VirtualFiles implements SegmentFiles {
     if (last !== undefined) this.#files.get(last.segment)?.put(last.offset + last.bytes.length, this.#bytesBefore, true)
   }
 
-  /** Whether the last acknowledged write is not as it was written, although its file is there. Nothing on this disk tells that from a torn write. */
+  /**
+   * Whether the last acknowledged write is not as it was written, although its file is there. Nothing on this disk
+   * tells that from a torn write.
+   */
   get isTailDamaged(): boolean {
     if (this.#lastWrite === undefined) return false
     const { segment, offset, bytes } = this.#lastWrite

@@ -4,7 +4,10 @@ import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
 import type { ReadFaults } from './read-faults.js'
 
-/** A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it ends. */
+/**
+ * A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it
+ * ends.
+ */
 export class VirtualSnapshot implements DiskSnapshot {
   readonly #map: ByteMap
   readonly #faults: ReadFaults

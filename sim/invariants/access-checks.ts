@@ -4,9 +4,15 @@ import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import type { MapView, NodeModel } from './node-model.js'
 import type { ViolationReporter } from './reporter.js'
 
-/** The invariants of invites, revoked nodes and tokens. They assume that a closed cluster is not opened again, which no scenario can ask for. */
+/**
+ * The invariants of invites, revoked nodes and tokens. They assume that a closed cluster is not opened again, which no
+ * scenario can ask for.
+ */
 export class AccessChecks {
-  /** The newest map that was durable on any node. Nodes skip epochs, so several changes may lie between two of these maps. */
+  /**
+   * The newest map that was durable on any node. Nodes skip epochs, so several changes may lie between two of these
+   * maps.
+   */
   newest: MapView | undefined
   readonly #reporter: ViolationReporter
   /** The keys of the invites that each peer was given. For an admitted peer, only those that can have admitted it. */
@@ -66,7 +72,10 @@ export class AccessChecks {
       )
   }
 
-  /** The map does not say which of its invites a peer has used. So this looks for any way to give each peer its own (bipartite matching). */
+  /**
+   * The map does not say which of its invites a peer has used. So this looks for any way to give each peer its own
+   * (bipartite matching).
+   */
   #assign(peer: PeerId, tried: Set<PeerId>): boolean {
     for (const key of this.#held.get(peer) ?? []) {
       if (tried.has(key)) continue

@@ -6,17 +6,20 @@ import { add, subtract } from './hash-sum.js'
 import type { ReplicaModel } from './replica-model.js'
 
 /**
- * For each bucket (hash slot) of one disk: the number of its records, the sum of their hashes, and the replica to which the bucket belongs. There are
- * 1024 buckets, and each partition is a range of them. Ownership comes from the range that each replica has stored, not from a cluster map. Each
- * bucket has its own sum, so that a replica's sum can be recomputed when its partition splits or absorbs another partition.
+ * For each bucket (hash slot) of one disk: the number of its records, the sum of their hashes, and the replica to which
+ * the bucket belongs. There are 1024 buckets, and each partition is a range of them. Ownership comes from the range
+ * that each replica has stored, not from a cluster map. Each bucket has its own sum, so that a replica's sum can be
+ * recomputed when its partition splits or absorbs another partition.
  *
- * On disk, a bucket has two key ranges, called its front and back sides (`BucketSides` in src/node). Only one side holds the current data. The other
- * can receive a snapshot.
+ * On disk, a bucket has two key ranges, called its front and back sides (`BucketSides` in src/node). Only one side
+ * holds the current data. The other can receive a snapshot.
  */
 export class BucketTable {
   /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
   readonly #records = new Map<number, number>()
-  /** The sums of all front sides, in bucket order, followed by the sums of all back sides. `#counts` has the same order. */
+  /**
+   * The sums of all front sides, in bucket order, followed by the sums of all back sides. `#counts` has the same order.
+   */
   readonly #sums = new Array<number>(2 * BUCKET_COUNT).fill(0)
   readonly #counts = new Array<number>(2 * BUCKET_COUNT).fill(0)
   #sides: Sides = ALL_FRONT
@@ -47,7 +50,9 @@ export class BucketTable {
     return changed
   }
 
-  /** The replica that owns a bucket. Undefined if no replica does, in which case any data in the bucket are leftovers. */
+  /**
+   * The replica that owns a bucket. Undefined if no replica does, in which case any data in the bucket are leftovers.
+   */
   holder(bucket: number): ReplicaModel | undefined {
     return this.#holders[bucket]
   }

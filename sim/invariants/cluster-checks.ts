@@ -13,7 +13,10 @@ import type { ViolationReporter } from './reporter.js'
 import { firstDifference } from './term-runs.js'
 import type { TermRuns } from './term-runs.js'
 
-/** Checks what the nodes have on their disks, and what they report about their replicas. `messages` checks the messages that they send. */
+/**
+ * Checks what the nodes have on their disks, and what they report about their replicas. `messages` checks the messages
+ * that they send.
+ */
 export class ClusterChecks implements ClusterHistory {
   readonly nodes = new Map<string, NodeModel>()
   readonly messages: MessageChecks
@@ -30,8 +33,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * Reads from a node's cluster map how many partitions the cluster was founded with. This number is the same in all maps, and known before any
-   * partition splits.
+   * Reads from a node's cluster map how many partitions the cluster was founded with. This number is the same in all
+   * maps, and known before any partition splits.
    */
   learn(map: MapView): void {
     this.#foundingPartitionCount = map.foundingPartitionCount
@@ -52,9 +55,9 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * The voters of a partition's Raft group, by member id. The first list has the voters of the committed configuration. Each further list has the
-   * voters of the newest configuration in one node's log, because that configuration may still be committed. The result is empty if no node has a
-   * map.
+   * The voters of a partition's Raft group, by member id. The first list has the voters of the committed configuration.
+   * Each further list has the voters of the newest configuration in one node's log, because that configuration may
+   * still be committed. The result is empty if no node has a map.
    */
   votersOf(partition: number, nodes: readonly string[]): ReadonlyArray<readonly number[]> {
     const models = nodes.flatMap((name) => this.nodes.get(name) ?? [])
@@ -114,8 +117,9 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * A replica marks its state as incomplete, because a snapshot will overwrite it. If the state has keys, this is a violation: the snapshot should
-   * have been written beside the old state. The only exception is a disk that has no room for both.
+   * A replica marks its state as incomplete, because a snapshot will overwrite it. If the state has keys, this is a
+   * violation: the snapshot should have been written beside the old state. The only exception is a disk that has no
+   * room for both.
    */
   installs({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
     if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfRoom.has(node))
@@ -190,8 +194,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * The buckets (hash slots) of a replica have changed: checks that no other replica on the disk holds any of them, and that each
-   * bucket's recorded key count is right.
+   * The buckets (hash slots) of a replica have changed: checks that no other replica on the disk holds any of them, and
+   * that each bucket's recorded key count is right.
    */
   #holds(node: NodeModel, replica: ReplicaModel): void {
     const { partition, range, stateRecord, installing } = replica
@@ -218,8 +222,9 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * Whether the replica's partition no longer exists. Called for a replica that is missing from the disk after a restart. If the partition is gone,
-   * the node deleted the replica but crashed before the disk confirmed the deletion, so these checks were never told of the deletion.
+   * Whether the replica's partition no longer exists. Called for a replica that is missing from the disk after a
+   * restart. If the partition is gone, the node deleted the replica but crashed before the disk confirmed the deletion,
+   * so these checks were never told of the deletion.
    */
   isOver(found: NodeModel, { partition, range }: ReplicaModel): boolean {
     if (partition === SYSTEM_PARTITION) return false
@@ -236,8 +241,9 @@ export class ClusterChecks implements ClusterHistory {
     if (first > before.last) return
     const lostTerm = before.termAt(first)
     const newTerm = runs.termAt(first)
-    // One case is not a violation. A master of `newTerm` replaced the entry in this replica's memory. Before the replacement reached this disk, a
-    // later master committed the old entry, using a majority that does not include this replica.
+    // One case is not a violation. A master of `newTerm` replaced the entry in this replica's memory. Before the
+    // replacement reached this disk, a later master committed the old entry, using a majority that does not include
+    // this replica.
     const isLate =
       newTerm > lostTerm && replica.commitIndex < first && history.isOnMajority(first, lostTerm, map, this.nodes)
     if (history.committed.termAt(first) === lostTerm && !isLate) {
@@ -259,8 +265,9 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * `history` keeps a copy of the newest master's log. If this replica is that master, extends the copy with the entries on its disk. Also detects
-   * when the only voter of a group becomes master, which happens as soon as its own vote is durable.
+   * `history` keeps a copy of the newest master's log. If this replica is that master, extends the copy with the
+   * entries on its disk. Also detects when the only voter of a group becomes master, which happens as soon as its own
+   * vote is durable.
    */
   #follow(history: PartitionHistory, node: NodeModel, replica: ReplicaModel): void {
     const { term, vote } = replica
@@ -278,7 +285,10 @@ export class ClusterChecks implements ClusterHistory {
     if (newest !== undefined && newest.node === node.name && newest.term === term) newest.log.extendBy(replica.log.runs)
   }
 
-  /** Checks a replica found on disk at startup. Damage that makes the node reject the replica is no violation, because the node detects it. */
+  /**
+   * Checks a replica found on disk at startup. Damage that makes the node reject the replica is no violation, because
+   * the node detects it.
+   */
   begin(node: NodeModel, replica: ReplicaModel): void {
     replica.changes = 0
     if (bootProblem(replica) !== undefined || appliedBeyondCommit(replica)) {

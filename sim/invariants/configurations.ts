@@ -9,7 +9,10 @@ export interface SeenConfiguration {
   readonly voters: readonly number[]
 }
 
-/** All configurations of one Raft group that were ever in a log. They determine which voters were in force at each entry. */
+/**
+ * All configurations of one Raft group that were ever in a log. They determine which voters were in force at each
+ * entry.
+ */
 export class SeenConfigurations {
   /** Ascending by index. */
   readonly #seen: SeenConfiguration[] = []
@@ -21,8 +24,8 @@ export class SeenConfigurations {
   }
 
   /**
-   * The member ids of the voters in force at index `upTo` of `log`. Undefined if the group's initial voters are still in force. Entries that `log`
-   * has compacted are looked up in `committed`.
+   * The member ids of the voters in force at index `upTo` of `log`. Undefined if the group's initial voters are still
+   * in force. Entries that `log` has compacted are looked up in `committed`.
    */
   at(log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {
     let found: readonly number[] | undefined
@@ -35,7 +38,10 @@ export class SeenConfigurations {
   }
 }
 
-/** The names of all members that were ever in a cluster map. Old names are kept because configurations may still contain members that have left. */
+/**
+ * The names of all members that were ever in a cluster map. Old names are kept because configurations may still contain
+ * members that have left.
+ */
 export class MemberNames {
   readonly #names = new Map<number, string>()
   readonly #peers = new Map<number, PeerId>()

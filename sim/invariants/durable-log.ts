@@ -1,19 +1,25 @@
 import { TermRuns } from './term-runs.js'
 
-/** A disk record with consecutive log entries. Without entries, it only marks where the log was truncated (`src/node/persistence/log-records.ts`). */
+/**
+ * A disk record with consecutive log entries. Without entries, it only marks where the log was truncated
+ * (`src/node/persistence/log-records.ts`).
+ */
 export interface LogRecord {
   /** The first index, from the record's key. */
   readonly first: number
   /** The last index; `first - 1` if there are no entries. */
   readonly last: number
-  /** A flat list of pairs, one for each term in the record: the index of the term's first entry, then the term. Nearly always just one pair. */
+  /**
+   * A flat list of pairs, one for each term in the record: the index of the term's first entry, then the term. Nearly
+   * always just one pair.
+   */
   readonly runs: readonly number[]
 }
 
 /**
- * One partition's log as a restart would read it from the disk. The records are read in order, beginning at the start of the log. Each record
- * replaces all earlier entries at and after its own first index. Appending and compacting take constant time; after any other change the log is
- * rebuilt from the records.
+ * One partition's log as a restart would read it from the disk. The records are read in order, beginning at the start
+ * of the log. Each record replaces all earlier entries at and after its own first index. Appending and compacting take
+ * constant time; after any other change the log is rebuilt from the records.
  */
 export class DurableLog {
   /** The log that a restart would find. Valid after a call of `settle`. */
@@ -29,7 +35,10 @@ export class DurableLog {
     return this.#records.length
   }
 
-  /** If the log ends at `index`, the term of its last entry. Undefined if it ends elsewhere, or if entries were replaced since the last `settle`. */
+  /**
+   * If the log ends at `index`, the term of its last entry. Undefined if it ends elsewhere, or if entries were replaced
+   * since the last `settle`.
+   */
   lastTermAt(index: number): number | undefined {
     return !this.#isStale && this.runs.last === index ? this.runs.lastTerm : undefined
   }
@@ -67,7 +76,10 @@ export class DurableLog {
     else this.#isStale = true
   }
 
-  /** @returns the log before the change, if entries were replaced or removed; undefined if it was only extended or compacted */
+  /**
+   * @returns the log before the change, if entries were replaced or removed; undefined if it was only extended or
+   * compacted
+   */
   settle(): TermRuns | undefined {
     if (!this.#isStale) return undefined
     this.#isStale = false

@@ -1,4 +1,7 @@
-/** Maximum number of entries that are remembered for one partition. If there are more, the oldest are dropped and no longer compared. */
+/**
+ * Maximum number of entries that are remembered for one partition. If there are more, the oldest are dropped and no
+ * longer compared.
+ */
 const ENTRIES_MAX = 65_536
 /** After this many new indexes, entries that all replicas have compacted are dropped. */
 const PRUNE_EVERY = 1024
@@ -12,7 +15,10 @@ interface Entry {
   next: Entry | undefined
 }
 
-/** All entries of one partition that were ever on a disk or in a message: entries with the same index and term must have the same bytes. */
+/**
+ * All entries of one partition that were ever on a disk or in a message: entries with the same index and term must have
+ * the same bytes.
+ */
 export class EntryTable {
   readonly #byIndex = new Map<number, Entry>()
   #lowest = 1

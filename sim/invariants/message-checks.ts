@@ -10,7 +10,10 @@ export interface ClusterHistory {
   history(partition: number): PartitionHistory
 }
 
-/** Compares each replication message, when it is sent, with the durable content of the sender's disk and with earlier messages. */
+/**
+ * Compares each replication message, when it is sent, with the durable content of the sender's disk and with earlier
+ * messages.
+ */
 export class MessageChecks {
   readonly #checks: ClusterHistory
   readonly #reporter: ViolationReporter
@@ -96,7 +99,8 @@ export class MessageChecks {
       partition,
       log: { runs }
     } = replica
-    // If the sender's disk already has a later term, the entries may have been replaced since. The acknowledgement is then correct, only late.
+    // If the sender's disk already has a later term, the entries may have been replaced since. The acknowledgement is
+    // then correct, only late.
     const isLate = replica.term > term
     if (index > runs.last && !isLate) {
       this.#reporter.report(

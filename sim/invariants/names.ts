@@ -1,4 +1,7 @@
-/** The invariants that the simulator checks after every event. A master is a partition's Raft leader, and its slaves are the followers. */
+/**
+ * The invariants that the simulator checks after every event. A master is a partition's Raft leader, and its slaves are
+ * the followers.
+ */
 export const INVARIANTS = {
   /** One master per partition and term, ever (Raft paper, figure 3). */
   'election-safety': 'one master per partition and term, ever',
@@ -29,18 +32,30 @@ export const INVARIANTS = {
   /** Replicas with the same applied index have the same data, sessions, revision and key count. */
   'state-hash': 'replicas with the same applied index have the same state',
   'key-count': 'a replica counts its keys correctly',
-  /** A slave keeps its old data while it receives a snapshot: if the master is lost meanwhile, that data may be the only copy left. */
+  /**
+   * A slave keeps its old data while it receives a snapshot: if the master is lost meanwhile, that data may be the only
+   * copy left.
+   */
   'copy-kept': 'an old copy stays until the new one is complete',
-  /** On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic write (a batch). */
+  /**
+   * On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic
+   * write (a batch).
+   */
   'one-holder': 'a bucket belongs to one replica of a disk',
   /**
-   * A split moves the right half of a partition's buckets to a new partition. Every replica of the new partition starts with the same state and
-   * the same voters, and with its vote already cast for the same first master.
+   * A split moves the right half of a partition's buckets to a new partition. Every replica of the new partition starts
+   * with the same state and the same voters, and with its vote already cast for the same first master.
    */
   'born-alike': 'a split creates the same partition on every node',
-  /** A partition is sealed (closed for reads and writes) before a merge. From then on nothing is written to it, unless the seal is removed. */
+  /**
+   * A partition is sealed (closed for reads and writes) before a merge. From then on nothing is written to it, unless
+   * the seal is removed.
+   */
   'sealed-untouched': 'a sealed partition does not change',
-  /** After a partition has been merged into another, the disk batch that deletes a replica's term and vote also deletes all its other records. */
+  /**
+   * After a partition has been merged into another, the disk batch that deletes a replica's term and vote also deletes
+   * all its other records.
+   */
   'nothing-left': 'a replica is deleted completely',
   /** Disk batches are numbered from 1 without gaps, and every batch has a number. */
   'batch-sequence': 'batches are numbered without gaps',
@@ -62,29 +77,48 @@ export const RUN_PROMISES = {
   linearizability: 'every operation takes effect at one moment between its call and its answer',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
-  /** A local read reports an age: an upper bound on its staleness. If the age is 2 s, it must reflect every write acknowledged more than 2 s ago. */
+  /**
+   * A local read reports an age: an upper bound on its staleness. If the age is 2 s, it must reflect every write
+   * acknowledged more than 2 s ago.
+   */
   'stated-age': 'no answer is older than the node reported',
-  /** In a healed cluster every slave is in contact with its master, so no node may answer a local read with "age unknown". */
+  /**
+   * In a healed cluster every slave is in contact with its master, so no node may answer a local read with
+   * "age unknown".
+   */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
-  /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the cluster map assigns to it. */
+  /**
+   * A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the
+   * cluster map assigns to it.
+   */
   plan: 'a healed cluster completes or reverts its plans',
-  /** The remaining nodes take over the replica and voter roles of lost machines, in the data partitions and in the cluster map's Raft group. */
+  /**
+   * The remaining nodes take over the replica and voter roles of lost machines, in the data partitions and in the
+   * cluster map's Raft group.
+   */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
   /**
-   * A setting is changed by a request: an operator's command, or an edit of a configuration file. The same edit, rolled out to several nodes, counts
-   * as one request. This check also requires each node to log the outcome of every edit of its file.
+   * A setting is changed by a request: an operator's command, or an edit of a configuration file. The same edit, rolled
+   * out to several nodes, counts as one request. This check also requires each node to log the outcome of every edit of
+   * its file.
    */
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
-  /** Each node must correctly report how many node failures the cluster tolerates, who each partition's master is, and that no plan is running. */
+  /**
+   * Each node must correctly report how many node failures the cluster tolerates, who each partition's master is, and
+   * that no plan is running.
+   */
   status: 'the status that a node reports for a healed cluster is correct',
   /** The promised time is the answer "done" to the revocation. Such a write must not be applied later either. */
   revocation: 'no default read or write succeeds that began after its token was revoked',
   /** Requests are answered, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',
   membership: 'in a healed cluster all running nodes consider each other alive',
-  /** A process started from a copy of a node's disk never reports that it is ready, wherever it runs and however often it starts. */
+  /**
+   * A process started from a copy of a node's disk never reports that it is ready, wherever it runs and however often
+   * it starts.
+   */
   'one-self': 'a copy of a node is never ready',
   /** Covers the scenario's `check` steps, the answers that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
@@ -101,9 +135,15 @@ export const RUN_PROMISES = {
 
 /** The promises of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
-  /** Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an `unknown` one at most once. */
+  /**
+   * Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an
+   * `unknown` one at most once.
+   */
   'store-answers': "every answer is the model's, at a point between the call and the answer",
-  /** Keys, revisions, ends, counts and the logged time on each disk are compared with the model's at the replica's applied index. */
+  /**
+   * Keys, revisions, ends, counts and the logged time on each disk are compared with the model's at the replica's
+   * applied index.
+   */
   'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
   expiry: 'no key ends early, comes back, or is seen too long',
   watch: 'no change is missed, doubled or out of order in a watch',

@@ -7,11 +7,17 @@ import type { TermRuns } from './term-runs.js'
 /** The parts of the cluster map that the invariant checks need. Nodes are identified by name. */
 export interface MapView {
   readonly epoch: number
-  /** Partitions with ids below this number have existed since the cluster was founded. All others were created by a split. */
+  /**
+   * Partitions with ids below this number have existed since the cluster was founded. All others were created by a
+   * split.
+   */
   readonly foundingPartitionCount: number
   /** Sorted by their ranges of buckets (hash slots). */
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
-  /** The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has never been one. */
+  /**
+   * The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has
+   * never been one.
+   */
   readonly plan: ScalePlan | undefined
   /** The invites and revoked peers. Undefined if there have never been any. */
   readonly admission: MapAdmission | undefined
@@ -37,8 +43,8 @@ export class NodeModel {
   /** Identifies the node's current process. A mastership (Raft leadership) ends when the process that won it ends. */
   process = 0
   /**
-   * Logs that this node no longer has, because its disk was lost or the replica was removed, by partition. Their entries still count as stored by
-   * this node, because it had them on disk when it acknowledged them.
+   * Logs that this node no longer has, because its disk was lost or the replica was removed, by partition. Their
+   * entries still count as stored by this node, because it had them on disk when it acknowledged them.
    */
   readonly lostLogs = new Map<number, TermRuns>()
   /** The virtual time at which the node's status reports about its replicas were last read, in µs. */
@@ -53,7 +59,10 @@ export class NodeModel {
     this.name = name
   }
 
-  /** The model of a partition's replica, created if missing. The last result is cached, because consecutive calls nearly always need the same one. */
+  /**
+   * The model of a partition's replica, created if missing. The last result is cached, because consecutive calls nearly
+   * always need the same one.
+   */
   replica(partition: number): ReplicaModel {
     if (this.#newest?.partition === partition) return this.#newest
     let replica = this.replicas.get(partition)

@@ -35,15 +35,18 @@ export class PartitionHistory {
   readonly configurations = new SeenConfigurations()
   /** The committed log, as far as any node has ever reported it. */
   readonly committed: TermRuns
-  /** The partition's state when it was sealed (closed for reads and writes before a merge), keyed by the seal's epoch (cluster map version). */
+  /**
+   * The partition's state when it was sealed (closed for reads and writes before a merge), keyed by the seal's epoch
+   * (cluster map version).
+   */
   readonly #seals = new Map<
     number,
     { readonly node: string; readonly revision: number; readonly dataHash: number; readonly recordHash: number }
   >()
   readonly #isBornOfSplit: boolean
   /**
-   * The initial voters of a partition that was created by a split, from the replicas' own records. Undefined if the cluster map names the initial
-   * voters.
+   * The initial voters of a partition that was created by a split, from the replicas' own records. Undefined if the
+   * cluster map names the initial voters.
    */
   #bornVoters: readonly number[] | undefined
   #firstMaster = 0
@@ -52,18 +55,21 @@ export class PartitionHistory {
   readonly #names: MemberNames
   #newest: Leadership | undefined
   /**
-   * A doubtful commit: a master has committed an entry that is not durable on a majority of the known voters. That may still be correct, if the
-   * master counted the voters of a configuration that is only in its memory so far.
+   * A doubtful commit: a master has committed an entry that is not durable on a majority of the known voters. That may
+   * still be correct, if the master counted the voters of a configuration that is only in its memory so far.
    */
   #doubt:
     | { readonly node: string; readonly text: string; readonly holds: (voters: readonly string[]) => boolean }
     | undefined
-  /** The voters in the last configuration entry that the newest master has appended, or undefined if it has appended none. */
+  /**
+   * The voters in the last configuration entry that the newest master has appended, or undefined if it has appended
+   * none.
+   */
   #mastersVoters: readonly number[] | undefined
 
   /**
-   * @param isBornOfSplit whether a split created the partition. Its first entry then stands for its initial state, and the node that proposed
-   * the split is the master of term 2.
+   * @param isBornOfSplit whether a split created the partition. Its first entry then stands for its initial state, and
+   * the node that proposed the split is the master of term 2.
    */
   constructor(partition: number, reporter: ViolationReporter, names: MemberNames, isBornOfSplit: boolean) {
     this.#names = names
@@ -126,7 +132,10 @@ export class PartitionHistory {
     }
   }
 
-  /** A master uses a new configuration as soon as it has appended the entry in memory, before the entry is durable or sent. */
+  /**
+   * A master uses a new configuration as soon as it has appended the entry in memory, before the entry is durable or
+   * sent.
+   */
   inMemory(node: string, configuration: SeenConfiguration): void {
     this.configurations.see(configuration)
     if (this.#newest?.node !== node || this.#newest.term !== configuration.term) return
@@ -135,8 +144,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubt`) that no configuration in this
-   * batch has explained, that commit is reported as a violation.
+   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubt`) that
+   * no configuration in this batch has explained, that commit is reported as a violation.
    */
   settleDoubt(node: string): void {
     if (this.#doubt?.node !== node) return
@@ -144,7 +153,10 @@ export class PartitionHistory {
     this.#doubt = undefined
   }
 
-  /** The master's process has ended. A configuration that may have explained the doubtful commit is lost with its memory. */
+  /**
+   * The master's process has ended. A configuration that may have explained the doubtful commit is lost with its
+   * memory.
+   */
   forgetDoubt(node: string): void {
     if (this.#doubt?.node === node) this.#doubt = undefined
   }
@@ -155,8 +167,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. Its disk already
-   * holds the whole log with which it was elected, because a candidate's last entries reach its disk no later than its vote for itself.
+   * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed
+   * entries. Its disk already holds the whole log with which it was elected, because a candidate's last entries reach
+   * its disk no later than its vote for itself.
    */
   leads(replica: ReplicaModel, term: number): Leadership {
     const known = this.leadership(term)
@@ -226,8 +239,8 @@ export class PartitionHistory {
   }
 
   /**
-   * A node reports that everything in `log` up to `index` is committed. These entries must be the same as those that were committed before, and
-   * newly committed entries must be durable on a majority of the voters.
+   * A node reports that everything in `log` up to `index` is committed. These entries must be the same as those that
+   * were committed before, and newly committed entries must be durable on a majority of the voters.
    * @param from the index up to which `log` has already been compared
    */
   commits(
@@ -291,7 +304,10 @@ export class PartitionHistory {
     })
   }
 
-  /** Checks that an entry is durable on a majority, either of the voters in force at the entry or of the voters that the master now counts. */
+  /**
+   * Checks that an entry is durable on a majority, either of the voters in force at the entry or of the voters that the
+   * master now counts.
+   */
   #checkMajority(
     node: string,
     log: TermRuns,

@@ -22,40 +22,56 @@ export class ReplicaModel {
   installing = false
   log = new DurableLog()
   /**
-   * For each client session record, maps the hash of its key to the hash of the record. The system partition, which replicates the cluster map, has
-   * the map's records here instead. `recordHash` is the sum of the record hashes.
+   * For each client session record, maps the hash of its key to the hash of the record. The system partition, which
+   * replicates the cluster map, has the map's records here instead. `recordHash` is the sum of the record hashes.
    */
   readonly records = new Map<number, number>()
   recordHash = 0
   /**
-   * The replica's buckets (hash slots), or undefined if it has none or the disk has no record of them. Only `BucketTable` changes `range`,
-   * `dataHash` and `dataCount`.
+   * The replica's buckets (hash slots), or undefined if it has none or the disk has no record of them. Only
+   * `BucketTable` changes `range`, `dataHash` and `dataCount`.
    */
   range: BucketRange | undefined
   dataHash = 0
   dataCount = 0
   /** Hash of the part of `stateRecord` that describes the replica's buckets. */
   sliceHash = 0
-  /** The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a merge); 0 if not sealed. */
+  /**
+   * The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a
+   * merge); 0 if not sealed.
+   */
   sealed = 0
   /** The encoded disk record that holds the replica's applied index and term, revision, key count and buckets. */
   stateRecord: Uint8Array | undefined
-  /** Whether the replica's applied state was found damaged on the disk. If so, that state is not checked until a snapshot replaces it. */
+  /**
+   * Whether the replica's applied state was found damaged on the disk. If so, that state is not checked until a
+   * snapshot replaces it.
+   */
   isStateDamaged = false
-  /** Whether the replica was removed from its Raft group and has not been created again. If so, only its term and vote are kept and checked. */
+  /**
+   * Whether the replica was removed from its Raft group and has not been created again. If so, only its term and vote
+   * are kept and checked.
+   */
   isRetired = false
-  /** The replica must not vote until its log reaches this index. An earlier replica on this disk may have acknowledged the entries up to there. */
+  /**
+   * The replica must not vote until its log reaches this index. An earlier replica on this disk may have acknowledged
+   * the entries up to there.
+   */
   voteFloor = 0
   /** Whether the disk has a record of where its log starts. */
   hasStart = false
   hasRetiredRecord = false
-  /** The parts of the replica that the current batch of disk writes has changed, as bits of `CHANGED`. These parts must be checked. */
+  /**
+   * The parts of the replica that the current batch of disk writes has changed, as bits of `CHANGED`. These parts must
+   * be checked.
+   */
   changes = 0
   /** The commit index up to which the log has been compared with the partition's committed log. */
   checkedCommit = 0
   /** The candidates to which it has sent a vote, by term. */
   votes = new Map<number, string>()
-  // The newest values seen in the node's disk writes, messages and reports. `FactReporter` uses them to avoid announcing an event twice:
+  // The newest values seen in the node's disk writes, messages and reports. `FactReporter` uses them to avoid
+  // announcing an event twice:
   submittedTerm = 0
   submittedVote = 0
   knownCommit = 0
@@ -94,7 +110,10 @@ export class ReplicaModel {
     this.acknowledgedTerm = this.acknowledgedIndex = this.leads = 0
   }
 
-  /** Describes the records that the replica still has on the disk, other than its key-value data. Empty if there are none. */
+  /**
+   * Describes the records that the replica still has on the disk, other than its key-value data. Empty if there are
+   * none.
+   */
   get leftovers(): readonly string[] {
     return [
       this.hasStart ? 'the start of its log' : '',
@@ -132,7 +151,10 @@ export class ReplicaModel {
     return undefined
   }
 
-  /** After a restart, copies the values that cannot be read from the disk. @param before this replica's model from before the restart */
+  /**
+   * After a restart, copies the values that cannot be read from the disk.
+   * @param before this replica's model from before the restart
+   */
   follow(before: ReplicaModel): void {
     this.votes = before.votes
     this.wonTerm = before.wonTerm
@@ -140,7 +162,10 @@ export class ReplicaModel {
     this.checkedCommit = before.checkedCommit
   }
 
-  /** A new process has started. It must agree with what is on the disk, but need not agree with what the previous process reported. */
+  /**
+   * A new process has started. It must agree with what is on the disk, but need not agree with what the previous
+   * process reported.
+   */
   beginProcess(process: number): void {
     this.process = process
     this.commands.length = 0

@@ -38,9 +38,9 @@ interface Position {
 }
 
 /**
- * Compares each replica's durable state byte by byte with that of its partition's first replica, and reports the first difference. Also checks each
- * replica's buckets (hash slots) against the cluster map. To be called at the end of a run, when all writes are on disk and all replicas have caught
- * up.
+ * Compares each replica's durable state byte by byte with that of its partition's first replica, and reports the first
+ * difference. Also checks each replica's buckets (hash slots) against the cluster map. To be called at the end of a
+ * run, when all writes are on disk and all replicas have caught up.
  * @param disks the disks of the nodes to compare; replicas on other nodes are ignored
  */
 export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDisk>): ReplicaDifference[] {
@@ -83,7 +83,10 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
   return differences
 }
 
-/** Finds leftovers on a node's disk: records of partitions that no longer exist, and data that belong to none of its replicas. */
+/**
+ * Finds leftovers on a node's disk: records of partitions that no longer exist, and data that belong to none of its
+ * replicas.
+ */
 function findRemains(map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
   const over = new Map<PartitionId, string>()
   for (const { key } of read(metaRange())) {
@@ -126,8 +129,9 @@ function sidesOf(read: ReadDisk): Sides {
 }
 
 /**
- * The data of the buckets in `range`. On disk, each bucket has two key ranges, called its front side and its back side. Only one of them holds the
- * current data. All keys are converted to front-side keys, so that replicas that use different sides can be compared.
+ * The data of the buckets in `range`. On disk, each bucket has two key ranges, called its front side and its back side.
+ * Only one of them holds the current data. All keys are converted to front-side keys, so that replicas that use
+ * different sides can be compared.
  * @param sides which side to read for each bucket; by default, the side that holds the current data
  */
 const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>

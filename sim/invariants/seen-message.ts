@@ -1,7 +1,10 @@
 import type { ReplicationMessage } from '../../protocols/replication/index.js'
 import type { SeenConfiguration } from './configurations.js'
 
-/** The fields of a replication message that the simulator's invariant checks need. Fields that this kind of message lacks are 0, false or empty. */
+/**
+ * The fields of a replication message that the simulator's invariant checks need. Fields that this kind of message
+ * lacks are 0, false or empty.
+ */
 export interface SeenMessage {
   readonly kind: ReplicationMessage['kind']
   readonly partition: number

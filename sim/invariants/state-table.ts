@@ -9,7 +9,10 @@ export interface ReplicaStateDigest {
   readonly appliedTerm: number
   /** Hash of all keys and values, independent of their order. */
   readonly dataHash: number
-  /** Hash of all sessions (the records that deduplicate writes), or of the cluster map if this partition replicates the map. */
+  /**
+   * Hash of all sessions (the records that deduplicate writes), or of the cluster map if this partition replicates the
+   * map.
+   */
   readonly recordHash: number
   /** Hash of the replica's buckets (hash slots) and the number of keys in each. */
   readonly sliceHash: number
@@ -17,7 +20,10 @@ export interface ReplicaStateDigest {
   readonly keyCount: number
 }
 
-/** For each applied index, the first state that any replica has stored. The states of all other replicas at this index must be equal to it. */
+/**
+ * For each applied index, the first state that any replica has stored. The states of all other replicas at this index
+ * must be equal to it.
+ */
 export class StateTable {
   readonly #byApplied = new Map<number, ReplicaStateDigest>()
   #sincePrune = 0

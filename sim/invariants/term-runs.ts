@@ -1,6 +1,7 @@
 /**
- * The terms of a log's entries after a known position, as runs of entries with the same term. Terms never fall along a log, so a few runs
- * describe a log of any length. An entry's index and term identify the entry and all entries before it (log matching).
+ * The terms of a log's entries after a known position, as runs of entries with the same term. Terms never fall along a
+ * log, so a few runs describe a log of any length. An entry's index and term identify the entry and all entries before
+ * it (log matching).
  */
 export class TermRuns {
   #base: number
@@ -65,8 +66,8 @@ export class TermRuns {
   }
 
   /**
-   * Appends the entries of `other` whose index is above `this.last`. If that would leave a gap (`other.base > this.last`), this log is first emptied
-   * and restarts at `other.base`.
+   * Appends the entries of `other` whose index is above `this.last`. If that would leave a gap
+   * (`other.base > this.last`), this log is first emptied and restarts at `other.base`.
    */
   extendBy(other: TermRuns, upTo = other.last): void {
     const end = Math.min(upTo, other.last)

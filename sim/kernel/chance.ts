@@ -1,9 +1,10 @@
 import { Prng } from '../../src/base/index.js'
 
 /**
- * Random numbers that are not drawn from a sequence. Each depends only on the seed, the number of an event and the purpose of the choice, not on
- * earlier draws. So adding or removing an event or a kind of fault does not change any other choice. The computation uses only integers: murmur3's
- * finaliser is applied twice, each time with a different word from the seed.
+ * Random numbers that are not drawn from a sequence. Each depends only on the seed, the number of an event and the
+ * purpose of the choice, not on earlier draws. So adding or removing an event or a kind of fault does not change any
+ * other choice. The computation uses only integers: murmur3's finaliser is applied twice, each time with a different
+ * word from the seed.
  */
 export class KeyedChance {
   readonly #a: number
@@ -16,7 +17,10 @@ export class KeyedChance {
     this.#b = seeding.uint32()
   }
 
-  /** Uniform in 0 … 2^32 - 1. `event` is below 2^32; `purpose` is a small number that distinguishes the choices of one event. */
+  /**
+   * Uniform in 0 … 2^32 - 1. `event` is below 2^32; `purpose` is a small number that distinguishes the choices of one
+   * event.
+   */
   uint32(event: number, purpose: number): number {
     const mixed = finish(Math.imul(event, 0x9e3779b1) ^ this.#a)
     return finish(mixed ^ Math.imul(purpose + 1, 0x85ebca6b) ^ this.#b)
@@ -37,15 +41,24 @@ function finish(word: number): number {
 /** The table `EXPONENTIAL` below has `STEPS` entries, so it takes `STEP_BITS` random bits to select one. */
 const STEPS = 256
 const STEP_BITS = 8
-/** 1.0 in fixed-point form. The table's entries use this scale, and so does the fraction used to interpolate between two entries. */
+/**
+ * 1.0 in fixed-point form. The table's entries use this scale, and so does the fraction used to interpolate between two
+ * entries.
+ */
 const UNIT = 65_536
 
 /** -ln(1 - i / 256) in units of 2^-16, up to i = 255: the quantiles of the exponential distribution. */
 const EXPONENTIAL: Int32Array = quantiles()
-/** ln 256, the table's last entry. The exponential distribution is memoryless, so a sample beyond the table is ln 256 plus a new sample. */
+/**
+ * ln 256, the table's last entry. The exponential distribution is memoryless, so a sample beyond the table is ln 256
+ * plus a new sample.
+ */
 const BEYOND = EXPONENTIAL[STEPS - 1] as number
 
-/** Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that the result is exact. */
+/**
+ * Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that
+ * the result is exact.
+ */
 export function exponential(mean: number, random: number): number {
   let total = 0
   let rest = random
@@ -68,8 +81,9 @@ const TAIL_BITS = 12
 const TAIL_ROOT = 8
 
 /**
- * Turns a uniform random number of 32 bits into a heavy-tailed one between `max` / 64 and `max`: a truncated Pareto distribution with exponent 1/2.
- * Half of the values are below `max` / 20, and one in 17 is above `max` / 2. `max` must be below 2^29, so that the result is exact.
+ * Turns a uniform random number of 32 bits into a heavy-tailed one between `max` / 64 and `max`: a truncated Pareto
+ * distribution with exponent 1/2. Half of the values are below `max` / 20, and one in 17 is above `max` / 2. `max` must
+ * be below 2^29, so that the result is exact.
  */
 export function heavyTail(max: number, random: number): number {
   const unit = 2 ** TAIL_BITS
@@ -84,9 +98,9 @@ function quantiles(): Int32Array {
 }
 
 /**
- * Computes ln(above / below) for integers, as the sum of ln(k / (k - 1)) for k from `below` + 1 to `above`. Each term is computed by the series
- * 2 * (x + x^3 / 3 + x^5 / 5 + …) with x = 1 / (2k - 1). This needs only basic arithmetic, which every engine rounds in the same way, unlike
- * `Math.log`.
+ * Computes ln(above / below) for integers, as the sum of ln(k / (k - 1)) for k from `below` + 1 to `above`. Each term
+ * is computed by the series 2 * (x + x^3 / 3 + x^5 / 5 + …) with x = 1 / (2k - 1). This needs only basic arithmetic,
+ * which every engine rounds in the same way, unlike `Math.log`.
  */
 function logOfRatio(above: number, below: number): number {
   let sum = 0

@@ -1,4 +1,7 @@
-/** Thrown if the code under test uses the real clock, real randomness or real timers during a simulated run. Such a run cannot be replayed. */
+/**
+ * Thrown if the code under test uses the real clock, real randomness or real timers during a simulated run. Such a run
+ * cannot be replayed.
+ */
 export class LeakError extends Error {
   override readonly name = 'LeakError'
 }
@@ -21,8 +24,8 @@ const GUARDED: readonly Guarded[] = [
 ]
 
 /**
- * Runs `step` synchronously. While it runs, any use of the real clock, real randomness or real timers throws an error, because the step must depend
- * only on the simulation's seed.
+ * Runs `step` synchronously. While it runs, any use of the real clock, real randomness or real timers throws an error,
+ * because the step must depend only on the simulation's seed.
  * @throws {LeakError} if `step` uses one of them
  */
 export function guarded<Result>(step: () => Result): Result {

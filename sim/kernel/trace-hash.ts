@@ -1,6 +1,6 @@
 /**
- * A running hash of all events of a run: two 32-bit lanes (murmur3's mixing with different constants). It uses only integer arithmetic.
- * Two different runs have the same hash with a probability of 2^-64. The hash is not cryptographic.
+ * A running hash of all events of a run: two 32-bit lanes (murmur3's mixing with different constants). It uses only
+ * integer arithmetic. Two different runs have the same hash with a probability of 2^-64. The hash is not cryptographic.
  */
 export class TraceHash {
   #a = 0x9747b28c

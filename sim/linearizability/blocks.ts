@@ -2,19 +2,21 @@ import { written } from './register.js'
 import type { RegisterOperation } from './register.js'
 
 /**
- * Operations on one key that are adjacent in every linearization: a `set` and every `get` that returned its value. A `delete`, or a `get` that found
- * the key missing, is a block of its own.
+ * Operations on one key that are adjacent in every linearization: a `set` and every `get` that returned its value. A
+ * `delete`, or a `get` that found the key missing, is a block of its own.
  */
 export interface Block {
   readonly kind: 'value' | 'delete' | 'missing'
   /** The time of the latest call in the block. A block with a return before this time must come before this block. */
   readonly lastCall: number
   /**
-   * The time of the earliest return in the block. A block with a call after this time must come after this block. The time is Infinity for a delete
-   * with an unknown outcome; a linearization is allowed to omit such a delete.
+   * The time of the earliest return in the block. A block with a call after this time must come after this block. The
+   * time is Infinity for a delete with an unknown outcome; a linearization is allowed to omit such a delete.
    */
   readonly firstReturn: number
-  /** The indexes of the block's operations in the history: the `set` first, then the gets in the order of their calls. */
+  /**
+   * The indexes of the block's operations in the history: the `set` first, then the gets in the order of their calls.
+   */
   readonly positions: readonly number[]
   /** False if the value was never set, or if a get returned it before it was set. */
   readonly isPossible: boolean
@@ -22,8 +24,8 @@ export interface Block {
 }
 
 /**
- * The blocks of a history. Unanswered gets are left out. Sets with unknown outcome are also left out if their value was never read, because it is
- * possible that they never took effect.
+ * The blocks of a history. Unanswered gets are left out. Sets with unknown outcome are also left out if their value was
+ * never read, because it is possible that they never took effect.
  * @returns undefined if a value was set twice
  */
 export function toBlocks(history: readonly RegisterOperation[]): Block[] | undefined {

@@ -6,11 +6,14 @@ import { searchLinearization } from './search.js'
 import { orderUniqueWrites } from './unique-writes.js'
 
 /**
- * The budget of search steps for each key in the first round (see `checkByKey`). With fewer steps, easy violations are found sooner; with more, less
- * work is repeated.
+ * The budget of search steps for each key in the first round (see `checkByKey`). With fewer steps, easy violations are
+ * found sooner; with more, less work is repeated.
  */
 const FIRST_ROUND_STEPS = 20_000
-/** The budget grows by this factor in each round. Each round starts from scratch, but all earlier rounds together cost a third of the last one. */
+/**
+ * The budget grows by this factor in each round. Each round starts from scratch, but all earlier rounds together cost a
+ * third of the last one.
+ */
 const ROUND_GROWTH = 4
 
 export interface KeysResult {
@@ -18,7 +21,10 @@ export interface KeysResult {
   readonly verdict: Verdict
   /** The first key with that verdict; undefined if all are ok. */
   readonly key: string | undefined
-  /** The result for each key, in the order of the histories. The search stops at the first illegal history; keys still undecided then are missing. */
+  /**
+   * The result for each key, in the order of the histories. The search stops at the first illegal history; keys still
+   * undecided then are missing.
+   */
   readonly perKey: ReadonlyMap<string, CheckResult>
 }
 
@@ -36,10 +42,11 @@ export function checkRegister(history: readonly RegisterOperation[]): Verdict {
 }
 
 /**
- * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and Wing, "Linearizability",
- * 1990, theorem 1). Histories in which no value is written twice always get a definite verdict, in O(n log n). The others are searched in rounds,
- * with more steps in each round, until one is found to be illegal. This way, a hard key does not delay finding an easy violation. An operation
- * without an answer counts as one with unknown outcome.
+ * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and
+ * Wing, "Linearizability", 1990, theorem 1). Histories in which no value is written twice always get a definite
+ * verdict, in O(n log n). The others are searched in rounds, with more steps in each round, until one is found to be
+ * illegal. This way, a hard key does not delay finding an easy violation. An operation without an answer counts as one
+ * with unknown outcome.
  */
 export function checkByKey(
   histories: ReadonlyMap<string, readonly RegisterOperation[]>,
@@ -54,8 +61,8 @@ export function checkByKey(
 }
 
 /**
- * Like `checkByKey`, but for any `model`, not just registers. Each history belongs to one independent part of the system under test, such as one key.
- * Searches in rounds until one history is found to be illegal.
+ * Like `checkByKey`, but for any `model`, not just registers. Each history belongs to one independent part of the
+ * system under test, such as one key. Searches in rounds until one history is found to be illegal.
  */
 export function checkParts<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
@@ -67,7 +74,10 @@ export function checkParts<State extends string | number | undefined, Operation 
   )
 }
 
-/** Searches for a linearization. Writes with unknown outcome are left out if their value was never read, because they may never have taken effect. */
+/**
+ * Searches for a linearization. Writes with unknown outcome are left out if their value was never read, because they
+ * may never have taken effect.
+ */
 function searchRegister(history: readonly RegisterOperation[], limits: CheckLimits): CheckResult {
   const seen = new Set<string | undefined>()
   for (const { kind, value, returnedAt } of history) if (kind === 'get' && returnedAt !== Infinity) seen.add(value)

@@ -5,10 +5,11 @@ const SLOTS_PER_ROW = 2
 const WORD_BYTES = 4
 
 /**
- * The configurations that the search for a linearization has visited (not Raft configurations). Each is the set of operations linearized so far, as
- * a bitset, together with the state after them. The set's hash is the XOR of one fixed number per operation (Zobrist hashing), so that adding an
- * operation updates it with one instruction. Sets with equal hashes are compared bit by bit. The state need not be stored: its number is mixed into
- * the hash by a bijection, so equal bits and equal hashes imply equal states.
+ * The configurations that the search for a linearization has visited (not Raft configurations). Each is the set of
+ * operations linearized so far, as a bitset, together with the state after them. The set's hash is the XOR of one fixed
+ * number per operation (Zobrist hashing), so that adding an operation updates it with one instruction. Sets with equal
+ * hashes are compared bit by bit. The state need not be stored: its number is mixed into the hash by a bijection, so
+ * equal bits and equal hashes imply equal states.
  */
 export class Configurations {
   readonly #bits: Uint32Array

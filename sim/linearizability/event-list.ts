@@ -3,10 +3,11 @@ import type { Interval } from './model.js'
 const HEAD = 0
 
 /**
- * The call and return events of a history's operations, sorted by time, for the linearizability check. They form a doubly linked list in two arrays,
- * so that an operation can be removed and restored in constant time (Wing and Gong's `lift` and `unlift`). If a call and a return have the same
- * timestamp, the call comes first, because the two operations count as concurrent. List node 1 + i is the call of operation i, and node 1 + count + i
- * is its return, if it returned. A sentinel node ends the list.
+ * The call and return events of a history's operations, sorted by time, for the linearizability check. They form a
+ * doubly linked list in two arrays, so that an operation can be removed and restored in constant time (Wing and Gong's
+ * `lift` and `unlift`). If a call and a return have the same timestamp, the call comes first, because the two
+ * operations count as concurrent. List node 1 + i is the call of operation i, and node 1 + count + i is its return, if
+ * it returned. A sentinel node ends the list.
  */
 export class EventList {
   readonly #count: number

@@ -1,4 +1,7 @@
-/** Call and return of an operation, on one clock. One operation precedes another only if it returned before the other was called. */
+/**
+ * Call and return of an operation, on one clock. One operation precedes another only if it returned before the other
+ * was called.
+ */
 export interface Interval {
   readonly calledAt: number
   /** Infinity if the outcome is unknown. The operation may then take effect at any later time, or never. */
@@ -12,11 +15,14 @@ export const REFUSED: unique symbol = Symbol('refused')
 export interface Model<State extends string | number | undefined, Operation extends Interval> {
   readonly initial: State
   /**
-   * The state after the operation, or `REFUSED`. If the operation's outcome is unknown, this method assumes that it took effect. The search covers
-   * the other case by leaving the operation out.
+   * The state after the operation, or `REFUSED`. If the operation's outcome is unknown, this method assumes that it
+   * took effect. The search covers the other case by leaving the operation out.
    */
   apply(state: State, operation: Operation): State | typeof REFUSED
-  /** Whether the operation never changes the state. The search places such operations as early as possible in the linearization. */
+  /**
+   * Whether the operation never changes the state. The search places such operations as early as possible in the
+   * linearization.
+   */
   isRead(operation: Operation): boolean
 }
 
@@ -26,11 +32,15 @@ export type Verdict = 'ok' | 'illegal' | 'unknown'
 export interface CheckResult {
   readonly verdict: Verdict
   /**
-   * Positions in the history. If the verdict is `ok`, they form a linearization of all operations that returned, and of the operations with unknown
-   * outcome that must have taken effect. Otherwise they form the longest prefix of a linearization that was found.
+   * Positions in the history. If the verdict is `ok`, they form a linearization of all operations that returned, and of
+   * the operations with unknown outcome that must have taken effect. Otherwise they form the longest prefix of a
+   * linearization that was found.
    */
   readonly order: readonly number[]
-  /** If there is no linearization, this is the position of an operation that returned, but that cannot be placed after `order`. */
+  /**
+   * If there is no linearization, this is the position of an operation that returned, but that cannot be placed after
+   * `order`.
+   */
   readonly offender: number | undefined
   /** The limit that was reached, if the verdict is `unknown`. */
   readonly exhausted: 'steps' | 'memory' | undefined
@@ -38,12 +48,13 @@ export interface CheckResult {
 
 export interface CheckLimits {
   /**
-   * Maximum number of attempts to place an operation, per history. A higher limit lets the search decide harder histories. A million attempts take
-   * about a second.
+   * Maximum number of attempts to place an operation, per history. A higher limit lets the search decide harder
+   * histories. A million attempts take about a second.
    */
   readonly stepsMax: number
   /**
-   * Maximum memory of the search in bytes, estimated. A higher limit lets the search decide harder histories. The memory is freed after the search.
+   * Maximum memory of the search in bytes, estimated. A higher limit lets the search decide harder histories. The
+   * memory is freed after the search.
    */
   readonly memoryBytesMax: number
 }

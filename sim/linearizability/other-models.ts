@@ -30,7 +30,10 @@ export const casRegisterModel: Model<number | undefined, CasOperation> = {
   isRead: (operation) => operation.kind === 'read' || (operation.kind === 'cas' && !operation.swapped)
 }
 
-/** One operation on a string that can be appended to, as in the key-value histories of Porcupine, a linearizability checker. */
+/**
+ * One operation on a string that can be appended to, as in the key-value histories of Porcupine, a linearizability
+ * checker.
+ */
 export interface AppendOperation extends Interval {
   readonly kind: 'get' | 'put' | 'append'
   /** The text that was put or appended, or that a get returned. */

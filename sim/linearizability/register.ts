@@ -8,7 +8,9 @@ export interface RegisterOperation extends Interval {
   readonly value: string | undefined
 }
 
-/** Models one key of the store as a register. Its state is undefined (the key is missing) initially and after a delete. */
+/**
+ * Models one key of the store as a register. Its state is undefined (the key is missing) initially and after a delete.
+ */
 export const registerModel: Model<string | undefined, RegisterOperation> = {
   initial: undefined,
   apply: (state, operation) =>

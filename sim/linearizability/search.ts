@@ -6,11 +6,12 @@ import type { CheckLimits, CheckResult, Interval, Model } from './model.js'
 import { StateTable } from './state-table.js'
 
 /**
- * Whether one history of overlapping operations is linearizable. This is Wing and Gong's search ("Testing and verifying concurrent
- * objects", 1993) with Lowe's cache of visited configurations ("Testing for linearizability", 2017). The search builds a sequential order by
- * placing (appending) one operation at a time, and backtracks when stuck. A configuration is the set of placed operations plus the resulting state.
- * Operations whose outcome is unknown need not be placed. A read is placed as soon as its result matches the state, and that choice is never
- * reconsidered (`DESIGN.md`, "Anything else: a search").
+ * Whether one history of overlapping operations is linearizable. This is Wing and Gong's search
+ * ("Testing and verifying concurrent objects", 1993) with Lowe's cache of visited configurations
+ * ("Testing for linearizability", 2017). The search builds a sequential order by placing (appending) one operation at a
+ * time, and backtracks when stuck. A configuration is the set of placed operations plus the resulting state. Operations
+ * whose outcome is unknown need not be placed. A read is placed as soon as its result matches the state, and that
+ * choice is never reconsidered (`DESIGN.md`, "Anything else: a search").
  */
 export function searchLinearization<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
@@ -74,8 +75,8 @@ class Search<State extends string | number | undefined, Operation extends Interv
         node = tried === 'placed' ? this.#events.first : this.#events.next(node)
         continue
       }
-      // `node` is the return event of an unplaced operation. Only operations that were called before that return can be placed next. All of them
-      // have been tried, so backtrack: undo the last write.
+      // `node` is the return event of an unplaced operation. Only operations that were called before that return can be
+      // placed next. All of them have been tried, so backtrack: undo the last write.
       this.#remember(node)
       const write = this.#takeBack()
       if (write === undefined) return this.#end('illegal', undefined)

@@ -5,9 +5,10 @@ import type { CheckResult } from './model.js'
 import type { RegisterOperation } from './register.js'
 
 /**
- * Decides in O(n log n) whether a register's history is linearizable, provided that each value was set only once. The method is that of Gibbons and
- * Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes, which are not unique: every delete leaves the register
- * empty. The proof is in `DESIGN.md`, "Unique values: no choice can turn out wrong".
+ * Decides in O(n log n) whether a register's history is linearizable, provided that each value was set only once. The
+ * method is that of Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes,
+ * which are not unique: every delete leaves the register empty. The proof is in `DESIGN.md`,
+ * "Unique values: no choice can turn out wrong".
  * @returns undefined if a value was set twice
  */
 export function orderUniqueWrites(history: readonly RegisterOperation[]): CheckResult | undefined {
@@ -22,8 +23,8 @@ export function orderUniqueWrites(history: readonly RegisterOperation[]): CheckR
 }
 
 /**
- * Builds a linearization greedily, one block at a time, and never has to backtrack. There are three kinds of block: a single delete; a single get
- * that found the key missing; and a `set` together with all gets that returned its value.
+ * Builds a linearization greedily, one block at a time, and never has to backtrack. There are three kinds of block: a
+ * single delete; a single get that found the key missing; and a `set` together with all gets that returned its value.
  * @returns undefined if no block can come next, although there are still blocks that must be placed
  */
 function orderBlocks(blocks: readonly Block[]): number[] | undefined {
@@ -45,7 +46,9 @@ function orderBlocks(blocks: readonly Block[]): number[] | undefined {
   return order
 }
 
-/** The blocks that are not placed yet, by kind. A block is ready once all blocks that must come before it are placed. */
+/**
+ * The blocks that are not placed yet, by kind. A block is ready once all blocks that must come before it are placed.
+ */
 class BlockQueue {
   readonly #byReturn: readonly Block[]
   readonly #missing: readonly Block[]
@@ -76,8 +79,9 @@ class BlockQueue {
 
   nextValue(): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // The other candidates are blocks in which one operation returned before another was called (the paper's "forward zone"); `#values` omits them.
-    // Such a block can come next only if its last call is no later than every return in the other unplaced blocks.
+    // The other candidates are blocks in which one operation returned before another was called (the paper's
+    // "forward zone"); `#values` omits them. Such a block can come next only if its last call is no later than every
+    // return in the other unplaced blocks.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second)
       ? block
@@ -109,8 +113,9 @@ class BlockQueue {
 }
 
 /**
- * For a history that is not linearizable: a linearization of its longest linearizable prefix (by time), and the operation
- * whose return ends that prefix. Prefixes of linearizable histories are linearizable, so a binary search finds the longest one.
+ * For a history that is not linearizable: a linearization of its longest linearizable prefix (by time), and the
+ * operation whose return ends that prefix. Prefixes of linearizable histories are linearizable, so a binary search
+ * finds the longest one.
  */
 function longestBeginning(history: readonly RegisterOperation[]): {
   readonly order: readonly number[]

@@ -8,15 +8,18 @@ export interface Outgoing {
 }
 
 /**
- * The fault that the Lifeguard paper injects in its experiments and calls an anomaly: a member blocks just before sending and just after receiving,
- * while its timers continue. So its probe loop stops at the first probe that it would send, but its suspicions of other members still time out.
- * When the anomaly ends (the release), the member first sends the messages that it could not send, and then handles the received ones in order.
+ * The fault that the Lifeguard paper injects in its experiments and calls an anomaly: a member blocks just before
+ * sending and just after receiving, while its timers continue. So its probe loop stops at the first probe that it would
+ * send, but its suspicions of other members still time out. When the anomaly ends (the release), the member first sends
+ * the messages that it could not send, and then handles the received ones in order.
  *
- * Our core has a single `tick` instead of one loop per task. A blocked core is ticked as usual until it wants to send a probe. The next tick
- * comes at the release, before the received messages. Suspicions that expired in between take effect in that tick, later than in the paper.
- * This makes no difference to other members, because a blocked member neither sends nor receives anything.
+ * Our core has a single `tick` instead of one loop per task. A blocked core is ticked as usual until it wants to send a
+ * probe. The next tick comes at the release, before the received messages. Suspicions that expired in between take
+ * effect in that tick, later than in the paper. This makes no difference to other members, because a blocked member
+ * neither sends nor receives anything.
  *
- * If stall detection is on, the released core sees that it has missed deadlines, and concludes that its own process was paused.
+ * If stall detection is on, the released core sees that it has missed deadlines, and concludes that its own process was
+ * paused.
  */
 export class Anomaly {
   readonly #outgoing: Outgoing[] = []

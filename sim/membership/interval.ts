@@ -3,8 +3,8 @@ import { LIFEGUARD_SIZE } from './threshold.js'
 import { drawMembers, quietWorld, sentBytes, sentCount } from './workload.js'
 
 /**
- * An anomaly is a period in which some members are blocked: they neither send nor handle messages. A run stops as soon as an anomaly ends at or after
- * this virtual time, in ms.
+ * An anomaly is a period in which some members are blocked: they neither send nor handle messages. A run stops as soon
+ * as an anomaly ends at or after this virtual time, in ms.
  */
 const END_MS = 120_000
 
@@ -41,8 +41,8 @@ export const noTotals = (): IntervalTotals => ({
 })
 
 /**
- * One run of workload W2 (src/membership/DESIGN.md): the same members repeatedly block for `durationMs` and work normally for `pauseMs`. Traffic is
- * counted from the first anomaly on.
+ * One run of workload W2 (src/membership/DESIGN.md): the same members repeatedly block for `durationMs` and work
+ * normally for `pauseMs`. Traffic is counted from the first anomaly on.
  */
 export function runInterval(cell: IntervalCell, into: IntervalTotals): void {
   const world = quietWorld({

@@ -4,19 +4,28 @@ import { Prng } from '../../src/base/index.js'
 export const LOOPBACK_US = 250
 
 /**
- * The delays between two members, by their indexes. Streams are reliable and ordered: a message is at worst late, or its stream is reset.
- * The class `Streams` keeps the order, whatever the delays are.
+ * The delays between two members, by their indexes. Streams are reliable and ordered: a message is at worst late, or
+ * its stream is reset. The class `Streams` keeps the order, whatever the delays are.
  */
 export interface Links {
-  /** How long a message that is sent now takes to arrive, in µs. Undefined if the message never arrives, in which case its stream is reset. */
+  /**
+   * How long a message that is sent now takes to arrive, in µs. Undefined if the message never arrives, in which case
+   * its stream is reset.
+   */
   delayUs(from: number, to: number, nowUs: number): number | undefined
   /** If a message never arrives: how long after it was sent both sides learn that the stream is broken, in µs. */
   readonly resetAfterUs: number
-  /** How long a dial (a connection attempt) takes, in µs, or undefined if it fails. The member that dials is not notified of a failure. */
+  /**
+   * How long a dial (a connection attempt) takes, in µs, or undefined if it fails. The member that dials is not
+   * notified of a failure.
+   */
   dialUs(from: number, to: number, nowUs: number): number | undefined
 }
 
-/** Number of one-way delays from dialling to the first message: for TCP, protocol negotiation, the noise handshake and the muxer. */
+/**
+ * Number of one-way delays from dialling to the first message: for TCP, protocol negotiation, the noise handshake and
+ * the muxer.
+ */
 const DIAL_DELAYS = 8
 /** How long data can remain unacknowledged before the stream is reset, in µs. */
 const RESET_AFTER_US = 15_000_000
@@ -67,10 +76,11 @@ const DIAL_AGAIN_US = 1_000_000
 export const DIAL_TIMEOUT_US = 5_000_000
 
 /**
- * The effect of packet loss on a stream. A lost message is repeated after 200 ms, 400 ms, 800 ms … until it arrives, and later messages wait for it.
- * After 15 s, the stream is reset instead: both sides learn of that, and messages in flight are lost.
- * A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each direction. If all attempts fail, `Streams` ends the dial
- * after 5 s. Lost acknowledgements are not modelled, because they would only cost bandwidth.
+ * The effect of packet loss on a stream. A lost message is repeated after 200 ms, 400 ms, 800 ms … until it arrives,
+ * and later messages wait for it. After 15 s, the stream is reset instead: both sides learn of that, and messages in
+ * flight are lost. A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each direction. If
+ * all attempts fail, `Streams` ends the dial after 5 s. Lost acknowledgements are not modelled, because they would only
+ * cost bandwidth.
  */
 export class LossyLinks implements Links {
   readonly resetAfterUs = RESET_AFTER_US

@@ -12,7 +12,10 @@ export const median = (values: readonly number[]): number => quantile(values, 0.
 /** NaN if there are no values. */
 export const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
 
-/** A row of the results table: a figure measured in the simulation, next to the figure published for a comparable membership protocol. */
+/**
+ * A row of the results table: a figure measured in the simulation, next to the figure published for a comparable
+ * membership protocol.
+ */
 export interface Row {
   readonly metric: string
   readonly published: string

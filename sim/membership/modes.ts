@@ -2,9 +2,9 @@ import { defaultMembershipOptions } from '../../src/membership/index.js'
 import type { MembershipOptions } from '../../src/membership/index.js'
 
 /**
- * All modes but the last are the variants of the SWIM membership protocol in Table IV of the Lifeguard paper. They show what effect the paper's
- * components have in our own implementation. `gokeydb` is our implementation as it ships. Only that mode has stall detection (a node notices that it
- * was paused itself), which is not in the paper.
+ * All modes but the last are the variants of the SWIM membership protocol in Table IV of the Lifeguard paper. They show
+ * what effect the paper's components have in our own implementation. `gokeydb` is our implementation as it ships. Only
+ * that mode has stall detection (a node notices that it was paused itself), which is not in the paper.
  */
 export const MODES = ['swim', 'lha-probe', 'lha-suspicion', 'buddy', 'lifeguard', 'gokeydb'] as const
 export type ModeName = (typeof MODES)[number]
@@ -13,7 +13,9 @@ export type ModeName = (typeof MODES)[number]
 export interface Mode {
   readonly name: string
   readonly options: MembershipOptions
-  /** Whether a suspected member is told of the suspicion directly (Lifeguard's buddy system), instead of only by gossip. */
+  /**
+   * Whether a suspected member is told of the suspicion directly (Lifeguard's buddy system), instead of only by gossip.
+   */
   readonly hasBuddies: boolean
 }
 
@@ -22,7 +24,10 @@ const LOCAL_HEALTH_MAX = 8
 /** Longer than any run, so that nothing counts as a stall. */
 const NEVER_STALLED_MS = 1_000_000_000
 
-/** @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the paper, or 4 and 6 for `gokeydb`. */
+/**
+ * @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the paper,
+ * or 4 and 6 for `gokeydb`.
+ */
 export function modeOf(
   name: ModeName,
   tuning: { readonly alpha?: number | undefined; readonly beta?: number | undefined } = {}

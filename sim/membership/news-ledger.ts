@@ -9,11 +9,11 @@ interface Entry {
 }
 
 /**
- * Simulates a member without the buddy system of Lifeguard (an extension of SWIM). With that system, which our implementation always uses, every
- * message to a suspected member includes the suspicion. Without the system, a member learns that it is suspected only by regular gossip, which sends
- * each update a limited number of times.
- * This class counts how often each update was sent. Once a suspicion is over the limit, the class removes it from messages to the suspected member,
- * and from ping requests that ask for a probe of that member (`target`).
+ * Simulates a member without the buddy system of Lifeguard (an extension of SWIM). With that system, which our
+ * implementation always uses, every message to a suspected member includes the suspicion. Without the system, a member
+ * learns that it is suspected only by regular gossip, which sends each update a limited number of times.
+ * This class counts how often each update was sent. Once a suspicion is over the limit, the class removes it from
+ * messages to the suspected member, and from ping requests that ask for a probe of that member (`target`).
  */
 export class NewsLedger {
   readonly #self: PeerId

@@ -19,20 +19,24 @@ export class MemberNode {
   /** Virtual time in ms at which the core is ticked next. */
   wakeMs = Infinity
   /**
-   * Whether the host still runs after the process has stopped. If so, the host refuses connections immediately; otherwise dials are never answered.
+   * Whether the host still runs after the process has stopped. If so, the host refuses connections immediately;
+   * otherwise dials are never answered.
    */
   isHostUp = true
   /** The member through which it joins the cluster. */
   seed: MemberNode | undefined
   /** For each other member, the number of the open connection, or 0 if there is none. */
   readonly sessions: Uint32Array
-  /** For each other member, the earliest time (µs) at which the next message sent to it can arrive, or Infinity if the connection is broken. */
+  /**
+   * For each other member, the earliest time (µs) at which the next message sent to it can arrive, or Infinity if the
+   * connection is broken.
+   */
   readonly arrivalsUs: Float64Array
   /** Messages that wait for a dial, by the other member's index. */
   readonly dialling = new Map<number, MembershipMessage[]>()
   /**
-   * Keeps this member from telling a suspected member of the suspicion directly (the "buddy system"), so that the news spreads only by gossip.
-   * Undefined in modes that use the buddy system.
+   * Keeps this member from telling a suspected member of the suspicion directly (the "buddy system"), so that the news
+   * spreads only by gossip. Undefined in modes that use the buddy system.
    */
   readonly ledger: NewsLedger | undefined
   sentCount = 0
@@ -79,7 +83,10 @@ const BASE58 = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
 const PEER_ID_LENGTH = 52
 const PEER_ID_PREFIX = '12D3KooW'
 
-/** A peer id of full length for the member with this index. The ids of different members differ in their first characters. */
+/**
+ * A peer id of full length for the member with this index. The ids of different members differ in their first
+ * characters.
+ */
 function peerOf(index: number): PeerId {
   const random = new Prng(`peer ${index}`)
   let id = `${PEER_ID_PREFIX}${BASE58[Math.floor(index / 58) % 58]}${BASE58[index % 58]}`

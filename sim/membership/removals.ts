@@ -1,12 +1,16 @@
 import type { MemberNode } from './node.js'
 import type { MembershipWorld } from './world.js'
 
-/** The results of the simulated workloads W9 to W12 (in `workloads/`), in which some members crash or have bad connections. */
+/**
+ * The results of the simulated workloads W9 to W12 (in `workloads/`), in which some members crash or have bad
+ * connections.
+ */
 export interface Removals {
   /** How often a healthy member considered another healthy member dead. */
   healthyRemoved: number
   /**
-   * How often a faulty member considered a healthy one dead. This is not an error, because a member that receives nothing considers all others dead.
+   * How often a faulty member considered a healthy one dead. This is not an error, because a member that receives
+   * nothing considers all others dead.
    */
   healthyRemovedAtFaulty: number
   /** Number of faulty members that were removed: at some time, all healthy members considered them dead. */

@@ -9,11 +9,17 @@ import type { MemberNode } from './node.js'
 /** What `Streams` needs of the simulation. */
 export interface StreamsHost {
   readonly queue: EventQueue
-  /** Passes an input to a member's core (its membership protocol), or holds the input back while the member is blocked ("anomalous"). */
+  /**
+   * Passes an input to a member's core (its membership protocol), or holds the input back while the member is blocked
+   * ("anomalous").
+   */
   input(node: MemberNode, input: (core: Membership) => void): void
 }
 
-/** The connections of all members: one reliable ordered stream in each direction, opened by the first member that sends a message. */
+/**
+ * The connections of all members: one reliable ordered stream in each direction, opened by the first member that sends
+ * a message.
+ */
 export class Streams {
   readonly #host: StreamsHost
   readonly #queue: EventQueue
@@ -50,8 +56,8 @@ export class Streams {
   }
 
   /**
-   * Dials, unless a dial is already in progress; `messages` are sent once connected. A host that is up, but whose process is not running, refuses the
-   * connection.
+   * Dials, unless a dial is already in progress; `messages` are sent once connected. A host that is up, but whose
+   * process is not running, refuses the connection.
    */
   dial(from: MemberNode, to: MemberNode, ...messages: MembershipMessage[]): void {
     if (from.dialling.has(to.index)) return
@@ -75,7 +81,9 @@ export class Streams {
     })
   }
 
-  /** Closes the connection between two members, if there is one. Both are notified after `delayUs`, if they still run. */
+  /**
+   * Closes the connection between two members, if there is one. Both are notified after `delayUs`, if they still run.
+   */
   close(node: MemberNode, other: MemberNode, delayUs = LOOPBACK_US): void {
     if (node.sessions[other.index] === 0) return
     for (const [here, there] of [
@@ -133,7 +141,10 @@ export class Streams {
   }
 }
 
-/** The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly a core's deadline. */
+/**
+ * The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly
+ * a core's deadline.
+ */
 export const wholeMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 
 function sizeOf(message: MembershipMessage): number {

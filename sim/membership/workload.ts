@@ -14,7 +14,9 @@ export interface WorkloadRequest {
   readonly isFull?: boolean
   /** The variant of the membership protocol to run. If undefined, all modes that the workload compares are run. */
   readonly mode?: ModeName | undefined
-  /** α and β of the Lifeguard paper, which set how long a suspicion lasts. If undefined, the mode's own values are used. */
+  /**
+   * α and β of the Lifeguard paper, which set how long a suspicion lasts. If undefined, the mode's own values are used.
+   */
   readonly alpha?: number | undefined
   readonly beta?: number | undefined
 }
@@ -37,7 +39,10 @@ export interface Workload {
 /** Length of the quiet period (no membership events) at the start of a run, in virtual ms. */
 export const QUIET_MS = 15_000
 
-/** A simulation in which all members know each other and have nothing to gossip about. The traffic counters are reset after `QUIET_MS`. */
+/**
+ * A simulation in which all members know each other and have nothing to gossip about. The traffic counters are reset
+ * after `QUIET_MS`.
+ */
 export function quietWorld(settings: WorldSettings): MembershipWorld {
   const world = new MembershipWorld(settings)
   world.startMesh()

@@ -26,8 +26,9 @@ export interface WorldSettings {
 const JOIN_AGAIN_MS = 1000
 
 /**
- * Simulates a cluster in virtual time. Each member runs only the membership protocol (its "core"). Messages are passed as objects over reliable
- * ordered streams. Cores get times in whole milliseconds; the network uses microseconds. The same settings and calls always give the same run.
+ * Simulates a cluster in virtual time. Each member runs only the membership protocol (its "core"). Messages are passed
+ * as objects over reliable ordered streams. Cores get times in whole milliseconds; the network uses microseconds. The
+ * same settings and calls always give the same run.
  */
 export class MembershipWorld {
   readonly nodes: readonly MemberNode[]
@@ -105,8 +106,9 @@ export class MembershipWorld {
   }
 
   /**
-   * Ends a member's process. With `killed`, the member's connections are closed, and its port refuses new ones. With `silent`, the whole host is
-   * gone, so other members are not notified: their streams to that host stay open until a message that they send there times out.
+   * Ends a member's process. With `killed`, the member's connections are closed, and its port refuses new ones. With
+   * `silent`, the whole host is gone, so other members are not notified: their streams to that host stay open until a
+   * message that they send there times out.
    */
   crash(node: MemberNode, manner: 'killed' | 'silent'): void {
     node.core = undefined
@@ -116,7 +118,9 @@ export class MembershipWorld {
     if (node.isHostUp) for (const other of this.nodes) this.#streams.close(node, other)
   }
 
-  /** Blocks a member until `release` is called: it neither sends nor handles messages. `Anomaly` describes this fault. */
+  /**
+   * Blocks a member until `release` is called: it neither sends nor handles messages. `Anomaly` describes this fault.
+   */
   block(node: MemberNode): void {
     node.anomaly ??= new Anomaly()
   }
@@ -148,7 +152,10 @@ export class MembershipWorld {
     }
   }
 
-  /** Runs until the condition holds, checking it every `stepMs`. Returns false if it still does not hold after `limitMs`. */
+  /**
+   * Runs until the condition holds, checking it every `stepMs`. Returns false if it still does not hold after
+   * `limitMs`.
+   */
   runUntil(condition: () => boolean, limitMs: number, stepMs: number): boolean {
     const untilMs = this.nowMs + limitMs
     while (!condition()) {

@@ -1,4 +1,7 @@
-/** The options of `npm run sim:mutants`, which plants bugs (mutants) in the program, and tests whether the simulator finds them. */
+/**
+ * The options of `npm run sim:mutants`, which plants bugs (mutants) in the program, and tests whether the simulator
+ * finds them.
+ */
 export interface MutantArguments {
   /** Mutants to try, or undefined for all of them. */
   readonly only: readonly string[] | undefined

@@ -1,7 +1,10 @@
 /** Width of the bar, in characters. */
 const WIDTH = 24
 
-/** A progress bar in one line: how many mutants (planted bugs) are finished, and which ones are being tried. Other output is printed above it. */
+/**
+ * A progress bar in one line: how many mutants (planted bugs) are finished, and which ones are being tried. Other
+ * output is printed above it.
+ */
 export class Bar {
   readonly #total: number
   readonly #stream: NodeJS.WriteStream | undefined

@@ -50,7 +50,9 @@ export async function checkTypes(
   return problems
 }
 
-/** Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant. */
+/**
+ * Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant.
+ */
 function roundsOf(mutants: readonly Mutant[]): Mutant[][] {
   const rounds: Array<{ readonly mutants: Mutant[]; readonly files: Set<string> }> = []
   for (const mutant of mutants) {

@@ -5,7 +5,10 @@ import { join } from 'node:path'
 const COMPILER_MS_MAX = 120_000
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 
-/** Strips the types from the given files, without reading their imports. That works because the sources use only erasable TypeScript syntax. */
+/**
+ * Strips the types from the given files, without reading their imports. That works because the sources use only
+ * erasable TypeScript syntax.
+ */
 export async function compileFiles({
   root,
   from,

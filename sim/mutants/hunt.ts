@@ -18,11 +18,17 @@ export interface Outcome {
 
 /** Number of seeds with which a mutant's own scenario is run before random scenarios are tried. */
 const SCENARIO_SEEDS = 10
-/** Seeds are run in groups, because starting a process takes half a second. The group size doubles from the minimum up to the maximum. */
+/**
+ * Seeds are run in groups, because starting a process takes half a second. The group size doubles from the minimum up
+ * to the maximum.
+ */
 const GROUP_SEEDS_MIN = 5
 const GROUP_SEEDS_MAX = 80
 
-/** The unmodified program, for comparison. If it fails the same run, then that failure is no evidence that the mutant was detected. */
+/**
+ * The unmodified program, for comparison. If it fails the same run, then that failure is no evidence that the mutant
+ * was detected.
+ */
 export class Control {
   readonly #simulator: string
   readonly #verdicts = new Map<string, Promise<Verdict>>()
@@ -118,7 +124,10 @@ async function search(
   return { kind: 'survived', seeds }
 }
 
-/** Searches a range of runs for one that fails with the mutant but passes without it. Returns undefined if there is none. */
+/**
+ * Searches a range of runs for one that fails with the mutant but passes without it. Returns undefined if there is
+ * none.
+ */
 async function searchRange(
   mutant: Mutant,
   simulator: string,

@@ -24,7 +24,10 @@ const BAD_USAGE = 2
 const checkout: Checkout = { root: process.cwd(), compiled: fileURLToPath(new URL('../..', import.meta.url)) }
 const README = join(checkout.root, 'sim', 'README.md')
 
-/** `npm run sim:mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it. @returns the exit code */
+/**
+ * `npm run sim:mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it.
+ * @returns the exit code
+ */
 async function main(args: readonly string[]): Promise<number> {
   const parsed = parseArguments(args)
   if ('problem' in parsed || args.includes('--help')) {

@@ -30,8 +30,8 @@ export interface Edit {
 }
 
 /**
- * One planted bug, which the simulator must find; otherwise it would miss real bugs of that kind (`docs/measured.md`, "What random faults
- * miss"). The code still compiles without type errors, and differs only in this bug.
+ * One planted bug, which the simulator must find; otherwise it would miss real bugs of that kind (`docs/measured.md`,
+ * "What random faults miss"). The code still compiles without type errors, and differs only in this bug.
  */
 export interface Mutant extends Edit {
   /** Unique, in kebab case. */
@@ -42,8 +42,9 @@ export interface Mutant extends Edit {
   /** The guarantee that the bug violates. */
   readonly breaks: string
   /**
-   * The simulator must find the bug with at least one seed from 1 to this number. Bugs that show up in few scenarios need a higher number. The lower
-   * the number, the sooner the mutation test fails if the simulator gets worse at finding bugs.
+   * The simulator must find the bug with at least one seed from 1 to this number. Bugs that show up in few scenarios
+   * need a higher number. The lower the number, the sooner the mutation test fails if the simulator gets worse at
+   * finding bugs.
    */
   readonly seedsMax: number
   /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
@@ -62,10 +63,14 @@ export interface Mutant extends Edit {
   readonly segments?: true
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */
   readonly liveness?: true
-  /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */
+  /**
+   * The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random
+   * scenario.
+   */
   readonly scenario?: string
   /**
-   * Set for determinism bugs that may go unnoticed in a single run. The same seeds are run twice, in two processes; different traces reveal the bug.
+   * Set for determinism bugs that may go unnoticed in a single run. The same seeds are run twice, in two processes;
+   * different traces reveal the bug.
    */
   readonly twice?: true
   /** Further changes that disable assertions or redundant checks, which would otherwise catch the bug. */

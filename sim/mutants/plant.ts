@@ -29,7 +29,10 @@ process.on('exit', () => {
   for (const directory of standing) rmSync(directory, { recursive: true, force: true })
 })
 
-/** Copies the compiled program and recompiles only the edited files, which takes one second instead of three for a full build. */
+/**
+ * Copies the compiled program and recompiles only the edited files, which takes one second instead of three for a full
+ * build.
+ */
 export async function plant({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<Planted> {
   const files = editedFiles(root, edits)
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-mutant-'))

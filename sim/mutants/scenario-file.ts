@@ -1,7 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The folders with scenario files. The second holds scenarios that are used only to catch mutants (deliberately planted bugs). */
+/**
+ * The folders with scenario files. The second holds scenarios that are used only to catch mutants (deliberately planted
+ * bugs).
+ */
 const FOLDERS = ['sim/scenarios', 'sim/mutants/scenarios']
 
 /** The path of a scenario's file. The file might not exist. */

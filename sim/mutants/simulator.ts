@@ -36,7 +36,10 @@ process.on('exit', () => {
   for (const child of children) child.kill('SIGKILL')
 })
 
-/** Runs a compiled simulator in a separate process until the first failure. Only this function depends on the simulator's command line. */
+/**
+ * Runs a compiled simulator in a separate process until the first failure. Only this function depends on the
+ * simulator's command line.
+ */
 export async function simulate(
   simulator: string,
   { scenario, scenarioKind, segments, from, count }: Runs

@@ -9,9 +9,10 @@ import { losingScenario, pick } from './losses.js'
 const US_PER_S = 1_000_000
 
 /**
- * Invites, revoked nodes and tokens, among the faults of `losingScenario`. The cluster gets one or two more joining nodes. Most joining nodes are
- * invited, often two with one invite. The others start without one, and get it when they ask for it. Half of the machines that would be lost are
- * revoked instead. Faults are aimed at the moments at which these changes are made.
+ * Invites, revoked nodes and tokens, among the faults of `losingScenario`. The cluster gets one or two more joining
+ * nodes. Most joining nodes are invited, often two with one invite. The others start without one, and get it when they
+ * ask for it. Half of the machines that would be lost are revoked instead. Faults are aimed at the moments at which
+ * these changes are made.
  */
 export function accessScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/access`)
@@ -72,8 +73,9 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is stopped or cut off, so that it
- * returns with the token in its map. Just after some, all nodes lose power, or a master does.
+ * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is
+ * stopped or cut off, so that it returns with the token in its map. Just after some, all nodes lose power, or a master
+ * does.
  */
 export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/revocations`)

@@ -239,8 +239,9 @@ const REACTIONS: ReadonlyArray<
 ]
 
 /**
- * Draws the faults of one scenario. Each scenario gets a subset of the kinds of fault, and a random fault rate. Some faults occur at random times,
- * others right after critical events. No fault destroys durable data, so the cluster must recover completely in the end.
+ * Draws the faults of one scenario. Each scenario gets a subset of the kinds of fault, and a random fault rate. Some
+ * faults occur at random times, others right after critical events. No fault destroys durable data, so the cluster must
+ * recover completely in the end.
  * @param only the kinds to use. By default, they are chosen at random.
  */
 export function drawFaults(
@@ -292,8 +293,9 @@ export function drawFaults(
 }
 
 /**
- * Draws faults in which a firewall forgets open connections and silently drops their packets. Only a third of the scenarios get any.
- * This kind is not in `KINDS`, because adding a row there would change the faults of every existing seed.
+ * Draws faults in which a firewall forgets open connections and silently drops their packets. Only a third of the
+ * scenarios get any. This kind is not in `KINDS`, because adding a row there would change the faults of every existing
+ * seed.
  */
 export function drawForgottenFlows(random: Prng, durationUs: number): Drawn[] {
   const count = random.chance(1, 3) ? random.between(1, 2 + Math.ceil(durationUs / 2_000_000)) : 0
@@ -330,8 +332,8 @@ const SCALING_EVENTS: ReadonlyArray<(When & { kind: 'on' })['event']> = [
 /** Draws faults in the middle of splits and merges. */
 export function drawScalingFaults(random: Prng, durationUs: number): Drawn[] {
   const events = random.shuffle([...SCALING_EVENTS]).slice(0, random.between(1, 5))
-  // A partition is sealed (closed for reads and writes) before a merge. If a follower's disk stalls for longer than the partition is allowed to
-  // stay sealed, the merge is cancelled.
+  // A partition is sealed (closed for reads and writes) before a merge. If a follower's disk stalls for longer than the
+  // partition is allowed to stay sealed, the merge is cancelled.
   const stalls = Array.from({ length: random.chance(1, 3) ? random.between(1, 3) : 0 }, (): Drawn => ({
     when: {
       kind: 'on',
@@ -409,12 +411,15 @@ export const drawRumour = (random: Prng): Action => ({
 })
 
 /**
- * Draws which unflushed writes a crash loses: all, only the latest ones, or none. The option `subset` (a random selection of the writes) is left
- * out, because LevelDB writes its log in order.
+ * Draws which unflushed writes a crash loses: all, only the latest ones, or none. The option `subset` (a random
+ * selection of the writes) is left out, because LevelDB writes its log in order.
  */
 const drawLoss = (random: Prng): CrashLoss => pick(random, ['everything', 'tail', 'tail', 'nothing'])
 
-/** Draws how long a crashed node stays down, in µs: from 100 µs to 9 s. Returns undefined if the restart is left to a later step. */
+/**
+ * Draws how long a crashed node stays down, in µs: from 100 µs to 9 s. Returns undefined if the restart is left to a
+ * later step.
+ */
 const drawRestart = (random: Prng): number | undefined =>
   random.chance(1, 4) ? undefined : pick(random, [100, 1000, 10_000, 100_000, 1_000_000]) * random.between(1, 9)
 

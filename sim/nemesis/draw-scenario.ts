@@ -17,8 +17,8 @@ export interface DrawOptions {
 const US_PER_MS = 1000
 
 /**
- * Generates a random scenario from a seed. As in swarm testing (Groce et al., "Swarm Testing", ISSTA 2012), each seed omits most kinds of
- * faults and makes others frequent. This finds more bugs than a mix of all kinds in every scenario.
+ * Generates a random scenario from a seed. As in swarm testing (Groce et al., "Swarm Testing", ISSTA 2012), each seed
+ * omits most kinds of faults and makes others frequent. This finds more bugs than a mix of all kinds in every scenario.
  */
 export function drawScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/draw`)
@@ -71,15 +71,16 @@ export function drawScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * The faults that are combined with false gossip. After each of them, nodes may disagree about which node is master, and only a quorum can decide.
+ * The faults that are combined with false gossip. After each of them, nodes may disagree about which node is master,
+ * and only a quorum can decide.
  */
 const KINDS_BESIDE_LIES = ['pause', 'pause-master', 'split', 'isolate-master', 'crash', 'rumour', 'heal', 'start-all']
 /** The longest gap between two false gossip messages, in µs of virtual time. */
 const LIE_GAP_US_MAX = 60_000
 
 /**
- * A scenario in which five voters suffer pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example
- * that a running node is dead.
+ * A scenario in which five voters suffer pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed
+ * but false gossip, for example that a running node is dead.
  */
 export function lyingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const base = drawScenario(seed, { durationUs, operationsPerSecond, nodes: 5 })
@@ -104,8 +105,8 @@ export function lyingScenario(seed: string, { durationUs, operationsPerSecond }:
 }
 
 /**
- * A cluster of three to six nodes, some of which start late. The coordinator (the node that decides where replicas go) quickly moves replicas away
- * from unreachable nodes. As a result, the voters of the Raft groups change all the time.
+ * A cluster of three to six nodes, some of which start late. The coordinator (the node that decides where replicas go)
+ * quickly moves replicas away from unreachable nodes. As a result, the voters of the Raft groups change all the time.
  */
 export function movingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/moving`)
@@ -120,13 +121,17 @@ export function movingScenario(seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** `scalingScenario` alternates between few and many partitions. All counts are small, so that every step of splitting and merging occurs often. */
+/**
+ * `scalingScenario` alternates between few and many partitions. All counts are small, so that every step of splitting
+ * and merging occurs often.
+ */
 const FEW_PARTITIONS = [1, 1, 2, 2, 4]
 const MANY_PARTITIONS = [4, 8, 8, 16]
 
 /**
- * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are cancelled, wait for missing nodes, or
- * are given up. The replicas are placed by the coordinator, or by the groups in the configuration file.
+ * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are
+ * cancelled, wait for missing nodes, or are given up. The replicas are placed by the coordinator, or by the groups in
+ * the configuration file.
  */
 export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/scaling`)
@@ -180,10 +185,10 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each runs fast or slow by up to
- * half of the allowed difference. The faults come from one of the other generators, and in addition masters are cut off repeatedly. Cuts are noticed
- * quickly, leases are long, and few keys are used, so that a bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume
- * that they never do.
+ * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each
+ * runs fast or slow by up to half of the allowed difference. The faults come from one of the other generators, and in
+ * addition masters are cut off repeatedly. Cuts are noticed quickly, leases are long, and few keys are used, so that a
+ * bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume that they never do.
  */
 export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
@@ -278,7 +283,9 @@ export function steadyScenario(durationUs: number): Scenario {
   }
 }
 
-/** Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. The last group wraps around to node1. */
+/**
+ * Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. The last group wraps around to node1.
+ */
 function overlapping(names: readonly string[]): string[][] {
   const groups: string[][] = []
   for (let first = 0; first < names.length; first += 2)
@@ -293,7 +300,8 @@ function drawTuning(random: Prng): Scenario['tuning'] {
   const drawn = {
     heartbeatMs,
     electionTimeoutMsMin,
-    // The maximum is higher than the minimum: with equal timeouts, votes could split for ever, and the cluster would make no progress.
+    // The maximum is higher than the minimum: with equal timeouts, votes could split for ever, and the cluster would
+    // make no progress.
     electionTimeoutMsMax: electionTimeoutMsMin * pick(random, [2, 2, 3]),
     ...pick(random, [
       { probeIntervalMs: 400, probeTimeoutMs: 100 },
@@ -304,21 +312,23 @@ function drawTuning(random: Prng): Scenario['tuning'] {
     inflightAppendsMax: pick(random, [1, 2, 64]),
     appendEntriesMax: pick(random, [1, 2, 64])
   }
-  // The values added below are derived from `drawn`, because more random draws would change the scenarios of all existing seeds.
+  // The values added below are derived from `drawn`, because more random draws would change the scenarios of all
+  // existing seeds.
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
-    // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as backed up. Votes and heartbeats
-    // can then overtake those values on a second, urgent stream (`src/replication/send-windows.ts`).
+    // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as
+    // backed up. Votes and heartbeats can then overtake those values on a second, urgent stream
+    // (`src/replication/send-windows.ts`).
     ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
   }
 }
 
 /**
- * One scenario in six runs with memory budgets (`src/ports/memory-budgets.ts`), scaled down to the simulator's small values. The budgets are drawn
- * from a separate PRNG, so that they do not change anything else that a seed draws.
+ * One scenario in six runs with memory budgets (`src/ports/memory-budgets.ts`), scaled down to the simulator's small
+ * values. The budgets are drawn from a separate PRNG, so that they do not change anything else that a seed draws.
  */
 function drawBudgets(random: Prng): Scenario['tuning'] {
   if (!random.chance(1, 6)) return {}
@@ -354,8 +364,9 @@ function drawClock(random: Prng): Clock {
 }
 
 /**
- * Draws nodes that start late. A third of the scenarios have late nodes, provided that the cluster can bootstrap without them. A majority of each
- * group starts before the faults begin. Half of the late nodes start during the faults, the others when all faults are repaired at the end.
+ * Draws nodes that start late. A third of the scenarios have late nodes, provided that the cluster can bootstrap
+ * without them. A majority of each group starts before the faults begin. Half of the late nodes start during the
+ * faults, the others when all faults are repaired at the end.
  */
 function drawLate(
   random: Prng,

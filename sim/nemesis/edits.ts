@@ -20,10 +20,11 @@ const RESTART: Edit = {
 }
 
 /**
- * A random scenario in which operators edit the configuration files of single nodes, copy files from one node to another, and give commands, all
- * without regard to each other. Meanwhile nodes crash, pause and are cut off. In some runs, the files list groups: the nodes that should hold a
- * partition's replicas. In those runs no node leaves the cluster: a group might still name the node after it has left, and a change of the
- * settings would then wait for the missing node.
+ * A random scenario in which operators edit the configuration files of single nodes, copy files from one node to
+ * another, and give commands, all without regard to each other. Meanwhile nodes crash, pause and are cut off. In some
+ * runs, the files list groups: the nodes that should hold a partition's replicas. In those runs no node leaves the
+ * cluster: a group might still name the node after it has left, and a change of the settings would then wait for the
+ * missing node.
  */
 export function editingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/edits`)

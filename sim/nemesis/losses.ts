@@ -15,8 +15,9 @@ interface Kind {
 const US_PER_MS = 1000
 const US_PER_S = 1_000_000
 /**
- * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time. Otherwise a fault could make the
- * original node unreachable just as the copy connects, and the copy would take its place (`src/node/DESIGN.md`, "Identity of a disk").
+ * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time.
+ * Otherwise a fault could make the original node unreachable just as the copy connects, and the copy would take its
+ * place (`src/node/DESIGN.md`, "Identity of a disk").
  */
 const COPY_NOTICED_US = 3 * US_PER_S
 
@@ -46,8 +47,8 @@ const BEGINNINGS: readonly Beginning[] = [
 ]
 
 /**
- * Losses of machines, and other events that happen at the same time. Few of these events are crashes, because `losingScenario` tests whether the
- * cluster recovers from the losses. The other scenarios test frequent crashes.
+ * Losses of machines, and other events that happen at the same time. Few of these events are crashes, because
+ * `losingScenario` tests whether the cluster recovers from the losses. The other scenarios test frequent crashes.
  */
 const KINDS: readonly Kind[] = [
   { weight: 6, draw: (random) => [drawLoss(random)] },
@@ -132,12 +133,13 @@ const KINDS: readonly Kind[] = [
 ]
 
 /**
- * Machines are lost permanently, one after another, as long as the rest can continue without them. A lost machine may be replaced by a new one with
- * the same name, by another joining node, or not at all. An operator declares the machine lost before or after the replacement, or never.
+ * Machines are lost permanently, one after another, as long as the rest can continue without them. A lost machine may
+ * be replaced by a new one with the same name, by another joining node, or not at all. An operator declares the machine
+ * lost before or after the replacement, or never.
  *
- * Meanwhile, partitions split, merge and move, members leave, and copies of running nodes are started elsewhere. Disks become unreadable, and disks,
- * links and processors slow down. In half of the runs, `smallPartitionBytes` is lowered so that all partitions count as large: they move one at a
- * time, and do not fit on a disk that is filling up.
+ * Meanwhile, partitions split, merge and move, members leave, and copies of running nodes are started elsewhere. Disks
+ * become unreadable, and disks, links and processors slow down. In half of the runs, `smallPartitionBytes` is lowered
+ * so that all partitions count as large: they move one at a time, and do not fit on a disk that is filling up.
  */
 export function losingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)
@@ -233,7 +235,10 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   }
 }
 
-/** Draws the loss of a machine. The machine is replaced within 5 s or never, and declared lost within 5 s or never, in any order. */
+/**
+ * Draws the loss of a machine. The machine is replaced within 5 s or never, and declared lost within 5 s or never, in
+ * any order.
+ */
 function drawLoss(random: Prng): Action {
   const isReplaced = random.chance(1, 2)
   return {

@@ -2,10 +2,16 @@ import { Prng } from '../../src/base/index.js'
 import type { Scenario, Step } from '../scenario/index.js'
 
 const KIB = 1024
-/** Padded values make frames about this many times larger. On links as narrow as before, one frame could outlast the time for healing. */
+/**
+ * Padded values make frames about this many times larger. On links as narrow as before, one frame could outlast the
+ * time for healing.
+ */
 const BANDWIDTH_FACTOR = 20
 
-/** The same scenario on the real log, with sizes drawn from the seed. A scenario that has its own sizes is left as it is. */
+/**
+ * The same scenario on the real log, with sizes drawn from the seed. A scenario that has its own sizes is left as it
+ * is.
+ */
 export function onSegments(seed: string, scenario: Scenario): Scenario {
   if (scenario.segments !== undefined) return scenario
   const random = new Prng(`${seed}/segments`)

@@ -5,17 +5,24 @@ import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 /** An item of a `ChannelQueue`. */
 export interface Queued {
   /**
-   * Undefined if the item is not a frame but other data on a connection, such as part of a snapshot. The queue's limits do not apply to such items.
+   * Undefined if the item is not a frame but other data on a connection, such as part of a snapshot. The queue's limits
+   * do not apply to such items.
    */
   readonly channel: ChannelName | undefined
   /** The frame's content; undefined if the item is not a frame. */
   readonly payload: Uint8Array | undefined
 }
 
-/** `shift` only advances `#head`. The items before `#head` are removed from the array together, once there are this many. */
+/**
+ * `shift` only advances `#head`. The items before `#head` are removed from the array together, once there are this
+ * many.
+ */
 const COMPACT_AT = 1024
 
-/** Frames that wait for one peer, in order. Each channel has the same limits as in the real transport (`src/transport/outbound-channel.ts`). */
+/**
+ * Frames that wait for one peer, in order. Each channel has the same limits as in the real transport
+ * (`src/transport/outbound-channel.ts`).
+ */
 export class ChannelQueue<Item extends Queued> {
   readonly #limits: ChannelLimits
   readonly #isConnected: boolean
@@ -49,8 +56,9 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /**
-   * Adds an item. If a frame's channel has reached its limits, the limits' `overflow` decides which of the channel's frames are dropped: only the
-   * new one (`drop-newest`), the new one and all queued ones (`restart`), or as many of the oldest ones as necessary (`drop-oldest`).
+   * Adds an item. If a frame's channel has reached its limits, the limits' `overflow` decides which of the channel's
+   * frames are dropped: only the new one (`drop-newest`), the new one and all queued ones (`restart`), or as many of
+   * the oldest ones as necessary (`drop-oldest`).
    * @returns whether the item was added
    */
   push(item: Item): boolean {
@@ -110,8 +118,8 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /**
-   * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (answers that the peer is waiting for) are dropped
-   * only if the channel has no other frames.
+   * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (answers that the peer
+   * is waiting for) are dropped only if the channel has no other frames.
    */
   #dropOldest(channel: ChannelName): void {
     const { keeps } = this.#limits[channel]

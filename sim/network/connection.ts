@@ -23,7 +23,8 @@ export class Peer {
   readonly ends: End[] = []
   connectionCount = 0
   /**
-   * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are numbered from 1 as they open.
+   * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are
+   * numbered from 1 as they open.
    */
   readonly newest: Record<ChannelName, number> = {
     cluster: 0,
@@ -40,8 +41,8 @@ export class Peer {
   /** Whether the node trusts the peer. An untrusted peer may send neither snapshots nor frames of more than 64 KiB. */
   isTrusted = false
   /**
-   * Whether the peer refuses this process, because the peer is already connected to another process with our peer id. The peer will soon close the
-   * connection.
+   * Whether the peer refuses this process, because the peer is already connected to another process with our peer id.
+   * The peer will soon close the connection.
    */
   isRefusing = false
 
@@ -84,8 +85,8 @@ export function joinEnds(own: EndParts, others: EndParts): void {
 }
 
 /**
- * One end of a connection. As with TCP, each side has its own view of whether the connection is open. If one side closes it,
- * the other side learns this after a delay, or notices only that its frames are not answered.
+ * One end of a connection. As with TCP, each side has its own view of whether the connection is open. If one side
+ * closes it, the other side learns this after a delay, or notices only that its frames are not answered.
  */
 export class End implements LinkEnd {
   readonly owner: EndOwner
@@ -97,19 +98,23 @@ export class End implements LinkEnd {
   /** Whether the owner considers the connection open. */
   isOpen = true
   /**
-   * Whether all further frames that the owner sends are lost, because one frame was lost and the stream is ordered. Frames in flight still arrive.
+   * Whether all further frames that the owner sends are lost, because one frame was lost and the stream is ordered.
+   * Frames in flight still arrive.
    */
   isSilent = false
   /** Whether frames in flight are lost too. */
   isBroken = false
   /**
-   * Whether the connection is dead, and the owner will notice this only after a fixed time. Until then, the owner ignores all other signs that the
-   * connection is dead.
+   * Whether the connection is dead, and the owner will notice this only after a fixed time. Until then, the owner
+   * ignores all other signs that the connection is dead.
    */
   #isHalfOpen = false
   /** The virtual time at which the owner will notice that the connection is closed, in µs. */
   #noticeUs = Infinity
-  /** This connection's sequence number among the owner's connections with the peer. A newer connection has a higher number. */
+  /**
+   * This connection's sequence number among the owner's connections with the peer. A newer connection has a higher
+   * number.
+   */
   readonly #number: number
 
   /** Creates both ends: the first one creates the second, and passes itself as `other`. */
@@ -130,8 +135,8 @@ export class End implements LinkEnd {
   }
 
   /**
-   * Delivers a frame to the owner. Does nothing if a newer connection has already delivered a frame of the same channel, because older connections
-   * are then no longer used for this channel.
+   * Delivers a frame to the owner. Does nothing if a newer connection has already delivered a frame of the same
+   * channel, because older connections are then no longer used for this channel.
    */
   receive(channel: ChannelName, payload: Uint8Array): void {
     const { newest } = this.peer
@@ -175,8 +180,8 @@ export class End implements LinkEnd {
   }
 
   /**
-   * Makes the connection half-open: the other side closes it now, but the owner notices only after `forUs`. Frames that the owner sends until then
-   * are lost.
+   * Makes the connection half-open: the other side closes it now, but the owner notices only after `forUs`. Frames that
+   * the owner sends until then are lost.
    */
   makeHalfOpen(forUs: number): void {
     this.#isHalfOpen = true
@@ -186,7 +191,10 @@ export class End implements LinkEnd {
     this.other.close('half-open')
   }
 
-  /** Simulates a firewall that has forgotten the connection. Nothing gets through, and the owner notices this only after a quarter of an hour. */
+  /**
+   * Simulates a firewall that has forgotten the connection. Nothing gets through, and the owner notices this only after
+   * a quarter of an hour.
+   */
   forgotten(): void {
     this.isSilent = true
     this.isBroken = true
@@ -196,7 +204,10 @@ export class End implements LinkEnd {
     })
   }
 
-  /** To be called when faults have ended. If the connection has lost frames or is half-open, it is reset. Otherwise it continues. */
+  /**
+   * To be called when faults have ended. If the connection has lost frames or is half-open, it is reset. Otherwise it
+   * continues.
+   */
   mend(): void {
     if (this.isSound) return
     this.#isHalfOpen = false

@@ -24,7 +24,8 @@ export interface LinkEnd {
 }
 
 /**
- * One item sent over a connection. A message has a `channel` and a `payload`. For other data, such as a part of a snapshot, both are undefined.
+ * One item sent over a connection. A message has a `channel` and a `payload`. For other data, such as a part of a
+ * snapshot, both are undefined.
  */
 export class Frame implements Queued {
   readonly end: LinkEnd
@@ -33,7 +34,9 @@ export class Frame implements Queued {
   readonly sizeBytes: number
   readonly onArrival: (() => void) | undefined
   isCorrupt = false
-  /** Whether a real transport would have dropped the frame from its queue. The frame is then ignored when it arrives. */
+  /**
+   * Whether a real transport would have dropped the frame from its queue. The frame is then ignored when it arrives.
+   */
   isDropped = false
   /** The next frame in flight. */
   next: Frame | undefined

@@ -1,4 +1,7 @@
-/** The behaviour of one direction of a link. Times are integer microseconds; `…OneIn: n` means one frame in n, and 0 means none. */
+/**
+ * The behaviour of one direction of a link. Times are integer microseconds; `…OneIn: n` means one frame in n, and 0
+ * means none.
+ */
 export interface LinkOptions {
   /** The minimum delay. */
   readonly delayUs: number
@@ -7,9 +10,14 @@ export interface LinkOptions {
   /** One in this many frames has a much longer, heavy-tailed delay of up to `tailUs`. */
   readonly tailOneIn: number
   readonly tailUs: number
-  /** The frame is lost, and the connection breaks, because an ordered stream cannot deliver anything after a lost frame. */
+  /**
+   * The frame is lost, and the connection breaks, because an ordered stream cannot deliver anything after a lost frame.
+   */
   readonly lossOneIn: number
-  /** Only this frame is lost, and the connection continues. TCP never loses single frames, but a full queue may drop one. */
+  /**
+   * Only this frame is lost, and the connection continues. TCP never loses single frames, but a full queue may drop
+   * one.
+   */
   readonly dropOneIn: number
   /** The frame is delivered a second time, a while later. Only for the replication and membership channels. */
   readonly duplicateOneIn: number

@@ -17,13 +17,16 @@ export interface LinkHost {
   readonly limits: ChannelLimits
   /** Whether a test wants this frame to be lost. */
   isLost(from: PeerId, to: PeerId, channel: ChannelName): boolean
-  /** Delivers a frame to the process at the link's end, if that process is still the peer `to` and has an open connection with `from`. */
+  /**
+   * Delivers a frame to the process at the link's end, if that process is still the peer `to` and has an open
+   * connection with `from`.
+   */
   inject(link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
 }
 
 /**
- * An id for each kind of random choice about a frame. A choice's random value is computed from the seed, the frame's number and this id. Add new
- * kinds at the end, because changing an existing id changes the simulation of every seed.
+ * An id for each kind of random choice about a frame. A choice's random value is computed from the seed, the frame's
+ * number and this id. Add new kinds at the end, because changing an existing id changes the simulation of every seed.
  */
 const PURPOSE = {
   jitter: 0,
@@ -38,21 +41,30 @@ const PURPOSE = {
   corrupt: 9
 } as const
 /**
- * A link numbers its events, and derives each event's random values from that number. Frames are numbered from 0. Dial steps and connection closes
- * are numbered from this constant, so that the two sequences do not influence each other.
+ * A link numbers its events, and derives each event's random values from that number. Frames are numbered from 0. Dial
+ * steps and connection closes are numbered from this constant, so that the two sequences do not influence each other.
  */
 const CONTROLS_FROM = 2 ** 31
 
-/** Overhead of a frame in bytes: its length prefix, and the headers of libp2p's multiplexer (yamux) and encryption (noise). */
+/**
+ * Overhead of a frame in bytes: its length prefix, and the headers of libp2p's multiplexer (yamux) and encryption
+ * (noise).
+ */
 const FRAME_OVERHEAD_BYTES = 32
 /** The mean time between the two deliveries of a duplicated frame, in µs. */
 const DUPLICATE_US = 20_000
 /** The mean extra delay of a reordered frame, in µs. */
 const REORDER_US = 10_000
-/** How long a sender takes at most to notice that its stream has lost a frame, in µs. This is TCP's shortest retransmission timeout on Linux. */
+/**
+ * How long a sender takes at most to notice that its stream has lost a frame, in µs. This is TCP's shortest
+ * retransmission timeout on Linux.
+ */
 const LOSS_NOTICED_US = 200_000
 
-/** The simulated one-way network path from one address to another. The link and its faults outlive connections and processes. */
+/**
+ * The simulated one-way network path from one address to another. The link and its faults outlive connections and
+ * processes.
+ */
 export class Link {
   readonly from: string
   readonly to: string
@@ -68,9 +80,9 @@ export class Link {
   /** Frames that wait until the limited bandwidth allows their transmission. */
   readonly #waiting: StreamTurns
   /**
-   * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them, but only enforces the real
-   * transport's limits. The real transport queues frames until the sender's turn (a pass of its main loop) has ended, and drops those that exceed its
-   * limits.
+   * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them,
+   * but only enforces the real transport's limits. The real transport queues frames until the sender's turn (a pass of
+   * its main loop) has ended, and drops those that exceed its limits.
    */
   readonly #turn: ChannelQueue<Frame>
   /** The time at which the frames in `#turn` were sent. */
@@ -99,7 +111,10 @@ export class Link {
     return this.#options
   }
 
-  /** @param override options that replace the common ones on this link; they are merged with earlier overrides. Undefined removes all overrides. */
+  /**
+   * @param override options that replace the common ones on this link; they are merged with earlier overrides.
+   * Undefined removes all overrides.
+   */
   configure(common: LinkOptions, override: Partial<LinkOptions> | undefined): void {
     this.#override = override === undefined ? undefined : { ...this.#override, ...override }
     this.#options = checked({ ...common, ...this.#override })
@@ -115,7 +130,10 @@ export class Link {
     return this.#delayUs(CONTROLS_FROM + this.#controlCount++)
   }
 
-  /** The delay until the other side notices that a connection has ended. It never notices before all frames in flight have arrived. */
+  /**
+   * The delay until the other side notices that a connection has ended. It never notices before all frames in flight
+   * have arrived.
+   */
   endDelayUs(end: LinkEnd): number {
     return Math.max(this.controlDelayUs(), end.inFlight.lastArrivalUs - this.#events.nowUs)
   }
@@ -125,12 +143,18 @@ export class Link {
     this.#enqueue(new Frame(end, channel, payload, payload.length + FRAME_OVERHEAD_BYTES, undefined))
   }
 
-  /** Sends data other than frames, in order with the frames. No queue limits apply, so the sender must wait for each arrival before it sends more. */
+  /**
+   * Sends data other than frames, in order with the frames. No queue limits apply, so the sender must wait for each
+   * arrival before it sends more.
+   */
   carry(end: LinkEnd, sizeBytes: number, onArrival: () => void): void {
     this.#enqueue(new Frame(end, undefined, undefined, sizeBytes + FRAME_OVERHEAD_BYTES, onArrival))
   }
 
-  /** Replays the frames that are sent on the channel within `forUs`: each is delivered a second time, `delayUs` after it was sent. */
+  /**
+   * Replays the frames that are sent on the channel within `forUs`: each is delivered a second time, `delayUs` after it
+   * was sent.
+   */
   record(channel: ChannelName, forUs: number, delayUs: number): void {
     this.#recorder.record(channel, forUs, delayUs)
   }
@@ -168,7 +192,9 @@ export class Link {
     if (channel === 'values' && !this.isCut && !end.isSilent && !end.isBroken) end.other.peer.valueBytes += sizeBytes
   }
 
-  /** Transmits a frame. Its random faults are decided here. Other faults, such as cuts, may still affect it on the way. */
+  /**
+   * Transmits a frame. Its random faults are decided here. Other faults, such as cuts, may still affect it on the way.
+   */
   #launch(frame: Frame): void {
     const number = this.#frameCount++
     const { end, channel } = frame
@@ -259,9 +285,9 @@ function checked(options: LinkOptions): LinkOptions {
 }
 
 /**
- * Whether frames of a channel may be duplicated and reordered. This is allowed only for Raft and SWIM, which must work on such a network. Client
- * requests and handshakes rely on the transport's streams. These streams never repeat or reorder anything, because libp2p's encryption (noise)
- * numbers every message.
+ * Whether frames of a channel may be duplicated and reordered. This is allowed only for Raft and SWIM, which must work
+ * on such a network. Client requests and handshakes rely on the transport's streams. These streams never repeat or
+ * reorder anything, because libp2p's encryption (noise) numbers every message.
  */
 const isRepeatable = (channel: ChannelName | undefined): boolean =>
   channel === 'replication' || channel === 'urgent' || channel === 'membership'

@@ -92,7 +92,10 @@ export class SnapshotStream implements EndStream {
     this.#endSender(reason)
   }
 
-  /** Ends the stream from the receiver's side. @param error why the receiver gives up, or undefined if it has received everything */
+  /**
+   * Ends the stream from the receiver's side.
+   * @param error why the receiver gives up, or undefined if it has received everything
+   */
   answer(error: string | undefined): void {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
@@ -102,7 +105,10 @@ export class SnapshotStream implements EndStream {
     this.#forgetIfOver()
   }
 
-  /** Called when the connection has closed at `end`. Ends the stream for that side only: the other side will notice the closure on its own. */
+  /**
+   * Called when the connection has closed at `end`. Ends the stream for that side only: the other side will notice the
+   * closure on its own.
+   */
   endClosed(end: End): void {
     const reason = 'the connection closed before the end'
     if (end === this.sender) this.#endSender(reason)

@@ -2,7 +2,10 @@ import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 import { ChannelQueue } from './channel-queue.js'
 import type { Frame } from './in-flight.js'
 
-/** The real transport sends at most this many bytes of one stream before the next stream has its turn (`src/transport/write-scheduler.ts`). */
+/**
+ * The real transport sends at most this many bytes of one stream before the next stream has its turn
+ * (`src/transport/write-scheduler.ts`).
+ */
 const PIECE_BYTES = 64 * 1024
 
 /** Bytes of one frame that are transmitted together. */
@@ -23,9 +26,9 @@ interface Stream {
 }
 
 /**
- * The frames that wait for a link with limited bandwidth. Each channel has its own stream, and all snapshots share one more stream. The
- * streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier frames of its own channel, but it can overtake
- * a large frame of another channel.
+ * The frames that wait for a link with limited bandwidth. Each channel has its own stream, and all snapshots share one
+ * more stream. The streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier
+ * frames of its own channel, but it can overtake a large frame of another channel.
  */
 export class StreamTurns {
   readonly #limits: ChannelLimits
@@ -47,7 +50,9 @@ export class StreamTurns {
     stream.queue.push(frame)
   }
 
-  /** Removes and returns the next piece, or undefined if no frame is waiting. Frames of closed connections are dropped. */
+  /**
+   * Removes and returns the next piece, or undefined if no frame is waiting. Frames of closed connections are dropped.
+   */
   nextPiece(): Piece | undefined {
     for (const [channel, stream] of this.#streams) {
       while (stream.begun?.end.isOpen !== true && stream.queue.count > 0) {

@@ -25,7 +25,10 @@ export function isolate(addresses: readonly string[], alone: string, direction: 
   return cuts
 }
 
-/** Cuts the cluster into two halves that are connected only through `between`. If the halves cannot be equal, the first one is smaller. */
+/**
+ * Cuts the cluster into two halves that are connected only through `between`. If the halves cannot be equal, the first
+ * one is smaller.
+ */
 export function bridge(addresses: readonly string[], between: string): DirectedCut[] {
   const others = addresses.filter((address) => address !== between)
   const half = others.length >> 1
@@ -33,8 +36,8 @@ export function bridge(addresses: readonly string[], between: string): DirectedC
 }
 
 /**
- * Arranges the nodes in a ring. Every node reaches only its nearest neighbours on each side: just enough that the node and these neighbours are a
- * majority. Each node has a different majority (Jepsen's majorities ring).
+ * Arranges the nodes in a ring. Every node reaches only its nearest neighbours on each side: just enough that the node
+ * and these neighbours are a majority. Each node has a different majority (Jepsen's majorities ring).
  */
 export function ring(addresses: readonly string[]): DirectedCut[] {
   const count = addresses.length

@@ -15,8 +15,9 @@ import type { TransportNetwork, VirtualTransport } from './virtual-transport.js'
 export { VirtualTransport } from './virtual-transport.js'
 
 /**
- * If a connected peer connects again, the process on the older connection has this many µs to answer. If it does not answer, the newer connection
- * replaces the older one. The real transport has the same limit (src/transport/processes.ts).
+ * If a connected peer connects again, the process on the older connection has this many µs to answer. If it does not
+ * answer, the newer connection replaces the older one. The real transport has the same limit
+ * (src/transport/processes.ts).
  */
 const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
@@ -59,7 +60,10 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.limits = limits
   }
 
-  /** The number of pending promises that snapshot streams are waiting for. The simulation lets them settle before it runs the next event. */
+  /**
+   * The number of pending promises that snapshot streams are waiting for. The simulation lets them settle before it
+   * runs the next event.
+   */
   get unsettledCount(): number {
     return this.#unsettledCount
   }
@@ -86,8 +90,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Moves the process at an address to a new one, if a process is running there. Its connections die silently, and the old address becomes
-   * unreachable. Cuts and options of the old address's links do not apply to the new one.
+   * Moves the process at an address to a new one, if a process is running there. Its connections die silently, and the
+   * old address becomes unreachable. Cuts and options of the old address's links do not apply to the new one.
    */
   readdress(from: string, to: string): void {
     this.makeUnreachable(from)
@@ -134,7 +138,10 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     for (const link of this.#allLinks()) link.rebase(options)
   }
 
-  /** Overrides options for one direction of a link, on top of earlier overrides. Passing undefined restores the defaults. */
+  /**
+   * Overrides options for one direction of a link, on top of earlier overrides. Passing undefined restores the
+   * defaults.
+   */
   setLink(from: string, to: string, options: Partial<LinkOptions> | undefined): void {
     this.link(from, to).configure(this.#common, options)
   }
@@ -161,7 +168,9 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.#cuts.add(link)
   }
 
-  /** Ends all cuts and half-open connections. Connections that have lost frames are reset, so that both sides reconnect. */
+  /**
+   * Ends all cuts and half-open connections. Connections that have lost frames are reset, so that both sides reconnect.
+   */
   heal(): void {
     for (const link of this.#cuts) link.isCut = false
     this.#cuts.clear()
@@ -173,12 +182,18 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     for (const end of this.#ends(from, to)) end.reset('reset')
   }
 
-  /** `to` closes its connection with `from`, but `from` notices only after `forUs`; frames that `from` sends until then are lost. */
+  /**
+   * `to` closes its connection with `from`, but `from` notices only after `forUs`; frames that `from` sends until then
+   * are lost.
+   */
   halfOpen(from: string, to: string, forUs: number): void {
     for (const end of this.#ends(from, to)) end.makeHalfOpen(forUs)
   }
 
-  /** A firewall or a NAT forgets the open connections between two addresses, and silently drops their packets; new connections work. */
+  /**
+   * A firewall or a NAT forgets the open connections between two addresses, and silently drops their packets; new
+   * connections work.
+   */
   forgetFlows(from: string, to: string): void {
     for (const end of this.#ends(from, to)) {
       end.forgotten()
@@ -187,8 +202,9 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Every frame that `from` sends to `to` on `channel` during the next `forUs` is delivered a second time, `delayUs` after it was sent. This happens
-   * even if the connection has been replaced since then, or the same peer runs in a new process.
+   * Every frame that `from` sends to `to` on `channel` during the next `forUs` is delivered a second time, `delayUs`
+   * after it was sent. This happens even if the connection has been replaced since then, or the same peer runs in a new
+   * process.
    */
   replay(from: string, to: string, channel: ChannelName, forUs: number, delayUs: number): void {
     this.link(from, to).record(channel, forUs, delayUs)
@@ -244,8 +260,9 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Decides between two processes with the same identity: one that is already connected, and one that connects now. If the first one answers, it
-   * stays, and the second one is refused. Otherwise the second one replaces it, after the same timeout as in the real transport.
+   * Decides between two processes with the same identity: one that is already connected, and one that connects now. If
+   * the first one answers, it stays, and the second one is refused. Otherwise the second one replaces it, after the
+   * same timeout as in the real transport.
    */
   #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
     if (rivals.some(answers)) {
@@ -260,7 +277,10 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     })
   }
 
-  /** Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to that process. */
+  /**
+   * Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to
+   * that process.
+   */
   #refuse(by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)
     by.notify({

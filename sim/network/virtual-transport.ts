@@ -33,7 +33,10 @@ export interface TransportNetwork {
   detach(endpoint: VirtualTransport): void
   /** The running process at an address; undefined if there is none. */
   at(address: string): VirtualTransport | undefined
-  /** Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that address. */
+  /**
+   * Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that
+   * address.
+   */
   isUnreachable(address: string): boolean
   /** The process with this peer id, if a chain of working connections leads to it from `asker`; otherwise undefined. */
   lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
@@ -41,7 +44,8 @@ export interface TransportNetwork {
   link(from: string, to: string): Link
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
-   * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its own to send a frame
+   * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its
+   * own to send a frame
    */
   connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void
   openSnapshot(sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
@@ -50,9 +54,9 @@ export interface TransportNetwork {
 }
 
 /**
- * One process's access to the virtual network. It passes the same tests as the real transport (`test/transport/conformance`). It differs in three
- * ways that these tests do not cover: there is no pause after a failed dial, `discover` finds no peers, and a stream is not reset if the peer does
- * not read it.
+ * One process's access to the virtual network. It passes the same tests as the real transport
+ * (`test/transport/conformance`). It differs in three ways that these tests do not cover: there is no pause after a
+ * failed dial, `discover` finds no peers, and a stream is not reset if the peer does not read it.
  */
 export class VirtualTransport implements Transport, EndOwner {
   readonly self: PeerId
@@ -88,7 +92,10 @@ export class VirtualTransport implements Transport, EndOwner {
     return this.#isAlive
   }
 
-  /** To be called when the process has ended. Its frames in flight still arrive, and then the other sides notice that the connections are closed. */
+  /**
+   * To be called when the process has ended. Its frames in flight still arrive, and then the other sides notice that
+   * the connections are closed.
+   */
   kill(): void {
     if (!this.#isAlive) return
     this.#isAlive = false
@@ -130,7 +137,8 @@ export class VirtualTransport implements Transport, EndOwner {
 
   /**
    * To be called when a connection is open. Sends the frames that have waited for it.
-   * @param isNews whether to notify the node. True if this is the only connection with the peer, or if the node requested the dial.
+   * @param isNews whether to notify the node. True if this is the only connection with the peer, or if the node
+   * requested the dial.
    */
   connected(peer: Peer, remote: string, isNews: boolean): void {
     peer.isRefusing = false
@@ -143,13 +151,14 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /**
-   * To be called when the peer `by` refuses this process, because `by` is already connected to another process with our peer id. `frame` has the
-   * reason.
+   * To be called when the peer `by` refuses this process, because `by` is already connected to another process with our
+   * peer id. `frame` has the reason.
    */
   refused(by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
     peer.waiting = undefined
-    if (peer.ends.length > 0) return // this process is connected to another process with that peer's identity, so the refusal does not matter
+    // This process is connected to another process with that peer's identity, so the refusal does not matter.
+    if (peer.ends.length > 0) return
     peer.isRefusing = true
     this.notify({ kind: 'peer-connected', peer: by, remote: remote as Multiaddr })
     this.receive(by, 'cluster', frame)
@@ -294,12 +303,18 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  /** Ignores `_isMember`: the real transport uses it to cap the memory for partly received frames of non-members, but here frames arrive whole. */
+  /**
+   * Ignores `_isMember`: the real transport uses it to cap the memory for partly received frames of non-members, but
+   * here frames arrive whole.
+   */
   trust(peer: PeerId, _isMember?: boolean): void {
     this.peer(peer).isTrusted = true
   }
 
-  /** As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer knows its current addresses. */
+  /**
+   * As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer
+   * knows its current addresses.
+   */
   findAddresses(peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)
     if (found === undefined) return

@@ -10,8 +10,8 @@ import type { RecordVisitor } from './record-scan.js'
 import type { MapView, NodeModel } from '../invariants/node-model.js'
 
 /**
- * Checks the records of a batch (one atomic disk write) that has become durable. Then applies them to the node's model: the simulator's own account
- * of what that node has on disk.
+ * Checks the records of a batch (one atomic disk write) that has become durable. Then applies them to the node's model:
+ * the simulator's own account of what that node has on disk.
  */
 export class BatchChecker extends ModelWriter implements RecordVisitor {
   atUs = 0
@@ -21,7 +21,10 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
   #isBare = false
   readonly #checks: ClusterChecks
   readonly #facts: FactReporter
-  /** Partitions whose replicas the batch retires. The Raft group has removed such a replica, and only its term and vote are kept. */
+  /**
+   * Partitions whose replicas the batch retires. The Raft group has removed such a replica, and only its term and vote
+   * are kept.
+   */
   readonly #retiring = new Set<number>()
 
   constructor(node: NodeModel, checks: ClusterChecks, facts: FactReporter) {

@@ -12,7 +12,10 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replicat
 /** Maximum number of characters shown of a key. */
 const KEY_CHARACTERS_MAX = 40
 
-/** The messages of a frame as readable text, e.g. `append p0 t3 prev 5/3 commit 5 2 entries`. If the frame cannot be decoded, the text says so. */
+/**
+ * The messages of a frame as readable text, e.g. `append p0 t3 prev 5/3 commit 5 2 entries`. If the frame cannot be
+ * decoded, the text says so.
+ */
 export function describeFrame(channel: ChannelName, payload: Uint8Array): string {
   try {
     return describeMessages(channel, payload).join('; ')

@@ -5,7 +5,8 @@ import { decodeConfiguration } from '../../protocols/replication/index.js'
 import type { CommandName } from './facts.js'
 import { hashBytes } from './record-hash.js'
 
-// Kinds of log entries (protocols/replication/log.ts). They change the cluster map, the voters, or a partition's range of buckets (hash slots).
+// Kinds of log entries (protocols/replication/log.ts). They change the cluster map, the voters, or a partition's range
+// of buckets (hash slots).
 const MAP_KIND = 3
 const CONFIGURATION_KIND = 4
 const SLICE_KIND = 5

@@ -3,7 +3,10 @@ import type { SeenMessage } from '../invariants/seen-message.js'
 import type { CommandName, Fact } from './facts.js'
 import type { ScannedState } from './record-scan.js'
 
-/** Derives facts (events on nodes, such as a won election) from what the observer sees. Each fact is reported once, as soon as it is known. */
+/**
+ * Derives facts (events on nodes, such as a won election) from what the observer sees. Each fact is reported once, as
+ * soon as it is known.
+ */
 export class FactReporter {
   readonly #report: ((fact: Fact) => void) | undefined
 
@@ -47,8 +50,9 @@ export class FactReporter {
   }
 
   /**
-   * A replica's state was passed to the disk. Compares it with the previous state to detect an applied command: `split` shrinks the bucket range,
-   * `absorb` extends it, `seal` closes the partition for reads and writes before a merge, and `unseal` opens it again.
+   * A replica's state was passed to the disk. Compares it with the previous state to detect an applied command: `split`
+   * shrinks the bucket range, `absorb` extends it, `seal` closes the partition for reads and writes before a merge, and
+   * `unseal` opens it again.
    */
   replicaState(atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
     const { node, partition, submittedSlice: before } = replica

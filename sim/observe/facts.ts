@@ -4,10 +4,16 @@ import type { SliceCommand } from '../../protocols/kv/index.js'
 /** Commands that change a partition's buckets (hash slots), or the cluster map. */
 export type CommandName = SliceCommand['kind'] | `map-${MapCommand['kind']}`
 
-/** `appended`: the command is in a node's log; `committed`: that node knows that it is committed; `applied`: its effects were passed to the disk. */
+/**
+ * `appended`: the command is in a node's log; `committed`: that node knows that it is committed; `applied`: its effects
+ * were passed to the disk.
+ */
 export type CommandStage = 'appended' | 'committed' | 'applied'
 
-/** An event on a node. It is inferred from the node's disk writes, network frames and reports, so the node needs no hooks. */
+/**
+ * An event on a node. It is inferred from the node's disk writes, network frames and reports, so the node needs no
+ * hooks.
+ */
 export type Fact =
   | { readonly kind: 'started'; readonly atUs: number; readonly node: string }
   | { readonly kind: 'crashed'; readonly atUs: number; readonly node: string }
@@ -70,7 +76,10 @@ export type Fact =
       readonly partition: number
       readonly index: number
     }
-  /** A command that changes the map or a partition's buckets has reached a stage. `applied` is only reported for changes of buckets. */
+  /**
+   * A command that changes the map or a partition's buckets has reached a stage. `applied` is only reported for changes
+   * of buckets.
+   */
   | {
       readonly kind: 'command'
       readonly atUs: number

@@ -17,8 +17,8 @@ const KINDS: ReadonlyArray<ReplicationMessage['kind'] | undefined> = [
 ]
 
 /**
- * Decodes replication frames like `decodeReplicationFrame`, but only the fields that are checked, and into one reused message object.
- * That takes a third of the time, and creates no garbage.
+ * Decodes replication frames like `decodeReplicationFrame`, but only the fields that are checked, and into one reused
+ * message object. That takes a third of the time, and creates no garbage.
  */
 export class FrameScan implements SeenMessage {
   kind: ReplicationMessage['kind'] = 'append'
@@ -37,7 +37,10 @@ export class FrameScan implements SeenMessage {
   readonly configurations: SeenConfiguration[] = []
   readonly #entry = new EntryScan()
 
-  /** Calls `visit` for every message. The message is valid only until `visit` returns, because its object is reused. @throws {DecodeError} */
+  /**
+   * Calls `visit` for every message. The message is valid only until `visit` returns, because its object is reused.
+   * @throws {DecodeError}
+   */
   scan(payload: Uint8Array, visit: (message: SeenMessage) => void): void {
     const frame = new Reader(payload)
     for (let field = frame.field(); field !== 0; field = frame.field()) {

@@ -15,8 +15,9 @@ import { bucketAt, holdsKey, isOnBack, placeOf, scanRecord } from './record-scan
 import { hashBytes } from './record-hash.js'
 
 /**
- * Builds the invariant checks' model of a node from its disk when a process starts. A damaged record is the disk's fault, so it does not count as an
- * invariant violation. For such a record, the model uses the last known value, if there is one.
+ * Builds the invariant checks' model of a node from its disk when a process starts. A damaged record is the disk's
+ * fault, so it does not count as an invariant violation. For such a record, the model uses the last known value, if
+ * there is one.
  * @param before the model of the previous process, or undefined if the disk has been replaced since then
  */
 export function loadDisk(

@@ -14,7 +14,10 @@ export class ModelWriter implements RecordVisitor {
   readonly touched: ReplicaModel[] = []
   readonly #isLoading: boolean
 
-  /** @param isLoading whether a disk is being loaded: its records arrive in the order of their keys, not in the order in which they were written */
+  /**
+   * @param isLoading whether a disk is being loaded: its records arrive in the order of their keys, not in the order in
+   * which they were written
+   */
   constructor(node: NodeModel, isLoading = false) {
     this.node = node
     this.#isLoading = isLoading

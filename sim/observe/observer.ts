@@ -20,13 +20,17 @@ import { ScannedLogs, scanRecord, scanSubmitted } from './record-scan.js'
 import type { ScannedLog, SubmittedVisitor } from './record-scan.js'
 
 /**
- * The minimum time between two reads of a node's status reports, in virtual µs, unless an event requires an immediate read. Reading reports is
- * expensive. They reveal only one thing that network frames and disk batches do not: that a leader has stepped down without seeing a newer term.
+ * The minimum time between two reads of a node's status reports, in virtual µs, unless an event requires an immediate
+ * read. Reading reports is expensive. They reveal only one thing that network frames and disk batches do not: that a
+ * leader has stepped down without seeing a newer term.
  */
 const REPORTS_EVERY_US = 200_000
 
 export interface ObserverOptions {
-  /** Called for every fact (an observed event, such as a vote or a commit) as it happens. Without this function, no facts are created. */
+  /**
+   * Called for every fact (an observed event, such as a vote or a commit) as it happens. Without this function, no
+   * facts are created.
+   */
   readonly onFact?: (fact: Fact) => void
   /** Called for every violated invariant, once per node and partition. */
   readonly onViolation: (violation: Violation) => void
@@ -37,8 +41,9 @@ export interface ObserverOptions {
 type ReadDisk = (range: KeyRange) => DiskEntry[]
 
 /**
- * Observes a simulated cluster from outside and checks every invariant after every event. It compares the durable data, messages and
- * reports of each node with everything that any node has stored and sent before. It has no influence on the run.
+ * Observes a simulated cluster from outside and checks every invariant after every event. It compares the durable data,
+ * messages and reports of each node with everything that any node has stored and sent before. It has no influence on
+ * the run.
  */
 export class Observer implements Watcher {
   readonly access: AccessChecks
@@ -92,8 +97,8 @@ export class Observer implements Watcher {
     this.#replace(found)
     this.#disks.set(node, entries)
     this.#submitted.delete(node)
-    // Remember which replicas are really on the disk: only they have state for `checks.begin` to check. Below, `found.replica()` also adds an empty
-    // model to `found.replicas` for each replica that is gone from the disk.
+    // Remember which replicas are really on the disk: only they have state for `checks.begin` to check. Below,
+    // `found.replica()` also adds an empty model to `found.replicas` for each replica that is gone from the disk.
     const onDisk = new Set(found.replicas.values())
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {
@@ -182,8 +187,8 @@ export class Observer implements Watcher {
       }
     }
     if (model.map !== undefined && model.map !== map) this.access.stored(node, model.map)
-    // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the checks below, because
-    // the disk is to blame. Whether the node notices the damage becomes clear at its next start.
+    // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the
+    // checks below, because the disk is to blame. Whether the node notices the damage becomes clear at its next start.
     if (submitted?.delete(operations) === true) {
       if (batch.numbered !== 1)
         this.#reporter.report(
@@ -259,8 +264,8 @@ export class Observer implements Watcher {
   }
 
   /**
-   * To be called when a node's disk was replaced or emptied while the node was down. The node is no longer bound by its earlier data, votes
-   * and acknowledgements, but entries that were committed with its help stay committed.
+   * To be called when a node's disk was replaced or emptied while the node was down. The node is no longer bound by its
+   * earlier data, votes and acknowledgements, but entries that were committed with its help stay committed.
    */
   forget(node: string, atUs: number, entries: ReadDisk): void {
     const before = this.#beginEvent(atUs, node)
@@ -273,16 +278,16 @@ export class Observer implements Watcher {
   }
 
   /**
-   * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node is then allowed to delete
-   * the old state before it has the whole snapshot.
+   * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node
+   * is then allowed to delete the old state before it has the whole snapshot.
    */
   lacksRoom(node: string): void {
     this.#checks.shortOfRoom.add(node)
   }
 
   /**
-   * Checks that all replicas on these nodes are equal byte by byte. To be called at the end of a run, when the nodes have caught up and have
-   * written everything to their disks.
+   * Checks that all replicas on these nodes are equal byte by byte. To be called at the end of a run, when the nodes
+   * have caught up and have written everything to their disks.
    * @param nodes all nodes except lost ones
    */
   atEnd(nodes: readonly string[], atUs: number): void {
@@ -297,8 +302,8 @@ export class Observer implements Watcher {
   }
 
   /**
-   * Finds a problem in these nodes' cluster maps after all plans (changes to the number of partitions) have ended. Returns undefined if there is
-   * none.
+   * Finds a problem in these nodes' cluster maps after all plans (changes to the number of partitions) have ended.
+   * Returns undefined if there is none.
    * @param count the expected number of partitions. By default, the number that the last plan led to.
    */
   planProblem(nodes: readonly string[], count?: number): string | undefined {
@@ -314,8 +319,9 @@ export class Observer implements Watcher {
   }
 
   /**
-   * The voters of a partition's Raft group, as one list of peer ids per configuration. The committed configuration comes first, followed by the
-   * latest configuration in each node's log. An id is undefined if the voter's node has not joined yet.
+   * The voters of a partition's Raft group, as one list of peer ids per configuration. The committed configuration
+   * comes first, followed by the latest configuration in each node's log. An id is undefined if the voter's node has
+   * not joined yet.
    */
   votersOf(partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
     return this.#checks

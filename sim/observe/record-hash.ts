@@ -1,9 +1,13 @@
-/** `hashBytes` computes two 32-bit hashes, `a` and `b`. It returns `a` times this factor, plus 20 bits of `b`: 52 bits, which fit in a double. */
+/**
+ * `hashBytes` computes two 32-bit hashes, `a` and `b`. It returns `a` times this factor, plus 20 bits of `b`: 52 bits,
+ * which fit in a double.
+ */
 const LANE_SCALE = 2 ** 20
 
 /**
- * A 52-bit hash of `bytes[start … end)`, computed with integers only, so that it is the same on every engine. `before` is a seed: to hash
- * a key and its record together, pass the key's hash as `before` when hashing the record. The hash is not cryptographic.
+ * A 52-bit hash of `bytes[start … end)`, computed with integers only, so that it is the same on every engine. `before`
+ * is a seed: to hash a key and its record together, pass the key's hash as `before` when hashing the record. The hash
+ * is not cryptographic.
  */
 export function hashBytes(bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {
   let a = Math.floor(before / LANE_SCALE) ^ 0x9747b28c ^ (end - start)

@@ -65,34 +65,44 @@ export interface RecordVisitor {
     configurations: readonly SeenConfiguration[]
   ): void
   logGone(partition: number, first: number): void
-  /** `voters` lists the group's initial voters, which no log entry records. It is undefined if the voters come from a log entry instead. */
+  /**
+   * `voters` lists the group's initial voters, which no log entry records. It is undefined if the voters come from a
+   * log entry instead.
+   */
   logStart(partition: number, index: number, term: number, voters: readonly number[] | undefined): void
   logStartGone(partition: number): void
   replicaState(partition: number, state: ScannedState): void
   replicaStateGone(partition: number): void
-  /** A snapshot is being installed. `range` is the replica's buckets (hash slots) during the installation, or undefined if it has none. */
+  /**
+   * A snapshot is being installed. `range` is the replica's buckets (hash slots) during the installation, or undefined
+   * if it has none.
+   */
   installing(partition: number, range: BucketRange | undefined): void
   installingGone(partition: number): void
   /**
-   * A replica is retired: its Raft group has removed it. Only its term, its vote and `index` (up to which it may have acknowledged entries)
-   * are kept.
+   * A replica is retired: its Raft group has removed it. Only its term, its vote and `index` (up to which it may have
+   * acknowledged entries) are kept.
    */
   retired(partition: number, index: number): void
   retiredGone(partition: number): void
   /**
-   * A record of a replica's state that is not client data: a session, or the system partition's cluster map. `hash` is 0 if the record was deleted.
+   * A record of a replica's state that is not client data: a session, or the system partition's cluster map. `hash` is
+   * 0 if the record was deleted.
    */
   state(partition: number, key: number, hash: number): void
   /**
-   * Some buckets have switched sides. Each bucket has two key ranges on disk, its front and back sides, and only one holds the current data
-   * (`BucketSides` in src/node).
+   * Some buckets have switched sides. Each bucket has two key ranges on disk, its front and back sides, and only one
+   * holds the current data (`BucketSides` in src/node).
    */
   sides(sides: Sides): void
-  /** A snapshot starts to arrive on the unused side of a partition's buckets or, if `isReplaced`, has replaced the partition's data. */
+  /**
+   * A snapshot starts to arrive on the unused side of a partition's buckets or, if `isReplaced`, has replaced the
+   * partition's data.
+   */
   draft(partition: number, isReplaced: boolean): void
   /**
-   * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the same `hash` on either side,
-   * but a different `key`.
+   * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the
+   * same `hash` on either side, but a different `key`.
    */
   data(bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }
@@ -105,7 +115,10 @@ export interface ScannedState {
   readonly keyCount: number
   /** The replica's buckets, or undefined if it has none. */
   readonly range: BucketRange | undefined
-  /** The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a merge), or 0 if unsealed. */
+  /**
+   * The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a
+   * merge), or 0 if unsealed.
+   */
   readonly sealed: number
   /** Hash of everything that the record contains about the buckets. */
   readonly sliceHash: number
@@ -116,8 +129,8 @@ const entryScan = new EntryScan()
 const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
 
 /**
- * Reports the content of a record that was written or deleted. For a deletion, `value` is undefined. Checksums are not verified, because the node has
- * just computed them. Records that do not matter for the checks are skipped.
+ * Reports the content of a record that was written or deleted. For a deletion, `value` is undefined. Checksums are not
+ * verified, because the node has just computed them. Records that do not matter for the checks are skipped.
  * @param logs the log records of the same write batch, already decoded when the batch was passed to the disk
  * @throws {DecodeError}
  */
@@ -207,8 +220,8 @@ export function scanRecord(
 }
 
 /**
- * The partition that a record belongs to. `isState` says whether the record holds state machine data: a session, or the system partition's cluster
- * map. Returns undefined for client data and for records that belong to no replica.
+ * The partition that a record belongs to. `isState` says whether the record holds state machine data: a session, or the
+ * system partition's cluster map. Returns undefined for client data and for records that belong to no replica.
  */
 export function placeOf(key: Uint8Array): { readonly partition: number; readonly isState: boolean } | undefined {
   switch (key[0]) {
@@ -245,10 +258,16 @@ function indexAt(key: Uint8Array): number {
   return index
 }
 
-/** Whether a data record holds a client's key, and not the order by expiry or an idempotency key (src/kv/record-keys.ts). */
+/**
+ * Whether a data record holds a client's key, and not the order by expiry or an idempotency key
+ * (src/kv/record-keys.ts).
+ */
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
-/** Reads the varint fields 1 to 8 of a record, after its checksum. @returns the position where other fields begin, or the record's end */
+/**
+ * Reads the varint fields 1 to 8 of a record, after its checksum.
+ * @returns the position where other fields begin, or the record's end
+ */
 function readNumbers(value: Uint8Array): number {
   numbers.fill(0)
   const reader = new Reader(value, CHECKSUM_BYTES)
@@ -290,7 +309,10 @@ function scanSession(partition: number, key: Uint8Array, value: Uint8Array | und
   visitor.state(partition, keyHash, value === undefined ? 0 : hashRecord(keyHash, value))
 }
 
-/** Hashes only the checksum at the record's start, not the whole record, because sessions are long and are written often. */
+/**
+ * Hashes only the checksum at the record's start, not the whole record, because sessions are long and are written
+ * often.
+ */
 export function hashRecord(keyHash: number, value: Uint8Array): number {
   return hashBytes(value, keyHash + value.length, 0, Math.min(CHECKSUM_BYTES, value.length))
 }
@@ -307,7 +329,10 @@ export interface ScannedLog {
   readonly commands: ReadonlyArray<{ readonly index: number; readonly command: CommandName }>
 }
 
-/** The decoded log records of one batch. They are kept until the batch is durable, because decoding them again would be expensive. */
+/**
+ * The decoded log records of one batch. They are kept until the batch is durable, because decoding them again would be
+ * expensive.
+ */
 export class ScannedLogs {
   readonly #logs: ScannedLog[] = []
   #at = 0
@@ -352,7 +377,10 @@ function scanLog(partition: number, first: number, value: Uint8Array): ScannedLo
   return { partition, record: { first, last: index - 1, runs }, hashes, configurations, commands }
 }
 
-/** Receives records as soon as they are passed to the disk, but only those from which facts (events such as a new term) are derived. */
+/**
+ * Receives records as soon as they are passed to the disk, but only those from which facts (events such as a new term)
+ * are derived.
+ */
 export interface SubmittedVisitor {
   hardState(partition: number, term: number, vote: number, commitIndex: number): void
   log(log: ScannedLog): void

@@ -70,7 +70,10 @@ function details(fact: Fact, textOf: Intern): readonly [number, number] {
   }
 }
 
-/** The fact at position `i`. @param atUs its absolute time, which the caller must supply because the columns store only differences */
+/**
+ * The fact at position `i`.
+ * @param atUs its absolute time, which the caller must supply because the columns store only differences
+ */
 export function decodeFact(
   columns: FactColumns,
   i: number,

@@ -20,7 +20,10 @@ const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-o
 /** The text that is recorded when the network heals. */
 const HEAL = 'heal'
 
-/** The time span of each recorded fault. Its end is derived from the scenario step that caused the fault, or from a later `heal` event. */
+/**
+ * The time span of each recorded fault. Its end is derived from the scenario step that caused the fault, or from a
+ * later `heal` event.
+ */
 export function faultSpans(recording: Recording, nodeOf: Intern): FaultSpan[] {
   const { faults, scenario, endUs } = recording
   const actions = actionsById(scenario)

@@ -1,7 +1,10 @@
 import type { Fact, Violation } from '../observe/facts.js'
 import type { RecordedFault, RecordedMessage, RecordedOperation } from '../run/recording.js'
 
-/** The id of the cluster map's Raft group. It is a copy of `SYSTEM_PARTITION`: this file also runs in the browser, so it cannot import `src/base`. */
+/**
+ * The id of the cluster map's Raft group. It is a copy of `SYSTEM_PARTITION`: this file also runs in the browser, so it
+ * cannot import `src/base`.
+ */
 export const SYSTEM = 0xffff
 /** Column widths in characters: for a time of up to 16 virtual minutes, and for a node's name. */
 const TIME_WIDTH = 10

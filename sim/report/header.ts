@@ -6,9 +6,15 @@ import { msText } from './format.js'
 import { optionRows } from './options-table.js'
 import type { KeyStory, PageData, PageViolation } from './page-data.js'
 
-/** The header lists at most this many violations, and this many keys that did not pass the linearizability check. The timeline shows them all. */
+/**
+ * The header lists at most this many violations, and this many keys that did not pass the linearizability check. The
+ * timeline shows them all.
+ */
 const LISTED_MAX = 200
-/** The command that repeats the run. A scenario that was not generated from the seed is assumed to be in `sim/scenarios/<name>.yaml`. */
+/**
+ * The command that repeats the run. A scenario that was not generated from the seed is assumed to be in
+ * `sim/scenarios/<name>.yaml`.
+ */
 export function againCommand({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
   if (scenario.name === `seed ${seed}`)
     return `npm run sim -- --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`

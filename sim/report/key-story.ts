@@ -34,8 +34,8 @@ function broken(
   const placed = new Set(order)
   const byNumber = new Map(operations.map((operation) => [operation.number, operation]))
   const inOrder = order.map((number) => byNumber.get(number)).filter((operation) => operation !== undefined)
-  // `order` is the longest valid order that the checker found. Of the operations missing from it, blame the one that returned first: it had to take
-  // effect by the time it returned, while the others could still take effect later.
+  // `order` is the longest valid order that the checker found. Of the operations missing from it, blame the one that
+  // returned first: it had to take effect by the time it returned, while the others could still take effect later.
   let blocked: RecordedOperation | undefined
   for (const operation of operations) {
     if (operation.returnedUs === undefined || placed.has(operation.number)) continue

@@ -1,9 +1,15 @@
 import type { RecordedOperation } from '../run/recording.js'
 
-/** The JSON data of the simulator's report page. Nodes and texts are given as indexes into `nodes` and `texts`, with -1 for none. Times are in µs. */
+/**
+ * The JSON data of the simulator's report page. Nodes and texts are given as indexes into `nodes` and `texts`, with -1
+ * for none. Times are in µs.
+ */
 export interface PageData {
   readonly nodes: readonly string[]
-  /** For each node, the partitions of which it had a replica, with the system partition first. The page draws one row for each replica. */
+  /**
+   * For each node, the partitions of which it had a replica, with the system partition first. The page draws one row
+   * for each replica.
+   */
   readonly replicas: readonly (readonly number[])[]
   readonly warmUpEndUs: number
   /** When all faults were repaired, or -1 if they never were. */
@@ -60,8 +66,8 @@ export interface FaultSpan {
 }
 
 /**
- * Facts (events on nodes), stored by column. `atUs` holds the time since the previous fact. The meaning of `a` and `b` depends on the kind
- * (`columns.ts`).
+ * Facts (events on nodes), stored by column. `atUs` holds the time since the previous fact. The meaning of `a` and `b`
+ * depends on the kind (`columns.ts`).
  */
 export interface FactColumns {
   readonly kind: readonly number[]
@@ -90,7 +96,10 @@ export interface KeyStory {
   readonly key: string
   /** `unchecked` means that the run ended before the histories were checked. */
   readonly verdict: 'ok' | 'illegal' | 'unknown' | 'unchecked'
-  /** Numbers of the key's operations in a valid order. If no valid order contains all operations, this is the longest one that was found. */
+  /**
+   * Numbers of the key's operations in a valid order. If no valid order contains all operations, this is the longest
+   * one that was found.
+   */
   readonly order: readonly number[]
   /** The number of the first operation that cannot follow the operations in `order`, or -1 if there is none. */
   readonly blocked: number

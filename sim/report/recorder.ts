@@ -6,18 +6,21 @@ import { Window } from './window.js'
 export interface RecorderOptions {
   /** Describes a frame as readable text; called only for frames that are kept. */
   readonly describe: (channel: ChannelName, payload: Uint8Array) => string
-  /** Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a report of about 20 MB. */
+  /**
+   * Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a report
+   * of about 20 MB.
+   */
   readonly messagesMax?: number
   /**
-   * Maximum number of facts (events on nodes) in each of two groups: facts about log entries, and facts about roles and processes.
-   * Default 200,000.
+   * Maximum number of facts (events on nodes) in each of two groups: facts about log entries, and facts about roles and
+   * processes. Default 200,000.
    */
   readonly factsMax?: number
   /** Maximum number of operations. Default 200,000. If there are more, the first ones are kept. */
   readonly operationsMax?: number
   /**
-   * Frames and facts are kept around this virtual time, in µs. Defaults to the time of the first violation of an invariant. Set it to see a different
-   * part of the run.
+   * Frames and facts are kept around this virtual time, in µs. Defaults to the time of the first violation of an
+   * invariant. Set it to see a different part of the run.
    */
   readonly focusUs?: number
 }
@@ -33,7 +36,10 @@ const FACTS_MAX = 200_000
 const OPERATIONS_MAX = 200_000
 const FAULTS_MAX = 20_000
 const VIOLATIONS_MAX = 1000
-/** To save memory, a payload larger than this is turned into text at once, and only the text is kept. A frame usually has 100 bytes. */
+/**
+ * To save memory, a payload larger than this is turned into text at once, and only the text is kept. A frame usually
+ * has 100 bytes.
+ */
 const PAYLOAD_HELD_BYTES_MAX = 2048
 
 /** A frame that was sent, and may have been delivered. */
@@ -58,9 +64,9 @@ interface Numbered {
 }
 
 /**
- * Collects a run for a report, as plain data of bounded size. If there are too many frames and facts, it keeps the last ones before the first
- * violation, because they explain it better than the beginning of the run. Facts about roles and processes are rare and have a limit of their own, so
- * that the report shows each replica's role for the whole run.
+ * Collects a run for a report, as plain data of bounded size. If there are too many frames and facts, it keeps the last
+ * ones before the first violation, because they explain it better than the beginning of the run. Facts about roles and
+ * processes are rare and have a limit of their own, so that the report shows each replica's role for the whole run.
  */
 export class Recorder {
   readonly #describe: RecorderOptions['describe']
@@ -112,8 +118,8 @@ export class Recorder {
   }
 
   /**
-   * A frame is delivered: for the first time, as a duplicate, or injected (no node sent it). If the recorder is full, a frame whose sending was not
-   * recorded is ignored here, because `sent` has already counted it as omitted.
+   * A frame is delivered: for the first time, as a duplicate, or injected (no node sent it). If the recorder is full, a
+   * frame whose sending was not recorded is ignored here, because `sent` has already counted it as omitted.
    */
   delivered(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#checkFocus(atUs)

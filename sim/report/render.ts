@@ -8,8 +8,9 @@ import { pageData } from './page-build.js'
 import { STYLE } from './styles.js'
 
 /**
- * Renders a simulator run as a self-contained page that needs no network access or other files. Its content security policy allows only the page's
- * own style and script, identified by their hashes, so text recorded during the run cannot inject another script or style.
+ * Renders a simulator run as a self-contained page that needs no network access or other files. Its content security
+ * policy allows only the page's own style and script, identified by their hashes, so text recorded during the run
+ * cannot inject another script or style.
  *
  * @param again the command that repeats the run; by default derived from the recording
  */

@@ -5,7 +5,9 @@ import type { ProcessSpan, RoleSpan } from './page-data.js'
 type Open = Omit<RoleSpan, 'toUs'>
 type PlacedFact = Extract<Fact, { readonly partition: number }>
 
-/** The spans of time in which processes ran. A process whose start was not recorded is assumed to have run from time 0. */
+/**
+ * The spans of time in which processes ran. A process whose start was not recorded is assumed to have run from time 0.
+ */
 export function processSpans(facts: readonly Fact[], nodeOf: Intern, endUs: number): ProcessSpan[] {
   const spans: ProcessSpan[] = []
   const since = new Map<string, number | undefined>()
@@ -24,10 +26,12 @@ export function processSpans(facts: readonly Fact[], nodeOf: Intern, endUs: numb
 }
 
 /**
- * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. A vote names a
- * member id, but the facts (recorded events) do not say which node has which id. So a node is taken to vote for itself if its vote names either:
+ * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that
+ * votes for itself. A vote names a member id, but the facts (recorded events) do not say which node has which id. So a
+ * node is taken to vote for itself if its vote names either:
  * - an id that the node voted for in an election that it won, or
- * - the node's position in the node list, counted from 1. This position is the id of every node that was there from the start.
+ * - the node's position in the node list, counted from 1. This position is the id of every node that was there from the
+ *   start.
  */
 export function roleSpans(facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
   const spans: RoleSpan[] = []

@@ -1,11 +1,13 @@
 import { assert } from '../../src/base/index.js'
 
-/** Share of a window that is reserved for items before the moment of interest. These items explain more than later ones. */
+/**
+ * Share of a window that is reserved for items before the moment of interest. These items explain more than later ones.
+ */
 const BEFORE_SHARE = 0.8
 
 /**
- * Keeps a bounded part of a long series: the last items before the moment of interest (such as the first violation), and
- * the items after it until the window is full. Dropped items are counted.
+ * Keeps a bounded part of a long series: the last items before the moment of interest (such as the first violation),
+ * and the items after it until the window is full. Dropped items are counted.
  */
 export class Window<Item> {
   readonly #max: number

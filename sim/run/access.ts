@@ -22,7 +22,10 @@ const AGAIN_US = 2_000_000
 /** How long the invites that operators make on their own are valid, in ms. */
 const TTL_MS = 600_000
 const TIMEOUT = { timeoutMs: 5000 }
-/** After healing, all nodes must have been admitted within this many virtual ms. A node with an outdated map waits for a minute by design. */
+/**
+ * After healing, all nodes must have been admitted within this many virtual ms. A node with an outdated map waits for a
+ * minute by design.
+ */
 const ADMITTED_MS = 120_000
 
 export interface AccessContext extends HoldersContext {
@@ -32,8 +35,8 @@ export interface AccessContext extends HoldersContext {
 }
 
 /**
- * The operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also follow the advice of every node that asks
- * for an invite, such as a replacement, or the loser of a race for one invite.
+ * The operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also follow the
+ * advice of every node that asks for an invite, such as a replacement, or the loser of a race for one invite.
  */
 export class Access {
   readonly holders: TokenHolders
@@ -136,7 +139,8 @@ export class Access {
   }
 
   /**
-   * Asks for a node's revocation, and repeats that until it has happened, as long as the cluster can continue without the node.
+   * Asks for a node's revocation, and repeats that until it has happened, as long as the cluster can continue without
+   * the node.
    * @param isOver whether the faults have ended, after which it is not asked for again
    * @param revoked called once a durable map has the revocation
    */
@@ -173,7 +177,10 @@ export class Access {
     ask()
   }
 
-  /** Whether a process had reason to end: it was revoked or removed, or its invite is no longer valid. Such a node is not simply restarted. */
+  /**
+   * Whether a process had reason to end: it was revoked or removed, or its invite is no longer valid. Such a node is
+   * not simply restarted.
+   */
   excuses(node: VirtualNode, reason: string): boolean {
     if (!this.#canClose || !reason.includes(NEW_INVITE_ADVICE)) return false
     if (reason.includes(REVOKED_TEXT)) return node.isStolen

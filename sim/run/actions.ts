@@ -27,7 +27,10 @@ export interface ActionContext {
   readonly clients: Clients
   readonly observer: Observer
   readonly commands: Commands
-  /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
+  /**
+   * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
+   * been no master yet.
+   */
   coordinator(): string | undefined
   violate(invariant: string, text: string, node?: string): void
   /** Records what a step did, for the trace and the HTML report. */
@@ -62,7 +65,10 @@ type RequestAction = Extract<Action, { readonly do: 'set' | 'delete' | 'get' }>
 export class Actions {
   /** Number of steps carried out, by action. */
   readonly counts = new Map<string, number>()
-  /** Nodes that are no longer expected to run: their machine was lost, they have left the cluster, or the scenario allows them to be missing. */
+  /**
+   * Nodes that are no longer expected to run: their machine was lost, they have left the cluster, or the scenario
+   * allows them to be missing.
+   */
   readonly lost: Set<string>
   readonly access: Access
   readonly #context: ActionContext
@@ -293,7 +299,8 @@ export class Actions {
       case 'copy': {
         const image = action.from === undefined ? node.disk.image() : this.#images.get(action.from)
         if (image === undefined) return
-        // If a new node were copied before the members have learned of it, they could not tell the original from the copy.
+        // If a new node were copied before the members have learned of it, they could not tell the original from the
+        // copy.
         if (action.from === undefined && node.driver?.status().admitted === false)
           return note(`${name} is not copied, because it is not a member yet`)
         note(`a copy of ${name} is started${action.from === undefined ? '' : ` from ${action.from}`}`)
@@ -306,8 +313,8 @@ export class Actions {
   }
 
   /**
-   * Removes a machine permanently, provided that the cluster can continue without it. With `replacedUs`, an empty machine with the same name starts
-   * after that time.
+   * Removes a machine permanently, provided that the cluster can continue without it. With `replacedUs`, an empty
+   * machine with the same name starts after that time.
    */
   #lose({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
     const { world, commands } = this.#context
@@ -347,8 +354,8 @@ export class Actions {
       note(`an empty machine takes the place of ${name}`)
       world.wipe(name)
       observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
-      // If its configuration file names no other remaining member, the replacement must be told to join. Started with the lost node's options,
-      // it would create a second cluster, or wait for members that have left.
+      // If its configuration file names no other remaining member, the replacement must be told to join. Started with
+      // the lost node's options, it would create a second cluster, or wait for members that have left.
       if (!this.#isKnownByFile(node)) {
         node.origin = { kind: 'joiner' }
         node.join = addressesOf(this.#context.world).filter((address) => address !== node.address)
@@ -463,8 +470,8 @@ export class Actions {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
-    // A node can only lack room for a snapshot if the scenario lowers `smallPartitionBytes`. With the default value, all simulated snapshots count
-    // as small enough to be accepted even on a full disk.
+    // A node can only lack room for a snapshot if the scenario lowers `smallPartitionBytes`. With the default value,
+    // all simulated snapshots count as small enough to be accepted even on a full disk.
     if (
       (fault === 'full' || fault === 'out-of-room') &&
       this.#context.scenario.tuning.smallPartitionBytes !== undefined
@@ -597,7 +604,10 @@ export class Actions {
     })
   }
 
-  /** Reports a violation if a copy of a node ever becomes ready: the cluster must not accept the copy in place of the original. */
+  /**
+   * Reports a violation if a copy of a node ever becomes ready: the cluster must not accept the copy in place of the
+   * original.
+   */
   #watchCopy(copy: VirtualNode, sinceUs: number): void {
     const { events } = this.#context.world
     const check = (): void => {

@@ -4,11 +4,15 @@ import type { World } from '../world/world.js'
 import type { Clients } from './clients.js'
 
 /**
- * The answer to a local read states the maximum age (staleness) of its data. While every master can be reached, that age has to stay below this
- * limit, in ms. The limit allows for quiescent Raft groups (idle groups whose master sends no heartbeats), in which the age is up to two seconds.
+ * The answer to a local read states the maximum age (staleness) of its data. While every master can be reached, that
+ * age has to stay below this limit, in ms. The limit allows for quiescent Raft groups (idle groups whose master sends
+ * no heartbeats), in which the age is up to two seconds.
  */
 const QUIET_AGE_MS_MAX = 5000
-/** How long the cluster idles before the first reads, in virtual ms. Otherwise a low age might merely be the result of an earlier request. */
+/**
+ * How long the cluster idles before the first reads, in virtual ms. Otherwise a low age might merely be the result of
+ * an earlier request.
+ */
 const QUIET_MS = QUIET_AGE_MS_MAX + 1000
 /** Virtual ms between two rounds of reads. */
 const ASK_AGAIN_MS = 500
@@ -24,9 +28,10 @@ export function keyIn(partition: number, partitions: number, name: string): stri
 }
 
 /**
- * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without this check, nodes could always
- * answer "age unknown".
- * @returns a description of a node that still states no useful age after `limitMs`, with its answer, or undefined if all nodes state a useful age
+ * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without
+ * this check, nodes could always answer "age unknown".
+ * @returns a description of a node that still states no useful age after `limitMs`, with its answer, or undefined if
+ * all nodes state a useful age
  */
 export async function vagueAge(
   world: World,
@@ -67,7 +72,10 @@ async function vagueAgeNow(world: World, clients: Clients, names: readonly strin
   return waiting === 0 ? problems[0] : `${waiting} local reads were not answered`
 }
 
-/** Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a useful age. */
+/**
+ * Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a
+ * useful age.
+ */
 function vaguenessOf(answer: KvAnswer): string | undefined {
   if (answer.kind === 'failed') return JSON.stringify(answer.detail)
   if (!('ageMsMax' in answer) || answer.ageMsMax < QUIET_AGE_MS_MAX) return undefined

@@ -64,8 +64,9 @@ function mastersOf(world: World, partition: number): string[] {
 }
 
 /**
- * Describes how the replicas of a partition differ in their indexes, revisions or numbers of keys. Returns undefined if they are equal. The system
- * partition, which replicates the cluster map, is checked differently: every node, voter or not, must be ready and have the same version of the map.
+ * Describes how the replicas of a partition differ in their indexes, revisions or numbers of keys. Returns undefined if
+ * they are equal. The system partition, which replicates the cluster map, is checked differently: every node, voter or
+ * not, must be ready and have the same version of the map.
  * @param except nodes that are ignored
  */
 export function lag(world: World, partition: number, except: ReadonlySet<string> = new Set()): string | undefined {

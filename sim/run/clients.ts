@@ -8,9 +8,13 @@ import type { Request } from './history.js'
 
 /** The longest that a client waits before it retries an operation, in µs of simulated time. */
 const RETRY_US_MAX = 200_000
-/** One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value. */
+/**
+ * One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value.
+ */
 const LOCAL_READ_EVERY = 4
-/** Every Nth get takes the short way for many keys, if its timeout has room for that and for the usual way afterwards. */
+/**
+ * Every Nth get takes the short way for many keys, if its timeout has room for that and for the usual way afterwards.
+ */
 const NEARBY_READ_EVERY = 3
 const NEARBY_TIMEOUT_MS_MIN = 200
 
@@ -38,7 +42,10 @@ export class Clients {
   readonly #waiting = new Map<number, Waiting>()
   #isActive = true
 
-  /** @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, answers and the history have the short values */
+  /**
+   * @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, answers and the history have the
+   * short values
+   */
   constructor(world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
     this.#paddedOneIn = paddedOneIn
     this.#world = world
@@ -73,7 +80,8 @@ export class Clients {
 
   #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
-    const running = [...this.#world.nodes.values()].filter(({ driver }) => driver !== undefined) // clients do not know that a node was revoked
+    // Clients do not know that a node was revoked.
+    const running = [...this.#world.nodes.values()].filter(({ driver }) => driver !== undefined)
     const node = running.length === 0 ? undefined : running[random.below(running.length)]
     const dice = random.below(load.sets + load.deletes + load.gets)
     const kind = dice < load.sets ? 'set' : dice < load.sets + load.deletes ? 'delete' : 'get'
@@ -98,12 +106,15 @@ export class Clients {
     this.send(node, request, (answer) => {
       if (answer?.kind === 'failed') retry()
     })
-    // The answer to this local read includes an upper bound on its staleness. That bound is checked at the end of the run.
+    // The answer to this local read includes an upper bound on its staleness. That bound is checked at the end of the
+    // run.
     if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined)
       this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
   }
 
-  /** Sends one request to a running node. `over` gets the answer, or undefined if the process ended before it answered. */
+  /**
+   * Sends one request to a running node. `over` gets the answer, or undefined if the process ended before it answered.
+   */
   send(node: VirtualNode, request: Request, over: (answer: KvAnswer | undefined) => void): void {
     const { events } = this.#world
     const number = this.history.call(request, events.nowUs)

@@ -8,13 +8,17 @@ const DONE = 'done'
 /** The timeout of every command, in virtual ms. */
 const TIMEOUT_MS = 5000
 /**
- * How long to wait before asking again to remove a lost machine, in virtual µs. `scale` uses this duration too: once the cluster has accepted a new
- * number of partitions, the plan for that change must appear in some node's cluster map within this time.
+ * How long to wait before asking again to remove a lost machine, in virtual µs. `scale` uses this duration too: once
+ * the cluster has accepted a new number of partitions, the plan for that change must appear in some node's cluster map
+ * within this time.
  */
 const ASK_AGAIN_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
-/** The same until a member is seen to be leaving. The cluster may take that back within a few commits (`--access`, seed 325). */
+/**
+ * The same until a member is seen to be leaving. The cluster may take that back within a few commits (`--access`, seed
+ * 325).
+ */
 const LEAVING_CHECK_EVERY_US = 2000
 
 type Member = MapReport['members'][number]
@@ -26,7 +30,10 @@ interface Command {
   answer: string | undefined
   /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
-  /** Called if the answer was "done". Returns undefined if the command really took effect, or else a description of what is wrong. */
+  /**
+   * Called if the answer was "done". Returns undefined if the command really took effect, or else a description of what
+   * is wrong.
+   */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
   /** The node that was asked. */
   readonly through: VirtualNode
@@ -54,7 +61,8 @@ export class Commands {
     const member = memberAs(name, through)
     this.settings.askedToLeave(name)
     const command = this.#ask(`leave ${name}`, through, (nodes) => {
-      // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so there is nothing to check.
+      // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so
+      // there is nothing to check.
       return member === undefined || member.peer === undefined
         ? undefined
         : staying(nodes, ({ memberId }) => memberId === member.memberId)
@@ -66,9 +74,9 @@ export class Commands {
   }
 
   /**
-   * Like the command `gokeydb leave`, this watches whether the member really leaves. If other members are lost in the meantime, the cluster may
-   * revoke the removal; this method then sets `command.isRevoked`. The watch begins when the request is sent, because the answer may arrive after the
-   * revocation.
+   * Like the command `gokeydb leave`, this watches whether the member really leaves. If other members are lost in the
+   * meantime, the cluster may revoke the removal; this method then sets `command.isRevoked`. The watch begins when the
+   * request is sent, because the answer may arrive after the revocation.
    */
   #watch(command: Command, member: number): void {
     let wasLeaving = false
@@ -97,7 +105,10 @@ export class Commands {
     const command = this.#ask(`scale ${partitions}`, through, () =>
       hasBegun ? undefined : "no node's map ever had such a plan"
     )
-    /** Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others soon after. */
+    /**
+     * Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others
+     * soon after.
+     */
     const check = (leftUs: number): void => {
       hasBegun ||= this.#world
         .running()
@@ -110,8 +121,8 @@ export class Commands {
           check(leftUs - CHECK_EVERY_US)
         })
     }
-    // Start polling without waiting for the answer, or the plan could be missed: if the node that was asked is paused, it may get the answer only
-    // after this plan has ended and another has begun.
+    // Start polling without waiting for the answer, or the plan could be missed: if the node that was asked is paused,
+    // it may get the answer only after this plan has ended and another has begun.
     const watch = (): void => {
       check(0)
       if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber)
@@ -133,7 +144,10 @@ export class Commands {
     })
   }
 
-  /** Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has removed it. */
+  /**
+   * Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has
+   * removed it.
+   */
   declareGone(name: string, peer: PeerId): void {
     this.#declared.set(peer, name)
     const random = new Prng(`${this.#seed}/gone ${peer}`)
@@ -148,8 +162,8 @@ export class Commands {
   }
 
   /**
-   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that these nodes' maps contradict. Returns
-   * undefined if there is no such problem.
+   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that these
+   * nodes' maps contradict. Returns undefined if there is no such problem.
    */
   problem(nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {
@@ -198,7 +212,10 @@ function settle(command: Command, failure: KvErrorDetail | undefined, decided?: 
 const memberAs = (name: string, { driver }: VirtualNode): Member | undefined =>
   driver?.map()?.members.find((member) => member.name === name)
 
-/** Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count, because it is a new member. */
+/**
+ * Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count,
+ * because it is a new member.
+ */
 function staying(nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
   for (const { name: through, driver } of nodes) {
     const member = driver?.map()?.members.find(isMeant)

@@ -27,14 +27,17 @@ interface Entry {
   ageMsMax: number
 }
 
-/** The greatest assumed difference between the rates of two clocks, as a fraction. It matters because nodes measure ages with their own clocks. */
+/**
+ * The greatest assumed difference between the rates of two clocks, as a fraction. It matters because nodes measure ages
+ * with their own clocks.
+ */
 const CLOCK_DRIFT_MAX = 0.25
 /** A reported age above this many ms means that the node does not know the age. No run lasts that long. */
 const AGE_MS_MAX = 1e9
 
 /**
- * For a local read (one that is allowed to be stale) that found no value: finds a `set` in `known` that the read should have seen. A `set` does not
- * count if a `delete` might have taken effect after it.
+ * For a local read (one that is allowed to be stale) that found no value: finds a `set` in `known` that the read should
+ * have seen. A `set` does not count if a `delete` might have taken effect after it.
  */
 const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | undefined =>
   known.find(
@@ -92,8 +95,8 @@ export class History {
   }
 
   /**
-   * The operations on each key, for the linearizability checker. Unanswered reads are left out, and so are operations that certainly had no effect:
-   * they prove nothing. Local reads are left out, because they need not be linearizable.
+   * The operations on each key, for the linearizability checker. Unanswered reads are left out, and so are operations
+   * that certainly had no effect: they prove nothing. Local reads are left out, because they need not be linearizable.
    */
   byKey(): Map<string, Array<RegisterOperation & { readonly number: number }>> {
     const histories = new Map<string, Array<RegisterOperation & { readonly number: number }>>()
@@ -115,8 +118,9 @@ export class History {
   }
 
   /**
-   * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises it. An operation is compared
-   * with the operations that were answered before it was sent. Returns the first pair that breaks the rule, or undefined if there is none.
+   * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises
+   * it. An operation is compared with the operations that were answered before it was sent. Returns the first pair that
+   * breaks the rule, or undefined if there is none.
    */
   revisionProblem(): string | undefined {
     const told = new Map<string, Entry[]>()
@@ -152,7 +156,10 @@ export class History {
     return new Set(this.#entries.map(({ request }) => request.key))
   }
 
-  /** Finds a local read that was staler than the node claimed: its value had been overwritten more than `ageMsMax` before the read. */
+  /**
+   * Finds a local read that was staler than the node claimed: its value had been overwritten more than `ageMsMax`
+   * before the read.
+   */
   ageProblem(): string | undefined {
     const writes = new Map<string, Entry[]>()
     for (const entry of this.#entries) {
@@ -202,7 +209,10 @@ export class History {
     }))
   }
 
-  /** All requests in the order in which they were sent, for the shrinker, which reduces a failing scenario to a smaller one. */
+  /**
+   * All requests in the order in which they were sent, for the shrinker, which reduces a failing scenario to a smaller
+   * one.
+   */
   requests(): Array<{ readonly number: number; readonly calledUs: number; readonly request: Request }> {
     return this.#entries.map(({ number, calledUs, request }) => ({ number, calledUs, request }))
   }

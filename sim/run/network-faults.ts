@@ -44,7 +44,9 @@ export class NetworkFaults {
     for (const [from, to] of cuts) this.#world.network.cut(from, to)
   }
 
-  /** Cuts links so that the given node is isolated, is the only bridge between two sides, or is the centre of a star. */
+  /**
+   * Cuts links so that the given node is isolated, is the only bridge between two sides, or is the centre of a star.
+   */
   around(action: AroundAction, { name, address }: VirtualNode, note: (text: string) => void): void {
     const all = addressesOf(this.#world)
     switch (action.do) {
@@ -137,7 +139,10 @@ export class NetworkFaults {
     }
   }
 
-  /** Repeatedly cuts groups of nodes off from each other, and heals the network again. Each healing also ends all other cuts. */
+  /**
+   * Repeatedly cuts groups of nodes off from each other, and heals the network again. Each healing also ends all other
+   * cuts.
+   */
   #flap(action: FlapAction, groups: ReadonlyArray<readonly VirtualNode[]>, note: Note): void {
     const world = this.#world
     const cuts = split(groups.map((group) => group.map((node) => node.address)))

@@ -4,12 +4,15 @@ import type { World } from '../world/world.js'
 /** Virtual ms between two requests for the status of the plan (a change to the number of partitions). */
 const ASK_EVERY_MS = 1000
 /**
- * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. Copying a replica takes less time than this in
- * the simulator.
+ * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. Copying a
+ * replica takes less time than this in the simulator.
  */
 const EXPLAINED_AFTER_MS = 10_000
 
-/** Finds plans (changes to another number of partitions) that make no progress for a long time and do not report what they are waiting for. */
+/**
+ * Finds plans (changes to another number of partitions) that make no progress for a long time and do not report what
+ * they are waiting for.
+ */
 export class PlanWatch {
   readonly #world: World
   readonly #through: () => string | undefined

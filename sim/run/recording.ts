@@ -6,13 +6,19 @@ export interface RecordedOperation {
   readonly number: number
   readonly kind: 'set' | 'delete' | 'get'
   readonly key: string
-  /** The value that was set, or that a get returned. Undefined for a delete, a missing key, or a get without a successful answer. */
+  /**
+   * The value that was set, or that a get returned. Undefined for a delete, a missing key, or a get without a
+   * successful answer.
+   */
   readonly value: string | undefined
   readonly through: string
   readonly calledUs: number
   /** Undefined if the operation was never answered, or was answered with an error. */
   readonly returnedUs: number | undefined
-  /** `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (not answered yet) or `lost` (the node's process ended). */
+  /**
+   * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (not answered yet) or `lost` (the node's
+   * process ended).
+   */
   readonly answer: string
 }
 
@@ -49,8 +55,8 @@ export interface Recording {
   readonly faults: readonly RecordedFault[]
   readonly operations: readonly RecordedOperation[]
   /**
-   * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
-   * operations, `order` is the longest valid order that was found.
+   * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If
+   * no valid order contains all operations, `order` is the longest valid order that was found.
    */
   readonly linearizations: ReadonlyMap<
     string,

@@ -1,13 +1,14 @@
 import type { World } from '../world/world.js'
 
 /**
- * Once the faults have ended, all running nodes must begin to consider each other alive within this many virtual ms. That is enough for several
- * attempts to reconnect to members that are considered dead, and to exchange membership lists with them.
+ * Once the faults have ended, all running nodes must begin to consider each other alive within this many virtual ms.
+ * That is enough for several attempts to reconnect to members that are considered dead, and to exchange membership
+ * lists with them.
  */
 const REUNION_MS = 60_000
 /**
- * How long all nodes must then continue to consider each other alive, in virtual ms. This is five times the longest probe interval that a run can
- * pick at random. A node probes a different node in each interval.
+ * How long all nodes must then continue to consider each other alive, in virtual ms. This is five times the longest
+ * probe interval that a run can pick at random. A node probes a different node in each interval.
  */
 const CALM_MS = 5000
 /** The time between two checks, in virtual ms. */
@@ -20,9 +21,10 @@ export interface ReunionContext {
 }
 
 /**
- * Checks that after the faults have ended, all running nodes consider each other alive, and continue to do so for `CALM_MS`. This needs a check of
- * its own, because clients would not notice such a failure. Earlier faults can still make one node suspect another (through an old probe, or a broken
- * connection that is noticed seconds later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
+ * Checks that after the faults have ended, all running nodes consider each other alive, and continue to do so for
+ * `CALM_MS`. This needs a check of its own, because clients would not notice such a failure. Earlier faults can still
+ * make one node suspect another (through an old probe, or a broken connection that is noticed seconds later). A
+ * suspicion does not fail the check, but the period of `CALM_MS` starts again.
  * @returns a description of the problem, or undefined if there is none
  */
 export async function findReunionProblem(context: ReunionContext): Promise<string | undefined> {

@@ -7,15 +7,16 @@ import type { VirtualNode, World } from '../world/world.js'
 /** The sequence number of the forged acknowledgement. It answers no probe. */
 const UNASKED_SEQUENCE = 0
 /**
- * The forged frame claims that the sender has written no batch to its disk. If it claimed too high a batch number, the receiver would later conclude
- * that the sender's disk was rolled back.
+ * The forged frame claims that the sender has written no batch to its disk. If it claimed too high a batch number, the
+ * receiver would later conclude that the sender's disk was rolled back.
  */
 const NOTHING_DURABLE = toBatchNumber(0)
 
 /**
- * Builds a frame in which `from` tells `to` something false about the node `about`. `to` accepts the report, because it is signed and not older than
- * what `to` knows. To claim that `about` has "left", or that a stopped `about` is "alive", this function forges an announcement that `about` never
- * made, and signs it with `about`'s private key. `to` treats "dead" only as a suspicion, but believes "left" immediately.
+ * Builds a frame in which `from` tells `to` something false about the node `about`. `to` accepts the report, because it
+ * is signed and not older than what `to` knows. To claim that `about` has "left", or that a stopped `about` is "alive",
+ * this function forges an announcement that `about` never made, and signs it with `about`'s private key. `to` treats
+ * "dead" only as a suspicion, but believes "left" immediately.
  * @returns the frame, or undefined if `from` or `to` is not running, or if `to` does not know `about`
  */
 export function rumourFrame(

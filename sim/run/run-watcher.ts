@@ -19,7 +19,10 @@ export interface RunSink {
 /** The codes of events in the trace hash. */
 const MARK = { started: 1, crashed: 2, submitted: 3, durable: 4, cleared: 5, sent: 6, delivered: 7, turned: 8 } as const
 
-/** Passes everything that happens in a simulated cluster to the trace hash (a fingerprint of the run), the observer and the sink. */
+/**
+ * Passes everything that happens in a simulated cluster to the trace hash (a fingerprint of the run), the observer and
+ * the sink.
+ */
 export class RunWatcher implements Watcher {
   readonly #hash: TraceHash
   readonly #observer: Observer

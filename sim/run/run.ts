@@ -50,7 +50,10 @@ export interface RunResult {
   readonly history: History
   readonly linearizations: Linearizations
   readonly warmUpEndUs: number
-  /** The time at which all faults were ended. Undefined if the scenario does not end them, or if the run finished before that point. */
+  /**
+   * The time at which all faults were ended. Undefined if the scenario does not end them, or if the run finished before
+   * that point.
+   */
   readonly healedUs: number | undefined
 }
 
@@ -59,12 +62,14 @@ const US_PER_MS = 1000
 const WARM_UP_MS = 120_000
 /** Maximum number of violations that are kept for one run. */
 const VIOLATIONS_MAX = 1000
-/** A node that exited on its own is restarted after this delay, in µs of virtual time, as if by a process supervisor. */
+/**
+ * A node that exited on its own is restarted after this delay, in µs of virtual time, as if by a process supervisor.
+ */
 const SUPERVISOR_US = 500_000
 
 /**
- * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are checked throughout the run and at
- * its end. The result depends only on the scenario and the seed.
+ * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are
+ * checked throughout the run and at its end. The result depends only on the scenario and the seed.
  */
 export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const run = new Run(scenario, options)
@@ -84,7 +89,10 @@ class Run {
   readonly #commands: Commands
   readonly #actions: Actions
   readonly #triggers: Triggers
-  /** Nodes that have left their cluster and were not started again. If such a node is started again, it joins as a new member. */
+  /**
+   * Nodes that have left their cluster and were not started again. If such a node is started again, it joins as a new
+   * member.
+   */
   readonly #departed = new Set<string>()
   #coordinator: string | undefined
   #masterChanges = 0
@@ -249,7 +257,9 @@ class Run {
     }
   }
 
-  /** The real log is compared with its model at every crash. A final crash also checks the records that were never read. */
+  /**
+   * The real log is compared with its model at every crash. A final crash also checks the records that were never read.
+   */
   #cutPower(): void {
     for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()
   }
@@ -265,12 +275,18 @@ class Run {
     return totals.counts
   }
 
-  /** A broken disk always ends the run, because its nodes would repair their replicas again and again until every time limit has passed. */
+  /**
+   * A broken disk always ends the run, because its nodes would repair their replicas again and again until every time
+   * limit has passed.
+   */
   get #isOver(): boolean {
     return this.#violations.some(({ invariant }) => this.#options.stopAtFirst === true || invariant === 'disk-contract')
   }
 
-  /** How a node is started: with addresses to join, as the only node of a new cluster, or with a config file that lists the initial nodes. */
+  /**
+   * How a node is started: with addresses to join, as the only node of a new cluster, or with a config file that lists
+   * the initial nodes.
+   */
   #origin(name: string): NodeOrigin {
     const { partitions, groups, replicas, joiners } = this.#scenario
     if (joiners.includes(name)) return { kind: 'joiner' }
@@ -392,8 +408,8 @@ class Run {
   }
 
   /**
-   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless a disk fault could have
-   * caused the exit or the scenario expects the exit.
+   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless
+   * a disk fault could have caused the exit or the scenario expects the exit.
    */
   #ended(node: VirtualNode): void {
     this.#clients.nodeEnded(node)
@@ -405,7 +421,8 @@ class Run {
       })
     }
     if (fatal === undefined) {
-      // If the node was still shutting down gracefully when `#heal` ran, `#heal` did not restart it, so it is restarted here.
+      // If the node was still shutting down gracefully when `#heal` ran, `#heal` did not restart it, so it is restarted
+      // here.
       if (this.#isHealed && !this.#departed.has(node.name)) startAgain()
       return
     }
@@ -423,8 +440,8 @@ class Run {
   readonly #endedAsExpected = new Set<string>()
 
   /**
-   * Removes the violations that the scenario expects. Adds a violation if none of the expected ones occurred, and one for each node that should have
-   * exited on its own but did not.
+   * Removes the violations that the scenario expects. Adds a violation if none of the expected ones occurred, and one
+   * for each node that should have exited on its own but did not.
    */
   #expectViolations(): void {
     const { violated, ended } = this.#scenario.expect

@@ -5,7 +5,10 @@ import type { Observer } from '../observe/index.js'
 import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** What is needed to compute a cluster's fault tolerance. The observer knows the voters of each group from the nodes' disks. */
+/**
+ * What is needed to compute a cluster's fault tolerance. The observer knows the voters of each group from the nodes'
+ * disks.
+ */
 export interface SafetyContext {
   readonly world: World
   readonly observer: Observer
@@ -19,7 +22,9 @@ function newestMap(nodes: readonly VirtualNode[]): MapReport | undefined {
   return maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
 }
 
-/** The Raft groups of a map, by partition id. The system partition, whose group replicates the map itself, comes last. */
+/**
+ * The Raft groups of a map, by partition id. The system partition, whose group replicates the map itself, comes last.
+ */
 const groupsIn = (map: MapReport): number[] => [...map.partitions.map(({ id }) => id), SYSTEM_PARTITION]
 
 /** The Raft groups in the newest map of the given nodes, by partition id. */
@@ -29,7 +34,8 @@ export function groupsOf(nodes: readonly VirtualNode[]): number[] {
 }
 
 /**
- * How many of its present voters a group can lose, in the worst case, and still have a majority. Negative if the group has no majority now.
+ * How many of its present voters a group can lose, in the worst case, and still have a majority. Negative if the group
+ * has no majority now.
  * @param isPresent whether a node runs and can take part
  * @param countsAsVoter whether a present node's replica can vote; without this parameter, all of them can
  */
@@ -48,7 +54,10 @@ export function toleranceOf(
   return committed.filter((peer) => peers.has(peer)).length - quorumOf(committed.length)
 }
 
-/** Whether a node's replica of a group has its log and its state, and so counts towards a majority. Also true if the node has no such replica. */
+/**
+ * Whether a node's replica of a group has its log and its state, and so counts towards a majority. Also true if the
+ * node has no such replica.
+ */
 export function hasWholeReplica({ driver }: VirtualNode, partition: number): boolean {
   if (partition === SYSTEM_PARTITION) return !(driver instanceof SimulatedDriver) || driver.hasWholeMapReplica
   const report = driver?.partitions().find(({ id }) => id === partition)
@@ -56,9 +65,10 @@ export function hasWholeReplica({ driver }: VirtualNode, partition: number): boo
 }
 
 /**
- * Whether the cluster can continue without the node `lost`. In each Raft group, a majority of the voters must remain and have their data. This must
- * hold in every Raft configuration that may be in force. A replica that stopped after an error or is receiving a snapshot does not count. Neither
- * does a node that the cluster has declared lost, even if its process still runs: the other members ignore its messages.
+ * Whether the cluster can continue without the node `lost`. In each Raft group, a majority of the voters must remain
+ * and have their data. This must hold in every Raft configuration that may be in force. A replica that stopped after an
+ * error or is receiving a snapshot does not count. Neither does a node that the cluster has declared lost, even if its
+ * process still runs: the other members ignore its messages.
  */
 export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
   const left = [...world.nodes.values()].filter(
@@ -84,9 +94,10 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
 const SYSTEM_VOTERS_MAX = 5
 
 /**
- * Finds a group that tolerates fewer node failures, or has fewer copies, than would be possible with the members that are present.
- * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific nodes, so that no other node
- * can hold one
+ * Finds a group that tolerates fewer node failures, or has fewer copies, than would be possible with the members that
+ * are present.
+ * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific
+ * nodes, so that no other node can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group
  */
 export function weakness(

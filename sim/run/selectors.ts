@@ -1,19 +1,25 @@
 import type { Prng } from '../../src/base/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** What is needed to resolve a selector: a string such as `any running` by which a step of a simulated scenario picks a node. */
+/**
+ * What is needed to resolve a selector: a string such as `any running` by which a step of a simulated scenario picks a
+ * node.
+ */
 export interface SelectionContext {
   /** The node on which the event that triggered the step occurred; undefined if the step runs at a fixed time. */
   readonly it: string | undefined
-  /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
+  /**
+   * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
+   * been no master yet.
+   */
   readonly coordinator: string | undefined
   /** Chooses one of several matching nodes. */
   readonly random: Prng
 }
 
 /**
- * The node that a selector matches at this moment, or undefined if there is none. A selector is a node's name, `it`, `any`, `any running`,
- * `any stopped`, `master of P`, `slave of P` or `coordinator`.
+ * The node that a selector matches at this moment, or undefined if there is none. A selector is a node's name, `it`,
+ * `any`, `any running`, `any stopped`, `master of P`, `slave of P` or `coordinator`.
  */
 export function selectNode(world: World, selector: string, context: SelectionContext): VirtualNode | undefined {
   const { it, random } = context
@@ -38,7 +44,10 @@ export function selectNode(world: World, selector: string, context: SelectionCon
   return draw(holders(world, Number(partition), role === 'master' ? 'master' : 'slave'), random)
 }
 
-/** The running nodes whose replicas of the partition report this role. If there are several masters, only the one with the newest term counts. */
+/**
+ * The running nodes whose replicas of the partition report this role. If there are several masters, only the one with
+ * the newest term counts.
+ */
 function holders(world: World, partition: number, role: 'master' | 'slave'): VirtualNode[] {
   const found: VirtualNode[] = []
   let newestTerm = -1

@@ -6,18 +6,23 @@ type Setting = 'partitions' | 'placement'
 const SETTINGS: readonly Setting[] = ['partitions', 'placement']
 
 /**
- * The settings count as final once no plan (a change of the number of partitions) has run for this long, in ms of virtual time. This is longer than
- * a node waits before it retries an edit of its configuration file that the cluster has postponed.
+ * The settings count as final once no plan (a change of the number of partitions) has run for this long, in ms of
+ * virtual time. This is longer than a node waits before it retries an edit of its configuration file that the cluster
+ * has postponed.
  */
 const QUIET_MS = 15_000
-/** The deadline for all edits to be answered and all plans to end, in ms of virtual time after all faults are healed. */
+/**
+ * The deadline for all edits to be answered and all plans to end, in ms of virtual time after all faults are healed.
+ */
 const LIMIT_MS = 300_000
 const CHECK_EVERY_MS = 200
 
 /** A value that an operator has requested for a setting, by a command or by editing a file. */
 interface Request {
   readonly setting: Setting
-  /** As JSON: the number of partitions, the number of replicas, or the explicit groups of nodes that hold the replicas. */
+  /**
+   * As JSON: the number of partitions, the number of replicas, or the explicit groups of nodes that hold the replicas.
+   */
   readonly value: string
   /** The file's value before the edit; undefined for a command. */
   readonly before: string | undefined
@@ -30,13 +35,16 @@ interface Request {
   wasPostponed?: boolean
 }
 
-/** Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests that overlap in time. */
+/**
+ * Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests
+ * that overlap in time.
+ */
 type Standing = 'new' | 'repeated' | 'open'
 
 /**
- * Checks that the cluster follows the newest request for each setting (`src/cluster-map/DESIGN.md`, "Files and commands"). It only knows what
- * operators know: what they did and when, the answers to their commands, and when a node logged the outcome of an edit. Requests that overlap in
- * time may take effect in any order.
+ * Checks that the cluster follows the newest request for each setting (`src/cluster-map/DESIGN.md`,
+ * "Files and commands"). It only knows what operators know: what they did and when, the answers to their commands, and
+ * when a node logged the outcome of an edit. Requests that overlap in time may take effect in any order.
  */
 export class SettingsWatch {
   readonly #world: World
@@ -90,7 +98,10 @@ export class SettingsWatch {
     if (request !== undefined && fields['outcome'] === 'waiting') request.wasPostponed = true
   }
 
-  /** An operator runs `gokeydb scale`. @returns a function to call once the command is known to be done or known to be refused */
+  /**
+   * An operator runs `gokeydb scale`.
+   * @returns a function to call once the command is known to be done or known to be refused
+   */
   scaled(partitions: number, through: string): (isDone: boolean) => void {
     const request = this.#add('partitions', String(partitions), undefined, through)
     return (isDone) => {
@@ -113,7 +124,9 @@ export class SettingsWatch {
     this.#leaving.add(node)
   }
 
-  /** Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is. */
+  /**
+   * Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is.
+   */
   async findProblem(present: () => readonly VirtualNode[]): Promise<string | undefined> {
     const world = this.#world
     const unanswered = (): VirtualNode | undefined =>
@@ -144,7 +157,8 @@ export class SettingsWatch {
     const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
-    // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced is not carried out either.
+    // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced
+    // is not carried out either.
     const mayBeAbandoned = (request: Request): boolean =>
       request.before !== undefined && this.#leaving.has(request.node)
     const mayBeReplaced = (request: Request): boolean =>
@@ -186,7 +200,8 @@ export class SettingsWatch {
 }
 
 /**
- * An edit from A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since then.
+ * An edit from A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since
+ * then.
  * @param known the standings of the requests that began earlier
  */
 function standingOf(request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {

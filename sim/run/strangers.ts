@@ -16,9 +16,9 @@ const RANDOM_BYTES_MAX = 512
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
 
 /**
- * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor` sends a handshake with the
- * cluster's id. It does not replay client requests: a cluster without a secret takes it for a new node, and would execute the replayed requests
- * again, as valid writes.
+ * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor`
+ * sends a handshake with the cluster's id. It does not replay client requests: a cluster without a secret takes it for
+ * a new node, and would execute the replayed requests again, as valid writes.
  */
 type Role = 'mute' | 'outsider' | 'impostor'
 
@@ -31,7 +31,10 @@ const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
   impostor: CHANNELS.filter((channel) => channel !== 'kv')
 }
 
-/** Injects the fault `strangers`: peers from outside the cluster connect to a node and send it replayed, damaged or random frames. */
+/**
+ * Injects the fault `strangers`: peers from outside the cluster connect to a node and send it replayed, damaged or
+ * random frames.
+ */
 export class Strangers {
   readonly #world: World
   readonly #lasting: LastingFaults

@@ -19,8 +19,8 @@ export interface HoldersContext {
 }
 
 /**
- * Clients that use tokens, and go on trying after the revocation, at every node that lets them in. A node lets a token in while its own map has it, as
- * the gate of a real node does.
+ * Clients that use tokens, and go on trying after the revocation, at every node that lets them in. A node lets a token
+ * in while its own map has it, as the gate of a real node does.
  */
 export class TokenHolders {
   readonly totals = new Totals()

@@ -5,7 +5,10 @@ export interface Occurrence {
   readonly event: TriggerEvent
   /** The node where the event occurred. */
   readonly node: string
-  /** Undefined if the event concerns no partition. In that case, the partition that a step names is ignored when the event is matched. */
+  /**
+   * Undefined if the event concerns no partition. In that case, the partition that a step names is ignored when the
+   * event is matched.
+   */
   readonly partition: number | undefined
 }
 
@@ -24,7 +27,10 @@ export class Triggers {
   /** Time zero of the scenario; Infinity until `start`. */
   #startUs = Infinity
 
-  /** @param fire called when a step fires. The event is still being handled, so `fire` must only schedule the step, to run after `delayUs`. */
+  /**
+   * @param fire called when a step fires. The event is still being handled, so `fire` must only schedule the step, to
+   * run after `delayUs`.
+   */
   constructor(steps: readonly Step[], fire: (step: Step, node: string, delayUs: number) => void) {
     this.#fire = fire
     for (const step of steps) {

@@ -15,8 +15,8 @@ import { findReunionProblem } from './reunion.js'
 import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
 
 /**
- * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
- * operations, `order` is the longest valid order that was found.
+ * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no
+ * valid order contains all operations, `order` is the longest valid order that was found.
  */
 export type Linearizations = ReadonlyMap<
   string,
@@ -36,13 +36,19 @@ export interface VerifyContext {
   violate(invariant: string, text: string, node?: string): void
 }
 
-/** If a clock drifts by more than this many parts per million, the data ages (staleness) that nodes report for local reads are not checked. */
+/**
+ * If a clock drifts by more than this many parts per million, the data ages (staleness) that nodes report for local
+ * reads are not checked.
+ */
 const DRIFT_PPM_MAX = 100_000
-/** After healing (the end of all injected faults), a write must succeed within this many election timeouts plus `RECONNECT_MS`. */
+/**
+ * After healing (the end of all injected faults), a write must succeed within this many election timeouts plus
+ * `RECONNECT_MS`.
+ */
 const LIVENESS_ELECTIONS = 10
 /**
- * If a node's cluster map lists no other running member, the node eventually accepts a newer map from any peer (`src/node/cluster/map-trust.ts`).
- * This is that delay in ms, plus a margin.
+ * If a node's cluster map lists no other running member, the node eventually accepts a newer map from any peer
+ * (`src/node/cluster/map-trust.ts`). This is that delay in ms, plus a margin.
  */
 const OUTDATED_MAP_MS = 65_000
 /** Maximum number of times that a failed read of a key is retried after healing. */
@@ -53,14 +59,20 @@ const CATCH_UP_MS = 60_000
 const PLAN_MS = 120_000
 /** The interval between requests about plans, and the timeout of each request, in virtual ms. */
 const ASK_EVERY_MS = 5000
-/** Time limit for lost replicas and voters to be replaced and for leaving members to leave, in virtual ms. `replaceAfterMs` is added to it. */
+/**
+ * Time limit for lost replicas and voters to be replaced and for leaving members to leave, in virtual ms.
+ * `replaceAfterMs` is added to it.
+ */
 const WHOLE_MS = 60_000
-/** Time allowed for a node to notice a silently broken connection and redial, on top of the election timeouts, in virtual ms. */
+/**
+ * Time allowed for a node to notice a silently broken connection and redial, on top of the election timeouts, in
+ * virtual ms.
+ */
 const RECONNECT_MS = 15_000
 
 /**
- * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive, every history is
- * linearizable, and replicas are equal.
+ * Checks what must hold after healing: writes succeed, every key can be read, all nodes consider each other alive,
+ * every history is linearizable, and replicas are equal.
  */
 export async function verify(context: VerifyContext): Promise<Linearizations> {
   const { world, scenario, clients, lost } = context
@@ -130,8 +142,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
 }
 
 /**
- * A clear whose outcome is unknown may take effect after its client has given up, and delete the keys of `checkWrites`. The history gets a delete for
- * each such key. Whether the clear was allowed is checked with the store's other answers.
+ * A clear whose outcome is unknown may take effect after its client has given up, and delete the keys of `checkWrites`.
+ * The history gets a delete for each such key. Whether the clear was allowed is checked with the store's other answers.
  */
 function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
@@ -154,14 +166,18 @@ const clocksAreWild = ({ clocks, steps }: Scenario): boolean =>
   ].some((ppm) => Math.abs(ppm) > DRIFT_PPM_MAX)
 
 /**
- * Whether the scenario replays replication frames. If so, the ages that nodes report for local reads are not checked. A frame that was meant for one
- * process may be replayed to the same node's next process, which mistakes it for an answer to its own message (seed 800115). Real connections never
- * deliver a frame to a later process. Scenarios replay such frames only to test the logs.
+ * Whether the scenario replays replication frames. If so, the ages that nodes report for local reads are not checked. A
+ * frame that was meant for one process may be replayed to the same node's next process, which mistakes it for an answer
+ * to its own message (seed 800115). Real connections never deliver a frame to a later process. Scenarios replay such
+ * frames only to test the logs.
  */
 const replaysReplication = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'replay' && action.channel === 'replication')
 
-/** Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if there is none. */
+/**
+ * Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if
+ * there is none.
+ */
 function statusProblem({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
   const isPresent = ({ driver, isGone }: VirtualNode): boolean => driver !== undefined && !isGone
   const nodes = compared.map((name) => world.node(name))
@@ -187,7 +203,8 @@ function statusProblem({ world, observer }: VerifyContext, compared: readonly st
 }
 
 /**
- * Lists a node's leaks: state kept for finished requests, and per-peer state with more entries than there are peers. Empty if there are none.
+ * Lists a node's leaks: state kept for finished requests, and per-peer state with more entries than there are peers.
+ * Empty if there are none.
  */
 export function leftBehind(counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
@@ -200,7 +217,10 @@ export function leftBehind(counts: NodeCounts | undefined): string {
 
 const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
 
-/** Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before checks that give commands. */
+/**
+ * Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before
+ * checks that give commands.
+ */
 async function checkSettings({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
   const problem = hasEdits(scenario)
     ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name)))
@@ -209,8 +229,8 @@ async function checkSettings({ world, scenario, commands, lost, violate }: Verif
 }
 
 /**
- * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this, and that a new plan works. A
- * plan that makes no progress must report what it is waiting for.
+ * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this,
+ * and that a new plan works. A plan that makes no progress must report what it is waiting for.
  */
 async function checkPlanEnds({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
   if (!scenario.steps.some(({ action }) => action.do === 'scale')) return
@@ -245,8 +265,8 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     if (told !== undefined)
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
-  // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier request may take effect late and
-  // replace the new plan.
+  // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier
+  // request may take effect late and replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean =>
     problem() === undefined &&
@@ -263,10 +283,11 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     }
     return isPresent()
   }
-  // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after `replaceAfterMs`.
+  // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after
+  // `replaceAfterMs`.
   const nextMs = limitMs + (lost.size === 0 ? 0 : (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs))
-  // `scenario.replicas` is 0 if the configuration file names the nodes that hold each partition. No other node can then replace a lost member, and
-  // the plan is reverted. So in that case the check is skipped if a member is lost.
+  // `scenario.replicas` is 0 if the configuration file names the nodes that hold each partition. No other node can then
+  // replace a lost member, and the plan is reverted. So in that case the check is skipped if a member is lost.
   if ((lost.size === 0 || scenario.replicas > 0) && !(await settles(world, isDone, nextMs)))
     violate(
       'plan',
@@ -275,8 +296,9 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
 }
 
 /**
- * Asks a node for the plan status, at a time when no plan is running. Returns the answer if it is wrong: an error, or a report of a running plan.
- * Returns undefined if the node reports no running plan, or has stopped or left in the meantime.
+ * Asks a node for the plan status, at a time when no plan is running. Returns the answer if it is wrong: an error, or a
+ * report of a running plan. Returns undefined if the node reports no running plan, or has stopped or left in the
+ * meantime.
  */
 async function planReportedBy(world: World, node: VirtualNode): Promise<string | undefined> {
   const answers: PlanAnswer[] = []
@@ -298,8 +320,9 @@ async function planReportedBy(world: World, node: VirtualNode): Promise<string |
 }
 
 /**
- * Checks that the remaining nodes have, on their own, restored as much fault tolerance as their number allows. Also checks that every operator
- * command was answered, and that each command answered with "done" took effect: for example, that a removed member has left.
+ * Checks that the remaining nodes have, on their own, restored as much fault tolerance as their number allows. Also
+ * checks that every operator command was answered, and that each command answered with "done" took effect: for example,
+ * that a removed member has left.
  */
 async function checkFaultTolerance({
   world,
@@ -323,8 +346,8 @@ async function checkFaultTolerance({
 }
 
 /**
- * Whether all other members in a node's map were replaced while it was away. Such a node deliberately waits a minute before it trusts the new
- * members.
+ * Whether all other members in a node's map were replaced while it was away. Such a node deliberately waits a minute
+ * before it trusts the new members.
  */
 function knowsOnlyLostMembers(world: World, { peer, driver }: VirtualNode): boolean {
   const map = driver?.map()
@@ -336,7 +359,10 @@ function knowsOnlyLostMembers(world: World, { peer, driver }: VirtualNode): bool
   )
 }
 
-/** Checks that a write to every partition through every running node is acknowledged within ten election timeouts plus `RECONNECT_MS`. */
+/**
+ * Checks that a write to every partition through every running node is acknowledged within ten election timeouts plus
+ * `RECONNECT_MS`.
+ */
 async function checkWrites({ world, scenario, clients, lost, violate }: VerifyContext): Promise<void> {
   const limitMs = LIVENESS_ELECTIONS * (scenario.tuning.electionTimeoutMsMax ?? 2000) + RECONNECT_MS
   const isUp = (): boolean =>
@@ -397,14 +423,15 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
 const isDone = (answer: KvAnswer | undefined | 'open'): boolean => typeof answer === 'object' && answer.kind === 'set'
 
 /**
- * Reads every key that was ever used. With these reads, the linearizability checker notices a lost acknowledged write, and a write that took
- * effect although it was answered with "nothing was changed".
+ * Reads every key that was ever used. With these reads, the linearizability checker notices a lost acknowledged write,
+ * and a write that took effect although it was answered with "nothing was changed".
  */
 async function checkReads({ world, clients, violate }: VerifyContext): Promise<void> {
   for (const [i, key] of [...clients.history.keys()].entries()) {
     for (let attempt = 0; ; attempt++) {
       const running = world.running()
-      const node = running[(i + attempt) % running.length] // a node may still be stopping, so the next attempt asks another node
+      // A node may still be stopping, so the next attempt asks another node.
+      const node = running[(i + attempt) % running.length]
       let answer: KvAnswer | undefined | 'open' = 'open'
       if (node === undefined) answer = undefined
       else

@@ -7,8 +7,9 @@ export type Action =
   | Fault
   | AccessAction
   /**
-   * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores its refusals and goes on, as a stolen one
-   * would. `replacedUs` after the revocation, it is switched off, and an empty machine starts under its name.
+   * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores its refusals
+   * and goes on, as a stolen one would. `replacedUs` after the revocation, it is switched off, and an empty machine
+   * starts under its name.
    */
   | {
       readonly do: 'revoke'
@@ -19,9 +20,9 @@ export type Action =
   /** Through a node, an operator asks the cluster to change its number of partitions. */
   | { readonly do: 'scale'; readonly partitions: number; readonly through: NodeSelector }
   /**
-   * An operator edits the configuration file of a running node, and restarts the node. If `like` is given, the edit starts from a copy of that
-   * node's file. `groups` takes precedence over `replicas`. The step is skipped if the node has no file, or has not yet logged the outcome of its
-   * previous edit.
+   * An operator edits the configuration file of a running node, and restarts the node. If `like` is given, the edit
+   * starts from a copy of that node's file. `groups` takes precedence over `replicas`. The step is skipped if the node
+   * has no file, or has not yet logged the outcome of its previous edit.
    */
   | {
       readonly do: 'edit'
@@ -34,8 +35,8 @@ export type Action =
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan'; readonly through: NodeSelector }
   /**
-   * Through a node, an operator asks the cluster to remove a member. Unless the cluster refuses, the member then hands over its data and
-   * stops.
+   * Through a node, an operator asks the cluster to remove a member. Unless the cluster refuses, the member then hands
+   * over its data and stops.
    */
   | { readonly do: 'leave'; readonly node: NodeSelector; readonly through: NodeSelector }
   | {
@@ -78,7 +79,8 @@ export type AccessAction =
   | { readonly do: 'revoke-token'; readonly name: string; readonly through: NodeSelector }
 
 /**
- * The expected answer: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any other answer, the run has failed.
+ * The expected answer: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any other
+ * answer, the run has failed.
  */
 export type AnswerExpectation = string
 

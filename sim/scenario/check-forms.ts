@@ -9,8 +9,8 @@ import { selector } from './selector.js'
 type CheckOf<Name extends Check['kind']> = Omit<Extract<Check, { readonly kind: Name }>, 'kind'>
 
 /**
- * How one kind of check is written in a scenario file. `fields` describes its YAML keys; the first key names the kind. `constants` are the properties
- * that this key implies: for example, `stopped` implies `running: false`.
+ * How one kind of check is written in a scenario file. `fields` describes its YAML keys; the first key names the kind.
+ * `constants` are the properties that this key implies: for example, `stopped` implies `running: false`.
  */
 interface CheckForm<Value> {
   readonly constants: Partial<Check>

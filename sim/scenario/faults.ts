@@ -2,15 +2,16 @@ import type { ChannelName } from '../../src/ports/index.js'
 import type { LinkOptions } from '../network/link-options.js'
 
 /**
- * Selects a node: `node3`; `any`, `any running`, `any stopped`; `master of P`, `slave of P` for partition P; `coordinator`. In a step that waits for
- * an event, `it` is the node of that event. If several nodes match, one is drawn at random, with the step's id as the seed. If none matches, the
- * step is skipped.
+ * Selects a node: `node3`; `any`, `any running`, `any stopped`; `master of P`, `slave of P` for partition P;
+ * `coordinator`. In a step that waits for an event, `it` is the node of that event. If several nodes match, one is
+ * drawn at random, with the step's id as the seed. If none matches, the step is skipped.
  */
 export type NodeSelector = string
 
 /**
- * Which unflushed writes a crash loses. `everything`: all of them, as after a power failure. `tail`: the later ones, as after a power failure while
- * the disk writes. `subset`: a random subset. `nothing`: none, because only the process was killed.
+ * Which unflushed writes a crash loses. `everything`: all of them, as after a power failure. `tail`: the later ones, as
+ * after a power failure while the disk writes. `subset`: a random subset. `nothing`: none, because only the process was
+ * killed.
  */
 export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
 
@@ -26,14 +27,17 @@ export type Fault =
   | { readonly do: 'crash-all'; readonly loses: CrashLoss; readonly restartUs: number | undefined }
   | { readonly do: 'start'; readonly node: NodeSelector }
   | { readonly do: 'start-all' }
-  /** Stops a node gracefully: it first hands over the Raft groups that it leads, and tells its peers that it is stopping. */
+  /**
+   * Stops a node gracefully: it first hands over the Raft groups that it leads, and tells its peers that it is
+   * stopping.
+   */
   | { readonly do: 'stop'; readonly node: NodeSelector }
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
   | { readonly do: 'wipe'; readonly node: NodeSelector }
   /**
-   * Removes a machine permanently. The step is skipped if a Raft group would lose its majority of voters. If `replacedUs` is given, an empty machine
-   * with the same name starts after that time. If `declaredUs` is given, operators ask the cluster to remove the old machine after that time, and
-   * repeat this until the cluster has done so.
+   * Removes a machine permanently. The step is skipped if a Raft group would lose its majority of voters. If
+   * `replacedUs` is given, an empty machine with the same name starts after that time. If `declaredUs` is given,
+   * operators ask the cluster to remove the old machine after that time, and repeat this until the cluster has done so.
    */
   | {
       readonly do: 'lose'
@@ -45,7 +49,10 @@ export type Fault =
   | { readonly do: 'slow'; readonly node: NodeSelector; readonly factor: number; readonly forUs: number }
   | { readonly do: 'clock-jump'; readonly node: NodeSelector; readonly byUs: number }
   | { readonly do: 'clock-drift'; readonly node: NodeSelector; readonly ppm: number }
-  /** Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another step changes it. */
+  /**
+   * Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another
+   * step changes it.
+   */
   | { readonly do: 'wall-clock'; readonly node: NodeSelector; readonly aheadUs: number; readonly behindUs: number }
   /** For the workload `upgrade`: stops a node, and starts it as a version that knows the next level of commands. */
   | { readonly do: 'upgrade'; readonly node: NodeSelector }
@@ -70,7 +77,10 @@ export type Fault =
   | { readonly do: 'heal' }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
   | { readonly do: 'readdress'; readonly node: NodeSelector }
-  /** Changes options of links for `forUs`. If `forUs` is undefined, the change lasts until all faults are repaired at the end of the scenario. */
+  /**
+   * Changes options of links for `forUs`. If `forUs` is undefined, the change lasts until all faults are repaired at
+   * the end of the scenario.
+   */
   | {
       readonly do: 'link'
       readonly from: NodeSelector
@@ -80,13 +90,21 @@ export type Fault =
     }
   /** Breaks the connections between two nodes. Frames in flight are lost. */
   | { readonly do: 'reset'; readonly from: NodeSelector; readonly to: NodeSelector }
-  /** Simulates a firewall that forgets the connections. Nothing gets through them, and both ends notice this only after a quarter of an hour. */
+  /**
+   * Simulates a firewall that forgets the connections. Nothing gets through them, and both ends notice this only after
+   * a quarter of an hour.
+   */
   | { readonly do: 'forget-flows'; readonly from: NodeSelector; readonly to: NodeSelector }
-  /** `to` closes the connection immediately, but `from` notices this only after `forUs`. Frames that `from` sends until then are lost. */
+  /**
+   * `to` closes the connection immediately, but `from` notices this only after `forUs`. Frames that `from` sends until
+   * then are lost.
+   */
   | { readonly do: 'half-open'; readonly from: NodeSelector; readonly to: NodeSelector; readonly forUs: number }
   /** All frames for `to` on this channel are lost for `forUs`, while the other channels work. */
   | { readonly do: 'lose-frames'; readonly to: NodeSelector; readonly channel: ChannelName; readonly forUs: number }
-  /** All frames that are sent on the channel within `forUs` are delivered a second time, `delayUs` after they were sent. */
+  /**
+   * All frames that are sent on the channel within `forUs` are delivered a second time, `delayUs` after they were sent.
+   */
   | {
       readonly do: 'replay'
       readonly from: NodeSelector
@@ -98,8 +116,8 @@ export type Fault =
   /** Delivers a frame of random bytes that seems to come from `from`. */
   | { readonly do: 'garble'; readonly from: NodeSelector; readonly to: NodeSelector; readonly channel: ChannelName }
   /**
-   * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. This must not violate any invariant,
-   * because the cluster's promises must not depend on the failure detector.
+   * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. This must
+   * not violate any invariant, because the cluster's promises must not depend on the failure detector.
    */
   | {
       readonly do: 'rumour'
@@ -109,8 +127,9 @@ export type Fault =
       readonly says: 'alive' | 'suspect' | 'dead' | 'left'
     }
   /**
-   * For `forUs`, `count` peers from outside the cluster keep connecting to the node. They send random bytes, and intact or corrupted copies of
-   * real nodes' frames. Some claim to belong to the cluster. Then they leave, with or without closing their connections.
+   * For `forUs`, `count` peers from outside the cluster keep connecting to the node. They send random bytes, and intact
+   * or corrupted copies of real nodes' frames. Some claim to belong to the cluster. Then they leave, with or without
+   * closing their connections.
    */
   | { readonly do: 'strangers'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
   | {
@@ -126,9 +145,9 @@ export type Fault =
   /** Crashes the node, replaces the content of its disk with the image, and starts the node again. */
   | { readonly do: 'restore'; readonly node: NodeSelector; readonly from: string }
   /**
-   * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address. This happens with restored
-   * backups and cloned machines. The process is restarted whenever it exits. It must never become ready, because the cluster must detect that its
-   * disk is a copy.
+   * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address.
+   * This happens with restored backups and cloned machines. The process is restarted whenever it exits. It must never
+   * become ready, because the cluster must detect that its disk is a copy.
    */
   | { readonly do: 'copy'; readonly node: NodeSelector; readonly from: string | undefined }
 
@@ -139,7 +158,8 @@ export type Fault =
  * - `out-of-room`: even that reserve is nearly used up.
  * - `fsync-error`: the next flush fails. `fsync-error-lands`: the same, but its data are on the disk after a restart.
  * - `read-error`: reads fail.
- * - `bit-rot-log`, `bit-rot-data`, `bit-rot-meta`: one bit flips in a log record, in a client's value, or in another record.
+ * - `bit-rot-log`, `bit-rot-data`, `bit-rot-meta`: one bit flips in a log record, in a client's value, or in another
+ *   record.
  * - `lies`: flushes are acknowledged, but their data are lost in the next crash.
  */
 export type DiskFault =

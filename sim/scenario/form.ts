@@ -4,7 +4,10 @@ import { quote } from './problem.js'
 import { describe } from './yaml-tree.js'
 import type { Located, LocatedEntry } from './yaml-tree.js'
 
-/** How one property of an object is written in a scenario file: its key, its `Kind` (which reads and writes it), and its default. */
+/**
+ * How one property of an object is written in a scenario file: its key, its `Kind` (which reads and writes it), and its
+ * default.
+ */
 export interface Field<Value> {
   readonly key: string
   readonly kind: Kind<Value>
@@ -31,7 +34,8 @@ export class Mapping {
 
   /**
    * @param name the mapping's name in messages; empty for the whole file
-   * @param shorthand one of the mapping's keys. With it, a plain value `x` in place of the mapping is read as `{<shorthand>: x}`
+   * @param shorthand one of the mapping's keys. With it, a plain value `x` in place of the mapping is read as
+   * `{<shorthand>: x}`
    */
   constructor(name: string, located: Located, report: Context['report'], shorthand?: string) {
     this.name = name
@@ -103,7 +107,10 @@ export class Mapping {
     }
   }
 
-  /** What messages call a key's value: the key's path, or just the mapping's name if the file has a plain value in place of the mapping. */
+  /**
+   * What messages call a key's value: the key's path, or just the mapping's name if the file has a plain value in place
+   * of the mapping.
+   */
   #subject(key: string): string {
     return this.located.kind === 'mapping' ? this.path(key) : this.name
   }
@@ -124,7 +131,8 @@ export function writeFields<Value>(
 }
 
 /**
- * Writes the entries on one line, as a YAML flow mapping. If the only key is `shorthand`, only its value is written. Without entries, writes nothing.
+ * Writes the entries on one line, as a YAML flow mapping. If the only key is `shorthand`, only its value is written.
+ * Without entries, writes nothing.
  */
 export function writeFlow(written: ReadonlyArray<readonly [key: string, text: string]>, shorthand?: string): string {
   const [first] = written
@@ -134,7 +142,8 @@ export function writeFlow(written: ReadonlyArray<readonly [key: string, text: st
 }
 
 /**
- * A kind of value that is written as a mapping with these keys. If `shorthand` is given, the value of that key may be written instead of the mapping.
+ * A kind of value that is written as a mapping with these keys. If `shorthand` is given, the value of that key may be
+ * written instead of the mapping.
  */
 export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Value> {
   return {

@@ -10,7 +10,8 @@ export interface Context {
   readonly nodes: number
   readonly partitions: number
   /**
-   * Whether the node selector `it` is valid here. It selects the node on which an event occurred, so only steps that wait for an event can use it.
+   * Whether the node selector `it` is valid here. It selects the node on which an event occurred, so only steps that
+   * wait for an event can use it.
    */
   readonly hasIt: boolean
 }
@@ -18,7 +19,10 @@ export interface Context {
 /** A value that was read, or undefined if it is invalid. In that case, the problem has already been reported. */
 export type Read<Value> = { readonly value: Value } | undefined
 
-/** How one kind of value is read from and written to a scenario's YAML file. Values round-trip: `read` returns what `write` was given. */
+/**
+ * How one kind of value is read from and written to a scenario's YAML file. Values round-trip: `read` returns what
+ * `write` was given.
+ */
 export interface Kind<Value> {
   /** @param name the value's name in messages, e.g. `crash.node` */
   read(located: Located, name: string, context: Context): Read<Value>
@@ -26,7 +30,10 @@ export interface Kind<Value> {
   write(value: Value): string
 }
 
-/** The result of parsing a text: its value, or what is wrong with it. `wrong` is the end of a sentence that begins with the value's name. */
+/**
+ * The result of parsing a text: its value, or what is wrong with it. `wrong` is the end of a sentence that begins with
+ * the value's name.
+ */
 export type Parsed<Value> = { readonly value: Value } | { readonly wrong: string; readonly hint?: string }
 
 /** A kind that is written as a single YAML scalar. */
@@ -194,7 +201,8 @@ export const rate: Kind<number> = textual({
 })
 
 /**
- * The drift of a clock in parts per million, written as `-200ppm`. A clock may run up to ten times too slow or too fast, but never stop or go back.
+ * The drift of a clock in parts per million, written as `-200ppm`. A clock may run up to ten times too slow or too
+ * fast, but never stop or go back.
  */
 export const ppm: Kind<number> = textual({
   expected: 'a drift such as 200ppm or -50ppm',
@@ -238,7 +246,10 @@ export function text(min: number, max: number): Kind<string> {
   })
 }
 
-/** Writes text without quotes if every YAML parser reads it as a string. Otherwise it is written in double quotes, in JSON's notation. */
+/**
+ * Writes text without quotes if every YAML parser reads it as a string. Otherwise it is written in double quotes, in
+ * JSON's notation.
+ */
 export function writeText(value: string): string {
   const isPlain =
     /^[A-Za-z0-9_](?:[A-Za-z0-9_./]|[+: -](?=[A-Za-z0-9]))*$/.test(value) &&

@@ -1,8 +1,8 @@
 import type { Scenario } from './scenario.js'
 
 /**
- * How many nodes of the configuration file may start late. To found the cluster, node1 and a majority of the file's other nodes must start on time
- * (`src/cluster-map/DESIGN.md`, "Founding").
+ * How many nodes of the configuration file may start late. To found the cluster, node1 and a majority of the file's
+ * other nodes must start on time (`src/cluster-map/DESIGN.md`, "Founding").
  */
 export const lateMax = (nodes: number): number => Math.max(0, nodes - 2 - Math.floor((nodes - 1) / 2))
 
@@ -20,8 +20,8 @@ export function reportLate({ nodes, late, joiners }: Scenario, report: (message:
 }
 
 /**
- * Reports joining nodes that are also listed in `late` or in a replica group. Those lists must contain only nodes of the configuration file, and
- * joining nodes are not in that file.
+ * Reports joining nodes that are also listed in `late` or in a replica group. Those lists must contain only nodes of
+ * the configuration file, and joining nodes are not in that file.
  */
 export function reportJoiners({ late, joiners, groups }: Scenario, report: (message: string) => void): void {
   const twice = joiners.find((name, index) => joiners.indexOf(name) < index)

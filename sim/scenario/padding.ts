@@ -2,7 +2,10 @@ import { Prng } from '../../src/base/index.js'
 import { LARGE_VALUE_BYTES } from '../../src/disk-format/index.js'
 
 const SEPARATOR = '~'
-/** Bytes: enough for a Raft log's record to stay in its segment; around the limit for values, with or without their record's head; and above it. */
+/**
+ * Bytes: enough for a Raft log's record to stay in its segment; around the limit for values, with or without their
+ * record's head; and above it.
+ */
 const SIZES = [
   [200, 1000],
   [LARGE_VALUE_BYTES - 24, LARGE_VALUE_BYTES + 8],

@@ -35,7 +35,10 @@ const NODES_MAX = 16
 const SLOWNESS_MAX = 10_000
 const NAME_SIZE_MAX = 200
 const ABOUT_SIZE_MAX = 10_000
-/** The default duration of a scenario is at least `DURATION_US_MIN`, and leaves at least `AFTER_LAST_STEP_US` after its last step. */
+/**
+ * The default duration of a scenario is at least `DURATION_US_MIN`, and leaves at least `AFTER_LAST_STEP_US` after its
+ * last step.
+ */
 const DURATION_US_MIN = 10_000_000
 const AFTER_LAST_STEP_US = 5_000_000
 
@@ -85,7 +88,8 @@ export function readScenario(
 
 function readRoot(root: Located, file: string, report: Report): Scenario | undefined {
   const mapping = new Mapping('', root, report)
-  // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values look invalid.
+  // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values
+  // look invalid.
   const loose: Context = { report, nodes: NODES_MAX, partitions: PARTITIONS_MAX, hasIt: false }
   const nodes = mapping.read(sizeFields.nodes, loose)
   const partitions = mapping.read(sizeFields.partitions, loose)

@@ -5,9 +5,9 @@ import type { CommandName, CommandStage } from '../observe/facts.js'
 import type { Action } from './actions.js'
 
 /**
- * Describes a run of a simulated cluster. Scenarios are written by hand in `sim/scenarios/*.yaml`, or drawn at random from a seed (`sim/nemesis`). If
- * a run fails, `sim/shrink` looks for a smaller scenario that fails too. A run depends only on the scenario and the seed. Times are integer
- * microseconds.
+ * Describes a run of a simulated cluster. Scenarios are written by hand in `sim/scenarios/*.yaml`, or drawn at random
+ * from a seed (`sim/nemesis`). If a run fails, `sim/shrink` looks for a smaller scenario that fails too. A run depends
+ * only on the scenario and the seed. Times are integer microseconds.
  */
 export interface Scenario {
   readonly name: string
@@ -20,13 +20,13 @@ export interface Scenario {
   /** A power of two. */
   readonly partitions: number
   /**
-   * The nodes of each replica group, with the preferred master (Raft leader) first. Partition i belongs to group `i % groups.length`. If undefined,
-   * all nodes form one group.
+   * The nodes of each replica group, with the preferred master (Raft leader) first. Partition i belongs to group
+   * `i % groups.length`. If undefined, all nodes form one group.
    */
   readonly groups: readonly (readonly string[])[] | undefined
   /**
-   * Number of replicas of each partition if the coordinator (the node that manages the cluster map) places them. If it is 0, `groups` names the
-   * nodes, and the replicas are never moved.
+   * Number of replicas of each partition if the coordinator (the node that manages the cluster map) places them. If it
+   * is 0, `groups` names the nodes, and the replicas are never moved.
    */
   readonly replicas: number
   readonly tuning: Partial<NodeTuning>
@@ -35,9 +35,14 @@ export interface Scenario {
   /** The behaviour of all links, unless a step changes it. */
   readonly network: LinkOptions
   readonly disk: DiskSpeed
-  /** Makes the nodes run the real log (`src/segment-log`) on virtual files. If undefined, they run on a model of `Disk`. */
+  /**
+   * Makes the nodes run the real log (`src/segment-log`) on virtual files. If undefined, they run on a model of `Disk`.
+   */
   readonly segments: SegmentSetup | undefined
-  /** A node's turn (a pass of its main loop) begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
+  /**
+   * A node's turn (a pass of its main loop) begins this many µs after it was requested. It also handles the inputs that
+   * arrive in the meantime.
+   */
   readonly turnUs: number
   /** The offset and drift of each node's clock. A node that is missing here has an exact clock. */
   readonly clocks: Readonly<Record<string, Clock>>
@@ -45,15 +50,25 @@ export interface Scenario {
   readonly slowness: Readonly<Record<string, number>>
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
-  /** The clients of transactions, scans and watches (`sim/store`). If undefined, there are none, and the store's promises are not checked. */
+  /**
+   * The clients of transactions, scans and watches (`sim/store`). If undefined, there are none, and the store's
+   * promises are not checked.
+   */
   readonly store: StoreLoad | undefined
-  /** The time available for the steps: from the end of the warm-up (in which the cluster starts) until the final repair of all faults. */
+  /**
+   * The time available for the steps: from the end of the warm-up (in which the cluster starts) until the final repair
+   * of all faults.
+   */
   readonly durationUs: number
-  /** Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults are repaired at the end. */
+  /**
+   * Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults
+   * are repaired at the end.
+   */
   readonly late: readonly string[]
   /**
-   * Nodes that are not in the configuration file. They join the cluster using the addresses of all other nodes. Like late nodes, they are not started
-   * in the warm-up. If all nodes but one are joiners, that one bootstraps the cluster alone.
+   * Nodes that are not in the configuration file. They join the cluster using the addresses of all other nodes. Like
+   * late nodes, they are not started in the warm-up. If all nodes but one are joiners, that one bootstraps the cluster
+   * alone.
    */
   readonly joiners: readonly string[]
   readonly steps: readonly Step[]
@@ -80,7 +95,10 @@ export interface Clock {
   readonly driftPpm: number
 }
 
-/** The load of open-loop clients, which send each operation at its own time, even if earlier ones have not been answered. */
+/**
+ * The load of open-loop clients, which send each operation at its own time, even if earlier ones have not been
+ * answered.
+ */
 export interface ClientLoad {
   readonly operationsPerSecond: number
   /** The number of different keys. They are named key-0, key-1 and so on. */
@@ -91,7 +109,10 @@ export interface ClientLoad {
   readonly gets: number
   readonly timeoutUsMin: number
   readonly timeoutUsMax: number
-  /** Maximum number of times that a client retries an operation that was refused, or whose outcome is unknown. A retried set has a new value. */
+  /**
+   * Maximum number of times that a client retries an operation that was refused, or whose outcome is unknown. A retried
+   * set has a new value.
+   */
   readonly retries: number
 }
 
@@ -122,9 +143,15 @@ export interface StoreLoad {
  * present, replicas are byte-equal, and writes succeed within ten election timeouts after all faults are repaired.
  */
 export interface Expectation {
-  /** Names of invariants. At least one of them must be violated. This is for scenarios that test whether violations are detected. */
+  /**
+   * Names of invariants. At least one of them must be violated. This is for scenarios that test whether violations are
+   * detected.
+   */
   readonly violated: readonly string[]
-  /** Nodes that must detect damage and exit on their own. The value is a text that the node's exit reason must contain. Other nodes must not stop. */
+  /**
+   * Nodes that must detect damage and exit on their own. The value is a text that the node's exit reason must contain.
+   * Other nodes must not stop.
+   */
   readonly ended: Readonly<Record<string, string>>
   /** Nodes that may be missing or stopped at the end, and whose replicas are not compared. */
   readonly lost: readonly string[]
@@ -153,7 +180,8 @@ export type When =
       /** Counts only events of this partition, and events that concern no partition. If undefined, all events count. */
       readonly partition: number | undefined
       /**
-       * Counts only events on this node. If undefined, events on any node count. The step's action can refer to the event's node as `it`.
+       * Counts only events on this node. If undefined, events on any node count. The step's action can refer to the
+       * event's node as `it`.
        */
       readonly node: string | undefined
       readonly nth: number
@@ -162,7 +190,8 @@ export type When =
     }
 
 /**
- * The events that a step can wait for. `answered` means that a client's write was acknowledged. The others are described in `sim/observe/facts.ts`.
+ * The events that a step can wait for. `answered` means that a client's write was acknowledged. The others are
+ * described in `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
   | 'started'

@@ -18,7 +18,10 @@ export const nodeName: Kind<string> = textual({
   write: String
 })
 
-/** Selects a node by its name, or by a description such as `master of 0`, which is only evaluated when the step is carried out. */
+/**
+ * Selects a node by its name, or by a description such as `master of 0`, which is only evaluated when the step is
+ * carried out.
+ */
 export const selector: Kind<NodeSelector> = textual({ expected: EXPECTED, parse: parseSelector, write: String })
 
 /** A selector, or `all`. */

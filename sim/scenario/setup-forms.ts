@@ -48,8 +48,8 @@ export const linkFields: Fields<LinkOptions> = {
 }
 
 /**
- * How a node's tuning is written in a scenario file. Each field is `required` only because it has no default here: a scenario file may omit any of
- * them (`partialForm`). The simulated node then uses the same default as in production.
+ * How a node's tuning is written in a scenario file. Each field is `required` only because it has no default here: a
+ * scenario file may omit any of them (`partialForm`). The simulated node then uses the same default as in production.
  */
 export const tuningFields: Fields<NodeTuning> = {
   heartbeatMs: required('heartbeat', milliseconds(1, HOUR_MS)),
@@ -189,8 +189,8 @@ export const expectation: Kind<Expectation> = form<Expectation>({
 })
 
 /**
- * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its main loop runs. `World`, which runs the
- * simulated nodes, has the same default for its option `turnUs`.
+ * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its main loop runs.
+ * `World`, which runs the simulated nodes, has the same default for its option `turnUs`.
  */
 export const TURN_US_DEFAULT = 20
 export const defaultDisk: DiskSpeed = { flushUsMin: 100, flushUsMax: 400 }

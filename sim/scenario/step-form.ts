@@ -94,7 +94,10 @@ export interface LocatedStep {
   readonly at: Place
 }
 
-/** The highest number of partitions that any `scale` step requests. Every step is allowed to refer to partition ids below this number. */
+/**
+ * The highest number of partitions that any `scale` step requests. Every step is allowed to refer to partition ids
+ * below this number.
+ */
 export function scaledTo(steps: Located): number {
   let greatest = 0
   for (const step of steps.kind === 'list' ? steps.items : []) {
@@ -188,7 +191,10 @@ function readOnlyAction(mapping: Mapping, context: Context): ReturnType<typeof r
   return readAction(first.key, first.value, context)
 }
 
-/** When a step and its effects end, in µs after the warm-up. For a step that waits for an event, this is the earliest possible end. */
+/**
+ * When a step and its effects end, in µs after the warm-up. For a step that waits for an event, this is the earliest
+ * possible end.
+ */
 export function endOf({ when, action }: Step): number {
   const begunUs = when.kind === 'at' ? when.atUs : when.fromUs + when.delayUs
   if (action.do === 'check') return begunUs + ('withinUs' in action.check ? action.check.withinUs : 0)

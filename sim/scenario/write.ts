@@ -7,7 +7,10 @@ import { writeStep } from './step-form.js'
 
 const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]'
 
-/** Serializes a scenario as YAML, which `readScenario` parses back to an equal scenario. Default values are left out, except the duration. */
+/**
+ * Serializes a scenario as YAML, which `readScenario` parses back to an equal scenario. Default values are left out,
+ * except the duration.
+ */
 export function writeScenario(scenario: Scenario): string {
   const expected = expectation.write(scenario.expect)
   const lines = [
@@ -28,7 +31,10 @@ export function writeScenario(scenario: Scenario): string {
   return `${lines.join('\n')}\n`
 }
 
-/** Writes the description as a YAML literal block if that preserves the text exactly. Otherwise it is written in double quotes. */
+/**
+ * Writes the description as a YAML literal block if that preserves the text exactly. Otherwise it is written in double
+ * quotes.
+ */
 function writeAbout(about: string): string[] {
   if (about === '') return []
   const lines = about.split('\n')

@@ -3,7 +3,10 @@ import type { CST, Document, Node, ParsedNode } from 'yaml'
 import { quote } from './problem.js'
 import type { Place, Report } from './problem.js'
 
-/** A YAML value with its position in the file. Scalars are kept as text, as they are written. Each `Kind` (kinds.ts) parses this text itself. */
+/**
+ * A YAML value with its position in the file. Scalars are kept as text, as they are written. Each `Kind` (kinds.ts)
+ * parses this text itself.
+ */
 export type Located =
   | { readonly kind: 'mapping'; readonly at: Place; readonly entries: readonly LocatedEntry[] }
   | { readonly kind: 'list'; readonly at: Place; readonly items: readonly Located[] }
@@ -20,12 +23,17 @@ export interface LocatedEntry {
 export const SCENARIO_SIZE_MAX = 512 * 1024
 /** How deep mappings and lists may nest. Valid scenarios need six levels. */
 const DEPTH_MAX = 12
-/** Maximum number of values in a file after its aliases are expanded. Without a limit, a few nested aliases could expand to billions of values. */
+/**
+ * Maximum number of values in a file after its aliases are expanded. Without a limit, a few nested aliases could expand
+ * to billions of values.
+ */
 const VALUES_MAX = 100_000
 
 const START: Place = { line: 1, column: 1 }
 
-/** Reads YAML 1.2. Returns undefined if the syntax is invalid, in which case there are no values to check. Never throws. */
+/**
+ * Reads YAML 1.2. Returns undefined if the syntax is invalid, in which case there are no values to check. Never throws.
+ */
 export function readTree(text: string, report: Report): Located | undefined {
   if (text.length > SCENARIO_SIZE_MAX) {
     report(START, `the file has ${text.length} characters; at most ${SCENARIO_SIZE_MAX} are allowed`)
@@ -36,7 +44,8 @@ export function readTree(text: string, report: Report): Located | undefined {
     const { line, col } = lines.linePos(offset)
     return { line: Math.max(line, 1), column: Math.max(col, 1) }
   }
-  // Like the library's `parseDocument`, this parses and then composes. But it checks the depth in between, because composing is recursive.
+  // Like the library's `parseDocument`, this parses and then composes. But it checks the depth in between, because
+  // composing is recursive.
   const tokens = [...new Parser(lines.addNewLine).parse(text)]
   if (tokens.some((token) => isTooDeep(token))) {
     report(START, `the file nests deeper than ${DEPTH_MAX} levels`)
@@ -115,7 +124,8 @@ class Walker {
     if (isSeq(node))
       return { kind: 'list', at, items: node.items.map((item) => this.#locate(nodeOf(item), at, depth + 1)) }
     if (node.value === null) return { kind: 'nothing', at }
-    // Numbers and "true" are kept as they are written, so that a request for the database key 007 does not become one for the key 7.
+    // Numbers and "true" are kept as they are written, so that a request for the database key 007 does not become one
+    // for the key 7.
     return { kind: 'text', at, text: typeof node.value === 'string' ? node.value : (node.source ?? '') }
   }
 
@@ -136,7 +146,8 @@ class Walker {
         continue
       }
       seen.set(key, keyAt)
-      // The library places a missing value after the colon, possibly on the next line. Messages should point to the key instead.
+      // The library places a missing value after the colon, possibly on the next line. Messages should point to the key
+      // instead.
       entries.push({ key, keyAt, value: value.kind === 'nothing' ? { ...value, at: keyAt } : value })
     }
     return entries

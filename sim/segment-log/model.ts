@@ -87,7 +87,8 @@ export class Model {
   }
 
   /**
-   * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each clear.
+   * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each
+   * clear.
    * @returns false if damage hides which it is
    */
   checkRestart(disk: Reader, keys: readonly Buffer[]): boolean {

@@ -47,7 +47,10 @@ class LogRun {
   readonly #workload: Workload
   readonly #options: SegmentLogOptions
   #disk!: SegmentLog
-  /** `starting` lasts until a process's first write is durable: a node shows nothing before that. `over`: damage has ended the run. */
+  /**
+   * `starting` lasts until a process's first write is durable: a node shows nothing before that. `over`: damage has
+   * ended the run.
+   */
   #state: 'starting' | 'running' | 'failed' | 'over' = 'starting'
   #snapshots: Array<{ readonly snapshot: DiskSnapshot; readonly expected: ByteMap }> = []
   #readCount = 0
@@ -239,7 +242,10 @@ class LogRun {
     )
   }
 
-  /** Without further faults every request ends, nothing is lost in one more power failure, and the space of dead values is freed. */
+  /**
+   * Without further faults every request ends, nothing is lost in one more power failure, and the space of dead values
+   * is freed.
+   */
   #end(): void {
     const model = this.#model
     this.#heal()

@@ -24,12 +24,17 @@ export function drawOptions(random: Prng): SegmentLogOptions {
   }
 }
 
-/** Random requests in the shapes that a node makes: records of a log, and values that are often views of those records' memory. */
+/**
+ * Random requests in the shapes that a node makes: records of a log, and values that are often views of those records'
+ * memory.
+ */
 export class Workload {
   readonly keys: readonly Buffer[]
   readonly #random: Prng
   readonly #dataKeyCount: number
-  /** Whether all batches have one size, so that a recycled file has an old record exactly where the next one belongs. */
+  /**
+   * Whether all batches have one size, so that a recycled file has an old record exactly where the next one belongs.
+   */
   readonly #isUniform: boolean
   readonly #payloads: Buffer[] = []
 

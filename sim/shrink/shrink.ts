@@ -22,16 +22,20 @@ export interface Shrunk {
   readonly runs: number
 }
 
-/** `withOperations` turns client operations into scenario steps, whose ids start at this number. All other steps have lower ids. */
+/**
+ * `withOperations` turns client operations into scenario steps, whose ids start at this number. All other steps have
+ * lower ids.
+ */
 const OPERATION_ID_MIN = 100_000
 /** How long a shortened run continues after the invariant was violated, in µs of virtual time. */
 const MARGIN_US = 200_000
 
 /**
- * Reduces a failing scenario to what the failure needs (delta debugging: Zeller and Hildebrandt, "Simplifying and Isolating
- * Failure-Inducing Input", IEEE TSE 2002). First, the random client operations become explicit steps of the scenario. Then steps, options,
- * partitions and nodes are removed as long as the same invariant is still violated. Each step and each network link has its own random number
- * stream, so removing one step or link does not change the numbers that the others draw.
+ * Reduces a failing scenario to what the failure needs (delta debugging: Zeller and Hildebrandt,
+ * "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 2002). First, the random client operations become
+ * explicit steps of the scenario. Then steps, options, partitions and nodes are removed as long as the same invariant
+ * is still violated. Each step and each network link has its own random number stream, so removing one step or link
+ * does not change the numbers that the others draw.
  */
 export async function shrink(scenario: Scenario, first: RunResult, options: ShrinkOptions): Promise<Shrunk> {
   const violation = first.violations[0]
@@ -77,7 +81,10 @@ export async function shrink(scenario: Scenario, first: RunResult, options: Shri
   }
 }
 
-/** Returns the scenario with its random client load replaced by explicit steps, one for each operation that the first run sent. */
+/**
+ * Returns the scenario with its random client load replaced by explicit steps, one for each operation that the first
+ * run sent.
+ */
 function withOperations(scenario: Scenario, first: RunResult): Scenario {
   const operations = first.history
     .requests()

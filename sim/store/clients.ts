@@ -37,7 +37,10 @@ export type ScanCall = Call<ScanRequest, ScanAnswer>
 export type ClearCall = Call<ClearRequest, ClearAnswer>
 export type CountCall = Call<number, CountAnswer>
 
-/** `answered`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been applied, but at most once. */
+/**
+ * `answered`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been
+ * applied, but at most once.
+ */
 export function outcomeOf({ answer }: Call): 'answered' | 'unchanged' | 'unknown' {
   if (answer === undefined) return 'unknown'
   return answer.kind === 'failed' ? outcomeByCode[answer.detail.code] : 'answered'
@@ -85,7 +88,10 @@ export class StoreClients {
     return this.#waiting.size
   }
 
-  /** In this method and the next four, `over` is called in an event of its own, when the answer has come or the process has ended. */
+  /**
+   * In this method and the next four, `over` is called in an event of its own, when the answer has come or the process
+   * has ended.
+   */
   transact(
     node: VirtualNode,
     request: Transaction,

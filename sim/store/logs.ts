@@ -11,12 +11,18 @@ export interface LoggedEntry extends LogEntry {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/** Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied as they are written. */
+/**
+ * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied
+ * as they are written.
+ */
 export class Logs {
   readonly #entries = new Map<string, LoggedEntry>()
   readonly #committedTerm: (partition: number, index: number) => number | undefined
 
-  /** @param committedTerm the term of the committed entry at an index, or undefined if none is known to be committed there */
+  /**
+   * @param committedTerm the term of the committed entry at an index, or undefined if none is known to be committed
+   * there
+   */
   constructor(committedTerm: (partition: number, index: number) => number | undefined) {
     this.#committedTerm = committedTerm
   }

@@ -40,7 +40,10 @@ export interface StoreContext {
 
 /** How often the disks are looked at during the faults, in µs of virtual time. */
 const SAMPLE_EVERY_US = 500_000
-/** How long a healed cluster may take to answer the clients' last requests, to remove ended keys, or to deliver all changes, in virtual ms. */
+/**
+ * How long a healed cluster may take to answer the clients' last requests, to remove ended keys, or to deliver all
+ * changes, in virtual ms.
+ */
 const SETTLE_MS = 120_000
 /** Only so many violations of each promise are reported. */
 const VIOLATIONS_PER_PROMISE_MAX = 5
@@ -165,7 +168,10 @@ export class StoreRun {
       )
   }
 
-  /** Checks all answers and events, and ends the watches. To be called when the cluster is calm. @param lost nodes that need not be up to date */
+  /**
+   * Checks all answers and events, and ends the watches. To be called when the cluster is calm.
+   * @param lost nodes that need not be up to date
+   */
   async verify(lost: ReadonlySet<string>): Promise<void> {
     const { world, scenario } = this.#context
     const stage = this.#stage
@@ -200,7 +206,9 @@ export class StoreRun {
     )
   }
 
-  /** When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`. */
+  /**
+   * When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`.
+   */
   clearedUs(key: string): number[] {
     const bucket = bucketFor(0, key)
     return this.#model.clears
@@ -240,7 +248,8 @@ export class StoreRun {
     const check = (): Array<ReturnType<typeof checkWatch>> =>
       this.#watchers.map((watcher) => checkWatch(this.#model, watcher))
     let verdicts = check()
-    // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong for a while.
+    // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong
+    // for a while.
     for (
       let waitMs = 250;
       waitMs < SETTLE_MS &&

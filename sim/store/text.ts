@@ -1,4 +1,7 @@
-/** Keys and values as strings with one character for each byte. Such strings can be keys of a `Map`, and sort in byte order. */
+/**
+ * Keys and values as strings with one character for each byte. Such strings can be keys of a `Map`, and sort in byte
+ * order.
+ */
 
 export const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
@@ -11,7 +14,10 @@ export const nameOf = (database: number, key: string): string => `${database}/${
 /** The longest text that `show` returns. */
 const SHOWN_SIZE_MAX = 700
 
-/** A request, an answer or an event as JSON with sorted fields, so that equal values have equal texts. Undefined fields are left out. */
+/**
+ * A request, an answer or an event as JSON with sorted fields, so that equal values have equal texts. Undefined fields
+ * are left out.
+ */
 export function canonical(value: unknown): string {
   if (value instanceof Uint8Array) return JSON.stringify(textOf(value))
   if (typeof value === 'bigint') return String(value)

@@ -1,4 +1,7 @@
-/** How often things really happened, by name. The command line adds up the totals of all seeds, so that an idle workload is noticed. */
+/**
+ * How often things really happened, by name. The command line adds up the totals of all seeds, so that an idle workload
+ * is noticed.
+ */
 export class Totals {
   readonly #counts = new Map<string, number>()
 

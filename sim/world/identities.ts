@@ -3,8 +3,10 @@ import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 
 /**
- * A valid peer id that contains the node's name. The characters 0, O, I and l are replaced, because base58 does not have them.
- * @param life distinguishes the node's identities: a node gets a new identity when its data directory is lost. The first identity is 0.
+ * A valid peer id that contains the node's name. The characters 0, O, I and l are replaced, because base58 does not
+ * have them.
+ * @param life distinguishes the node's identities: a node gets a new identity when its data directory is lost. The
+ * first identity is 0.
  */
 export function peerOf(name: string, life = 0): PeerId {
   const text = `${name}Life${life}`.replace(/[^1-9A-HJ-NP-Za-km-z]/g, 'x')
@@ -14,13 +16,19 @@ export function peerOf(name: string, life = 0): PeerId {
 /** The address of a node. @param index its position among all nodes of the simulation, from 0 */
 export const addressAt = (index: number): Multiaddr => `/ip4/10.0.0.${index + 1}/tcp/9080` as Multiaddr
 
-/** The address of a node after its address has changed. @param change counts the address changes of all nodes, from 1 */
+/**
+ * The address of a node after its address has changed.
+ * @param change counts the address changes of all nodes, from 1
+ */
 export const newAddressAt = (index: number, change: number): Multiaddr =>
   `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
 
 const STRANGERS_HOST = '/ip4/10.9.9.9/'
 
-/** The address of a stranger: a peer that is not one of the simulated nodes. @param number distinguishes the strangers, from 1 */
+/**
+ * The address of a stranger: a peer that is not one of the simulated nodes.
+ * @param number distinguishes the strangers, from 1
+ */
 export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
 
 export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
@@ -36,9 +44,15 @@ export interface NamedFile {
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
-  /** A placeholder for everything else in the file's `cluster` section. It matters because nodes compare their sections with each other. */
+  /**
+   * A placeholder for everything else in the file's `cluster` section. It matters because nodes compare their sections
+   * with each other.
+   */
   readonly configuration?: string
-  /** All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of them. */
+  /**
+   * All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of
+   * them.
+   */
   readonly world?: readonly string[]
 }
 

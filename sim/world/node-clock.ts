@@ -4,11 +4,14 @@ import type { Clock } from '../scenario/scenario.js'
 export const TRUE_TIME_START_MS = 1_893_456_000_000
 
 /**
- * A node's two clocks. The monotonic clock has an arbitrary start, may drift and jump forward, and never goes back. The wall clock shows the true
- * time plus `wallErrorMs`, whatever the monotonic clock does.
+ * A node's two clocks. The monotonic clock has an arbitrary start, may drift and jump forward, and never goes back. The
+ * wall clock shows the true time plus `wallErrorMs`, whatever the monotonic clock does.
  */
 export class NodeClock {
-  /** How far the wall clock is ahead of the true time, in ms; negative if it is behind. Changing it makes the wall clock jump. */
+  /**
+   * How far the wall clock is ahead of the true time, in ms; negative if it is behind. Changing it makes the wall clock
+   * jump.
+   */
   wallErrorMs = 0
   #offsetUs: number
   #driftPpm: number

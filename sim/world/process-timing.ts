@@ -2,26 +2,30 @@ import type { Scheduler } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { NodeClock } from './node-clock.js'
 
-/** On a slow machine, each turn (a pass of the node's main loop) takes this many µs, multiplied by `Machine.slowness`. */
+/**
+ * On a slow machine, each turn (a pass of the node's main loop) takes this many µs, multiplied by `Machine.slowness`.
+ */
 const TURN_COST_US = 50
 /**
- * When a turn ends, the node's next deadline should be in the future. If more than this many turns in a row leave it in the past, the node is in a
- * busy loop. On a real machine, that would use a whole core.
+ * When a turn ends, the node's next deadline should be in the future. If more than this many turns in a row leave it in
+ * the past, the node is in a busy loop. On a real machine, that would use a whole core.
  */
 const OVERDUE_TURNS_MAX = 200
 
 /** The state of a node's machine, which affects all its processes. */
 export interface Machine {
   readonly clock: NodeClock
-  /** How many times slower than normal the machine is. On a normal machine this is 1, and turns take no virtual time. */
+  /**
+   * How many times slower than normal the machine is. On a normal machine this is 1, and turns take no virtual time.
+   */
   slowness: number
   /** The process does not run before this virtual time. */
   pausedUntilUs: number
 }
 
 /**
- * One process's event loop in virtual time. A turn begins a little after it was requested, and also handles the inputs that arrive in the meantime.
- * On a slow or paused machine, a turn begins later.
+ * One process's event loop in virtual time. A turn begins a little after it was requested, and also handles the inputs
+ * that arrive in the meantime. On a slow or paused machine, a turn begins later.
  */
 export class ProcessTiming implements Scheduler {
   readonly #events: EventQueue
@@ -66,7 +70,8 @@ export class ProcessTiming implements Scheduler {
     if (this.#overdueTurns > OVERDUE_TURNS_MAX)
       throw new Error(`a node is in a busy loop: each of ${OVERDUE_TURNS_MAX} turns left a deadline in the past`)
     if (atMs === Infinity) return
-    // Wait at least 1 µs for a future deadline. If it is only a rounding error away, a delay of 0 would repeat the wake-up for ever at one instant.
+    // Wait at least 1 µs for a future deadline. If it is only a rounding error away, a delay of 0 would repeat the
+    // wake-up for ever at one instant.
     const atUs = nowUs + Math.max(isAhead ? 1 : 0, Math.ceil(this.#machine.clock.delayUs(atMs, nowUs)))
     if (atUs >= this.#wakeEventUs) return
     this.#wakeEventUs = atUs

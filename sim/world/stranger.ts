@@ -16,7 +16,10 @@ export interface StrangerIdentity {
   readonly address?: Multiaddr
 }
 
-/** A simulated peer from outside the cluster. It connects to a node's port, reads the node's handshake and can send anything. */
+/**
+ * A simulated peer from outside the cluster. It connects to a node's port, reads the node's handshake and can send
+ * anything.
+ */
 export class Stranger {
   readonly #transport: VirtualTransport
   #to: PeerId | undefined
@@ -81,7 +84,8 @@ export class Stranger {
   }
 
   /**
-   * Sends a handshake that pretends to come from a node of the cluster. A stranger can know the cluster id, because every handshake contains it.
+   * Sends a handshake that pretends to come from a node of the cluster. A stranger can know the cluster id, because
+   * every handshake contains it.
    */
   greet(more: Partial<Hello> = {}): void {
     this.say({

@@ -30,7 +30,10 @@ export interface NodeSurroundings {
   readonly turnUs: number
   readonly log: ((node: string) => Logger) | undefined
   watcher: Watcher | undefined
-  /** Called when a process must be terminated immediately, because it has reported a fatal error or has used up its `EffectBudget`. */
+  /**
+   * Called when a process must be terminated immediately, because it has reported a fatal error or has used up its
+   * `EffectBudget`.
+   */
   ended(node: VirtualNode): void
   /** Called when a node has left its cluster and holds no data any more. */
   departed(node: VirtualNode): void
@@ -44,7 +47,10 @@ interface Process {
   readonly budget: EffectBudget
 }
 
-/** Shows what no report does: whether the node's replica of the system partition has its state. Also true if it has no such replica. */
+/**
+ * Shows what no report does: whether the node's replica of the system partition has its state. Also true if it has no
+ * such replica.
+ */
 export class SimulatedDriver extends NodeDriver {
   get hasWholeMapReplica(): boolean {
     return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
@@ -72,7 +78,9 @@ export class VirtualNode implements Machine {
   invite: NodeOptions['invite']
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
-  /** The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs. */
+  /**
+   * The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs.
+   */
   Driver: typeof NodeDriver = SimulatedDriver
   join: readonly Multiaddr[]
   peer: PeerId
@@ -84,7 +92,10 @@ export class VirtualNode implements Machine {
   fatal: string | undefined
   /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
-  /** Whether operators have asked for the node's revocation. Once that has happened the node `isGone`, although its process may go on. */
+  /**
+   * Whether operators have asked for the node's revocation. Once that has happened the node `isGone`, although its
+   * process may go on.
+   */
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
@@ -258,7 +269,10 @@ export class VirtualNode implements Machine {
     this.#surroundings.watcher?.turned(this.#surroundings.events.nowUs, this.name, () => driver.partitions())
   }
 
-  /** Ends the process, but leaves the disk unchanged. The caller then calls `disk.crash`, which decides which unflushed writes are lost. */
+  /**
+   * Ends the process, but leaves the disk unchanged. The caller then calls `disk.crash`, which decides which unflushed
+   * writes are lost.
+   */
   end(): void {
     this.processNumber++
     this.#process?.transport.kill()
@@ -273,7 +287,10 @@ export class VirtualNode implements Machine {
     this.peer = peerOf(this.name, this.processNumber)
   }
 
-  /** Crashes the process after `count` more effects (such as disk writes, frames or answers). `loses` decides which unflushed writes are lost. */
+  /**
+   * Crashes the process after `count` more effects (such as disk writes, frames or answers). `loses` decides which
+   * unflushed writes are lost.
+   */
   limitEffects(count: number, loses: CrashLoss): void {
     this.endLoses = loses
     this.#process?.budget.limit(count)
@@ -284,8 +301,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * Shuts down as a node does on SIGTERM: transfers its Raft leaderships, and tells its peers that it is stopping. Then calls `over`, which must end
-   * the process.
+   * Shuts down as a node does on SIGTERM: transfers its Raft leaderships, and tells its peers that it is stopping. Then
+   * calls `over`, which must end the process.
    */
   stop(over: () => void): void {
     const { driver } = this
@@ -308,7 +325,10 @@ export class VirtualNode implements Machine {
     events.after(SHUTDOWN_CHECK_MS * 1000, proceed)
   }
 
-  /** Reads a value through the running process. Returns false if no process is running, or if it accepts no more requests. */
+  /**
+   * Reads a value through the running process. Returns false if no process is running, or if it accepts no more
+   * requests.
+   */
   get(
     key: Uint8Array,
     options: { readonly consistency: Consistency; readonly timeoutMs: number },
@@ -320,7 +340,10 @@ export class VirtualNode implements Machine {
     return true
   }
 
-  /** A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and the usual way if that leaves it out. */
+  /**
+   * A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and the
+   * usual way if that leaves it out.
+   */
   getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
@@ -357,7 +380,10 @@ export class VirtualNode implements Machine {
     return this.#process !== undefined && !this.#isClosed
   }
 
-  /** The store as a client of the running process has it, or undefined if the node is not open. Each answer and each event is an effect. */
+  /**
+   * The store as a client of the running process has it, or undefined if the node is not open. Each answer and each
+   * event is an effect.
+   */
   get clientStore(): StoreApi | undefined {
     const running = this.#process
     if (running === undefined || this.#isClosed) return undefined

@@ -9,7 +9,10 @@ export interface Watcher {
   crashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void
   /** A batch was passed to the disk. */
   submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void
-  /** The disk has reported a batch as durable. `operations` is the same array as in `submitted`. Called even if the disk ignores fsync. */
+  /**
+   * The disk has reported a batch as durable. `operations` is the same array as in `submitted`. Called even if the disk
+   * ignores fsync.
+   */
   durable(atUs: number, node: string, operations: readonly DiskOperation[]): void
   /** These keys were deleted durably, as a part of deleting a range. */
   cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void
@@ -17,6 +20,9 @@ export interface Watcher {
   sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void
   /** A frame has reached the node. */
   delivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
-  /** A turn (a pass of the node's main loop) has ended. `reports` is a function, because creating the reports is expensive. */
+  /**
+   * A turn (a pass of the node's main loop) has ended. `reports` is a function, because creating the reports is
+   * expensive.
+   */
   turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void
 }

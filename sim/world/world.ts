@@ -23,13 +23,22 @@ import type { Watcher } from './watcher.js'
 
 export { VirtualNode } from './virtual-node.js'
 
-/** A turn (a pass of a node's main loop) begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
+/**
+ * A turn (a pass of a node's main loop) begins this many µs after it was requested. It also handles the inputs that
+ * arrive in the meantime.
+ */
 const TURN_US = 20
 /** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
-/** How long a copy stays down after it exits, in µs of virtual time. A copy is a process started on a clone of a node's disk. */
+/**
+ * How long a copy stays down after it exits, in µs of virtual time. A copy is a process started on a clone of a node's
+ * disk.
+ */
 const SUPERVISOR_US = 1_000_000
-/** Number of events after which the simulation yields to the Node.js event loop, so that promises of snapshot streams can settle. */
+/**
+ * Number of events after which the simulation yields to the Node.js event loop, so that promises of snapshot streams
+ * can settle.
+ */
 const EVENTS_PER_YIELD = 20_000
 
 export interface WorldOptions {
@@ -50,18 +59,23 @@ export interface WorldOptions {
 /** What the next version will know. It has no new commands here, so it shows only how the level is agreed on. */
 export const NEXT_LEVEL = COMMAND_LEVEL_KNOWN + 1
 
-/** Runs whole nodes with their production code. Only the clocks, the disks and the network are virtual. The seed determines the whole run. */
+/**
+ * Runs whole nodes with their production code. Only the clocks, the disks and the network are virtual. The seed
+ * determines the whole run.
+ */
 export class World {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
   readonly nodes = new Map<string, VirtualNode>()
   /** The `VirtualNode.commandLevel` of nodes that are added from now on. */
   commandLevel: number | undefined
-  /** The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`. */
+  /**
+   * The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`.
+   */
   readonly copies: VirtualNode[] = []
   /**
-   * One function for each copy, called whenever a node's process ends. The function terminates its copy if no running node can tell the copy from
-   * the original any more (see the method `copy`).
+   * One function for each copy, called whenever a node's process ends. The function terminates its copy if no running
+   * node can tell the copy from the original any more (see the method `copy`).
    */
   readonly #copyEnds: Array<() => void> = []
   /** Called when a process has ended for any reason. */
@@ -99,7 +113,10 @@ export class World {
     }
   }
 
-  /** Reports all later events to a watcher, except those of copies and strangers (peers that are not simulated nodes), which may break any rule. */
+  /**
+   * Reports all later events to a watcher, except those of copies and strangers (peers that are not simulated nodes),
+   * which may break any rule.
+   */
   watch(watcher: Watcher): void {
     this.#surroundings.watcher = watcher
     const isOutsider = ({ address }: { readonly address: string }): boolean =>
@@ -195,10 +212,10 @@ export class World {
   }
 
   /**
-   * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as after a restored backup or on a
-   * cloned machine. Only nodes that knew the original when the disk was copied can tell the two apart (`../../src/node/DESIGN.md`,
-   * "Identity of a disk"). The copy is restarted whenever it exits, provided that one of those nodes is running. Watchers do not see the copy, and
-   * network cuts do not affect it.
+   * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as
+   * after a restored backup or on a cloned machine. Only nodes that knew the original when the disk was copied can tell
+   * the two apart (`../../src/node/DESIGN.md`, "Identity of a disk"). The copy is restarted whenever it exits, provided
+   * that one of those nodes is running. Watchers do not see the copy, and network cuts do not affect it.
    */
   copy(name: string, image: DiskImage): VirtualNode {
     const { peer, origin, join } = this.node(name)
@@ -301,7 +318,10 @@ export class World {
     node.isGone = true
   }
 
-  /** Deletes a node's data directory, and with it the node's identity. If the machine was lost, a new machine takes its place. */
+  /**
+   * Deletes a node's data directory, and with it the node's identity. If the machine was lost, a new machine takes its
+   * place.
+   */
   wipe(name: string): void {
     const node = this.node(name)
     if (node.isUp) this.crash(name)
@@ -319,8 +339,8 @@ export class World {
   }
 
   /**
-   * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its connections die silently, and nothing
-   * answers at the old address.
+   * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its
+   * connections die silently, and nothing answers at the old address.
    */
   readdress(name: string): void {
     const node = this.node(name)
@@ -370,8 +390,8 @@ export class World {
   }
 
   /**
-   * Runs the simulation until the condition holds, for at most `ms` of virtual time. Returns whether the condition holds. While events run, any use
-   * of the real clock, real random numbers or real timers throws an error.
+   * Runs the simulation until the condition holds, for at most `ms` of virtual time. Returns whether the condition
+   * holds. While events run, any use of the real clock, real random numbers or real timers throws an error.
    */
   async until(condition: () => boolean, ms: number): Promise<boolean> {
     const endUs = this.events.nowUs + Math.round(ms * 1000)
@@ -384,12 +404,16 @@ export class World {
     }
   }
 
-  /** Runs events until `condition` holds (true) or time is up (false). Returns undefined if it is time to yield to the Node.js event loop. */
+  /**
+   * Runs events until `condition` holds (true) or time is up (false). Returns undefined if it is time to yield to the
+   * Node.js event loop.
+   */
   #runSome(condition: () => boolean, endUs: number): boolean | undefined {
     for (let count = 0; count < EVENTS_PER_YIELD; count++) {
       if (condition()) return true
       if (!this.events.step(endUs)) return condition()
-      // Snapshots are read with promises. These promises must settle before virtual time continues, so that reading takes no virtual time.
+      // Snapshots are read with promises. These promises must settle before virtual time continues, so that reading
+      // takes no virtual time.
       if (this.network.unsettledCount > 0) return undefined
     }
     return undefined

@@ -11,7 +11,10 @@ export interface ClientQuota {
 
 /** A client that has been quiet may use the rate of this many seconds at once. */
 const BURST_SECONDS = 1
-/** Bytes are counted after they have been sent, so a client can run into debt. It pays for that with at most this many seconds. */
+/**
+ * Bytes are counted after they have been sent, so a client can run into debt. It pays for that with at most this many
+ * seconds.
+ */
 const DEBT_SECONDS_MAX = 60
 
 /** A token bucket. Times are in ms, by `performance.now()`. */
@@ -50,7 +53,10 @@ class RateLimit {
   }
 }
 
-/** What one client uses of this node, over all its connections and both protocols. A client is a token, or else an address. */
+/**
+ * What one client uses of this node, over all its connections and both protocols. A client is a token, or else an
+ * address.
+ */
 export class Client implements Holder {
   /** For messages: `the token web`, `the address 10.0.0.7`. */
   readonly name: string
@@ -69,7 +75,11 @@ export class Client implements Holder {
     this.hasRates = (requestsPerSecond ?? bytesPerSecond) !== undefined
   }
 
-  /** Counts a request, unless the client has exceeded a rate. @param nowMs by `performance.now()` @returns the error if it has */
+  /**
+   * Counts a request, unless the client has exceeded a rate.
+   * @param nowMs by `performance.now()`
+   * @returns the error if it has
+   */
   countRequest(nowMs: number): KvErrorDetail | undefined {
     if (!this.hasRates) return undefined
     const problem =

@@ -10,7 +10,10 @@ import { QuietLog } from './quiet-log.js'
 import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
 
-/** A proof counts for this many ms before and after the time at which it was signed. The signer's clock may differ from the cluster's. */
+/**
+ * A proof counts for this many ms before and after the time at which it was signed. The signer's clock may differ from
+ * the cluster's.
+ */
 const PROOF_MS = 60_000
 /** How often requests that last are checked for a token that has lapsed, in ms. */
 const RECHECK_MS = 250
@@ -39,7 +42,10 @@ const INSECURE = new Principal('(insecure)', ADMIN_RIGHTS)
 const NO_TOKENS: readonly MapToken[] = []
 
 export interface GateOptions {
-  /** Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or `all` (`--insecure`). */
+  /**
+   * Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or
+   * `all` (`--insecure`).
+   */
   readonly trusts?: 'local' | 'none' | 'all'
   /** The cluster's time, in ms since 1970. Without it, tokens that expire count as expired. */
   readonly timeMs?: () => number
@@ -86,8 +92,8 @@ export class Gate {
   }
 
   /**
-   * The client, or why it is refused. A token counts before a certificate, and both count even where none is needed, so that their limits can be
-   * tried on one's own machine.
+   * The client, or why it is refused. A token counts before a certificate, and both count even where none is needed, so
+   * that their limits can be tried on one's own machine.
    */
   identify(caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
     if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
@@ -126,7 +132,10 @@ export class Gate {
     return cancel
   }
 
-  /** Logs an administrative act. No flood hides one that an administrator has carried out. @param outcome `done`, or the code of the error */
+  /**
+   * Logs an administrative act. No flood hides one that an administrator has carried out.
+   * @param outcome `done`, or the code of the error
+   */
   audit(principal: Principal, address: string | undefined, act: string, outcome: string): void {
     const who = principal.name
     const mayHaveChanged = principal.isAdmin && outcomeByCode[outcome as KvErrorCode] !== 'unchanged'

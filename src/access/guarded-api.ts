@@ -18,8 +18,9 @@ import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
 
 /**
- * About what the node spends on a call, in ms. It does that work in its own turn, where nothing says whose it is. So the clients' time is charged in
- * advance, or one slice could begin the work of seconds. Reads and writes of one key cost too little for that, and listings have a limit in the node.
+ * About what the node spends on a call, in ms. It does that work in its own turn, where nothing says whose it is. So
+ * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
+ * cost too little for that, and listings have a limit in the node.
  */
 const COST_MS = { operation: 0.01, watchTarget: 0.01, mapChanges: 1 }
 
@@ -37,9 +38,9 @@ export function transactionProblem(
 }
 
 /**
- * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was admitted, and names its
- * `Requester`, so that the node can check again later. A new method of `NodeApi` does not compile until it is decided here. Reports are passed on: who
- * may see them is decided by the route.
+ * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was
+ * admitted, and names its `Requester`, so that the node can check again later. A new method of `NodeApi` does not
+ * compile until it is decided here. Reports are passed on: who may see them is decided by the route.
  */
 export function guardedApi(
   api: NodeApi,
@@ -210,7 +211,10 @@ function guardedStore(
   }
 }
 
-/** The node has a revocation in its map before it applies any later change. So a check of each event lets none of those through. */
+/**
+ * The node has a revocation in its map before it applies any later change. So a check of each event lets none of those
+ * through.
+ */
 function guardedReader(reader: WatchReader, { lapse }: Principal): WatchReader {
   if (lapse === undefined) return reader
   let hasEnded = false

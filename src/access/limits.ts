@@ -12,7 +12,10 @@ import { SharedWork } from './shared-work.js'
 import { TimeSlice } from './time-slice.js'
 import type { IfLate } from './time-slice.js'
 
-/** Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a moment later. */
+/**
+ * Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a
+ * moment later.
+ */
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
 /** With its reserve, this leaves the node a few of the 64 questions that it lets wait. */
@@ -56,14 +59,19 @@ export interface LimitsOptions {
   readonly requestsMax?: number
 }
 
-/** What the clients of one node share, whichever protocol they speak, and what each of them uses (`DESIGN.md`, "Limits"). */
+/**
+ * What the clients of one node share, whichever protocol they speak, and what each of them uses (`DESIGN.md`,
+ * "Limits").
+ */
 export class Limits {
   readonly quota: ClientQuota
   /** Whether requests or bytes have to be counted. */
   readonly hasRates: boolean
   /** Connections whose client has been admitted. */
   readonly connections: Budget
-  /** Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients. */
+  /**
+   * Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients.
+   */
   readonly requests: Budget
   /** Requests for reports that have no answer yet, and the questions to the coordinator that they have led to. */
   readonly reports: Budget
@@ -104,7 +112,10 @@ export class Limits {
     return this.#clients.size
   }
 
-  /** The record of a client. It is kept while the client holds something or has used some of its rates, so a new connection gains nothing. */
+  /**
+   * The record of a client. It is kept while the client holds something or has used some of its rates, so a new
+   * connection gains nothing.
+   */
   clientNamed(name: string): Client {
     const known = this.#clients.get(name)
     if (known !== undefined) return known
@@ -127,7 +138,10 @@ export class Limits {
   }
 }
 
-/** A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on it. */
+/**
+ * A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on
+ * it.
+ */
 export class Slot {
   client: Client
   /** For the calls of the node that the connection makes from now on. */
@@ -163,7 +177,10 @@ export class Slot {
     return this.#principal.lapse?.() !== undefined
   }
 
-  /** Gives the connection to the client that `principal` stands for. @returns the error if that may not have another connection; nothing changes then */
+  /**
+   * Gives the connection to the client that `principal` stands for.
+   * @returns the error if that may not have another connection; nothing changes then
+   */
   assign(principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
     const client = this.#limits.clientNamed(
@@ -186,7 +203,11 @@ export class Slot {
     return undefined
   }
 
-  /** Counts a request of the connection's client. @param nowMs by `performance.now()` @returns the error if it is refused */
+  /**
+   * Counts a request of the connection's client.
+   * @param nowMs by `performance.now()`
+   * @returns the error if it is refused
+   */
   countRequest(nowMs: number): KvErrorDetail | undefined {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
   }
@@ -202,7 +223,9 @@ export class Slot {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
   }
 
-  /** Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over. */
+  /**
+   * Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over.
+   */
   inTurn(step: () => void): void {
     const { slice } = this.#limits
     if (slice.isOver)

@@ -25,14 +25,19 @@ function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return true
 }
 
-/** A client whose identity is known, with its rights. Each `…Problem` method returns the error for the client, or undefined if it may go on. */
+/**
+ * A client whose identity is known, with its rights. Each `…Problem` method returns the error for the client, or
+ * undefined if it may go on.
+ */
 export class Principal {
   /** The token's name. Other principals have a name in brackets, which no token can have. */
   readonly name: string
   readonly isAdmin: boolean
   /** As they were given, for showing them to the client. */
   readonly rights: Rights
-  /** Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen. */
+  /**
+   * Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen.
+   */
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]
   readonly #writable: readonly Pattern[]
@@ -80,8 +85,9 @@ export class Principal {
   }
 
   /**
-   * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to another's request, values
-   * included, or block that request. It depends on the rights and not on the name, so that a retry may use the token that replaces this one.
+   * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to
+   * another's request, values included, or block that request. It depends on the rights and not on the name, so that a
+   * retry may use the token that replaces this one.
    */
   ownIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
     return this.#coversPrefix('write', database, NO_BYTES)

@@ -12,8 +12,8 @@ interface Kind {
 }
 
 /**
- * The log for lines that clients cause, so that none of them decides how much is written. Lines beyond the first few of a kind are counted. At the end
- * of the period the last of them is written, with that number as `times`.
+ * The log for lines that clients cause, so that none of them decides how much is written. Lines beyond the first few of
+ * a kind are counted. At the end of the period the last of them is written, with that number as `times`.
  */
 export class QuietLog implements Logger {
   readonly #log: Logger
@@ -37,7 +37,10 @@ export class QuietLog implements Logger {
     this.write('error', message, fields)
   }
 
-  /** @param subject divides the lines of one message into kinds, so that one client's flood hides no other's line. Clients must not be able to choose it */
+  /**
+   * @param subject divides the lines of one message into kinds, so that one client's flood hides no other's line.
+   * Clients must not be able to choose it
+   */
   write(level: Level, message: string, fields: LogFields | undefined, subject = ''): void {
     const key = `${message}\n${subject}`
     const count = (this.#kinds.get(key)?.count ?? 0) + 1

@@ -3,12 +3,18 @@ import { createHash, randomBytes } from 'node:crypto'
 import { isPeerId, toPeerId } from '../base/index.js'
 import type { PeerId, Signatures } from '../base/index.js'
 
-/** Both begin with this, so that scanners find them in leaked files, and so that a password meant for a proxy is not taken for one. */
+/**
+ * Both begin with this, so that scanners find them in leaked files, and so that a password meant for a proxy is not
+ * taken for one.
+ */
 const PREFIX = 'gkdb_'
 const SECRET_BYTES = 32
 const PROOF = /^gkdb_(\w{1,128})\.(\d{1,15})\.([\w-]{86})$/
 
-/** Also true for a damaged one, such as one in quotes. That must be refused, and not be passed over like a password for somebody else. */
+/**
+ * Also true for a damaged one, such as one in quotes. That must be refused, and not be passed over like a password for
+ * somebody else.
+ */
 export const isOwnSecret = (text: string): boolean => text.includes(PREFIX)
 
 /** For the log. People paste tokens in the wrong places. */

@@ -16,8 +16,9 @@ interface Round {
 }
 
 /**
- * Computes a report once for all who ask at the same time, as a group commit writes once. Each asker waits for its own turn, and the first whose turn
- * it is begins the work. Those who ask later form the next round, so nobody gets a result that is older than the request.
+ * Computes a report once for all who ask at the same time, as a group commit writes once. Each asker waits for its own
+ * turn, and the first whose turn it is begins the work. Those who ask later form the next round, so nobody gets a
+ * result that is older than the request.
  */
 export class SharedWork {
   readonly #slice: TimeSlice

@@ -1,19 +1,28 @@
 import { FairQueue } from '../base/index.js'
 
-/** The ms that clients get in one pass of the event loop. Then sockets, timers and the node's main loop get their turn. */
+/**
+ * The ms that clients get in one pass of the event loop. Then sockets, timers and the node's main loop get their turn.
+ */
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
- * While clients wait, slices are sized so that a pass takes this many ms. Most of a request's cost comes later, when the node logs, applies and answers
- * it. A master hands its partitions over if it is often a heartbeat (100 ms) late, and a flush takes several passes.
+ * While clients wait, slices are sized so that a pass takes this many ms. Most of a request's cost comes later, when
+ * the node logs, applies and answers it. A master hands its partitions over if it is often a heartbeat (100 ms) late,
+ * and a flush takes several passes.
  */
 const PASS_MS = 20
 /** How much a slice may shrink or grow from one pass to the next. */
 const CHANGE = { min: 0.5, max: 1.25 }
-/** Once this share of a slice is used, the next pass begins a new one. So work that is spread over many passes never has to wait. */
+/**
+ * Once this share of a slice is used, the next pass begins a new one. So work that is spread over many passes never has
+ * to wait.
+ */
 const RENEW_SHARE = 1 / 5
 /** A connection that has waited for this many ms may have its requests refused. */
 const WAIT_MS_MAX = 1000
-/** The ms of each pass in which requests are refused. Refusing all that clients can send would leave no time to serve any. */
+/**
+ * The ms of each pass in which requests are refused. Refusing all that clients can send would leave no time to serve
+ * any.
+ */
 const SHED_MS = 4
 
 export type IfLate = 'shed' | 'wait'
@@ -25,9 +34,10 @@ interface Waiter {
 }
 
 /**
- * Shares the event loop between the node and all its clients, so that votes, heartbeats and replication do not wait behind their requests. Those
- * differ too much in cost to be counted: a `GET` takes microseconds, `COMMAND DOCS` milliseconds. So their time is added up, and when a slice is
- * used up, the rest of the work waits for the next. If that takes too long, requests are refused (load shedding).
+ * Shares the event loop between the node and all its clients, so that votes, heartbeats and replication do not wait
+ * behind their requests. Those differ too much in cost to be counted: a `GET` takes microseconds, `COMMAND DOCS`
+ * milliseconds. So their time is added up, and when a slice is used up, the rest of the work waits for the next. If
+ * that takes too long, requests are refused (load shedding).
  */
 export class TimeSlice {
   #sliceMs = SLICE_MS.max

@@ -57,7 +57,10 @@ const halfRestored = (): BackupError =>
     `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`
   )
 
-/** Takes a backup. If it fails, what was written has no end, so no check accepts it, and an older file at the path is untouched. */
+/**
+ * Takes a backup. If it fails, what was written has no end, so no check accepts it, and an older file at the path is
+ * untouched.
+ */
 export async function backUp(
   cluster: Cluster,
   files: Files,
@@ -116,7 +119,10 @@ async function toFile(job: Job, files: Files, path: string, resume: boolean): Pr
   return result
 }
 
-/** After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the new, empty cluster. */
+/**
+ * After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the
+ * new, empty cluster.
+ */
 async function refuseForeign({ header }: Job, files: Files, path: string): Promise<void> {
   const file = await files.existing(path)
   if (file === undefined) return
@@ -172,7 +178,8 @@ async function write(
       first: before.first,
       saved: () => keysOf(chain),
       visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
-        // A restore that began after the survey may have changed this partition. Its section must not be written, or a resume would keep it.
+        // A restore that began after the survey may have changed this partition. Its section must not be written, or a
+        // resume would keep it.
         if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
         const [tally, doneCount] = [new Tally(), sum('keys')]
         const counted = tapped(live, (batch) => {

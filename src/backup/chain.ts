@@ -46,7 +46,10 @@ export async function checkFile(input: OpenFile, observer: Observer): Promise<Ba
   }
 }
 
-/** Checks the files, and that each continues the one before it. The bases of the first are looked for beside it. @throws {BackupError} */
+/**
+ * Checks the files, and that each continues the one before it. The bases of the first are looked for beside it.
+ * @throws {BackupError}
+ */
 export async function openChain(files: Files, paths: readonly string[], observer: Observer): Promise<Chain> {
   const given: Backup[] = []
   for (const path of paths) given.push(await checkFile(await files.input(path), observer))
@@ -66,7 +69,8 @@ async function completeChain(files: Files, given: Chain, observer: Observer): Pr
 }
 
 /**
- * Checks files as a restore would. Unlike there, they may belong to several chains and come in any order, as a shell's `*` gives them.
+ * Checks files as a restore would. Unlike there, they may belong to several chains and come in any order, as a shell's
+ * `*` gives them.
  * @param intact called for each file that is whole by itself @throws {BackupError} at the first that cannot be restored
  */
 export async function verify(
@@ -122,7 +126,10 @@ export function keysOf(chain: Chain): Keys {
   return withChanges(full, changes)
 }
 
-/** The last backup has the hashes of the whole partitions. So this proves that the files add up to what was read from the cluster. */
+/**
+ * The last backup has the hashes of the whole partitions. So this proves that the files add up to what was read from
+ * the cluster.
+ */
 async function checkContents(chain: Chain, observer: Observer): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup
   const cursor = new KeyCursor(keysOf(chain))

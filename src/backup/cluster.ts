@@ -1,4 +1,7 @@
-/** The requests that backups and restores make. All of them can be repeated, so they are tried at one node after the other. */
+/**
+ * The requests that backups and restores make. All of them can be repeated, so they are tried at one node after the
+ * other.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { BUCKET_COUNT } from '../base/index.js'
@@ -32,7 +35,10 @@ const ATTEMPTS_MAX = 8
 
 export type Cluster = Pick<Nodes, 'ask'>
 
-/** A snapshot that a replica holds: the answer to `POST /v1/snapshots`, but with the time of the members' clocks as `timeMs`. */
+/**
+ * A snapshot that a replica holds: the answer to `POST /v1/snapshots`, but with the time of the members' clocks as
+ * `timeMs`.
+ */
 export interface Snapshot extends SectionBegin {
   readonly id: string
   readonly clusterId: string
@@ -66,7 +72,10 @@ async function hold(cluster: Cluster, first: number, clusterId: string | undefin
   return { ...snapshot, timeMs: snapshot.timeMs - aheadMs, aheadMs }
 }
 
-/** The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the clocks have caught up. */
+/**
+ * The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the
+ * clocks have caught up.
+ */
 function byTheClocks(keys: readonly SavedKey[], { timeMs, aheadMs }: Snapshot): readonly SavedKey[] {
   if (aheadMs === 0) return keys
   return keys.map((saved) => {
@@ -107,7 +116,10 @@ async function readPage(
   return { keys: byTheClocks(decodeSavedKeys(body), snapshot), cursor: next }
 }
 
-/** Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then. @returns a function that ends this */
+/**
+ * Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then.
+ * @returns a function that ends this
+ */
 function keepRenewing(cluster: Cluster, snapshot: Snapshot, everyMs: number): () => void {
   const ended = new AbortController()
   const { signal } = ended
@@ -125,7 +137,8 @@ async function* keysIn(cluster: Cluster, snapshot: Snapshot): Keys {
   let page = await readPage(cluster, snapshot)
   while (page.cursor !== 'end') {
     const next = readPage(cluster, snapshot, page.cursor) // the node reads while the caller works
-    next.catch(() => {}) // the error is thrown where `next` is awaited; if the caller stops before that, it does not matter
+    // The error is thrown where `next` is awaited; if the caller stops before that, it does not matter.
+    next.catch(() => {})
     yield page.keys
     page = await next
   }
@@ -176,7 +189,10 @@ export interface Walk {
   saved(): Keys
   /** Has to read both streams to their ends. They have the keys of the snapshot's buckets. */
   visit(snapshot: Snapshot, keys: { readonly live: Keys; readonly saved: Keys }): Promise<void>
-  /** Called after `visit`, when the snapshot is released. If it was lost, the same buckets are visited again, perhaps divided otherwise. */
+  /**
+   * Called after `visit`, when the snapshot is released. If it was lost, the same buckets are visited again, perhaps
+   * divided otherwise.
+   */
   leave(outcome: 'read' | 'lost'): Promise<void>
 }
 

@@ -1,4 +1,7 @@
-/** Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner only. */
+/**
+ * Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner
+ * only.
+ */
 import { randomUUID } from 'node:crypto'
 import { open, readlink, realpath, rename, stat, unlink } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
@@ -16,7 +19,10 @@ const unlessMissing = (error: unknown): undefined => {
 export interface OpenFile {
   readonly name: string
   readonly file: FileHandle
-  /** Without symbolic links, since one like `latest` names another file tomorrow. Undefined if the bytes came from a pipe. */
+  /**
+   * Without symbolic links, since one like `latest` names another file tomorrow. Undefined if the bytes came from a
+   * pipe.
+   */
   readonly path: string | undefined
 }
 
@@ -53,14 +59,20 @@ export class Files {
     }
   }
 
-  /** Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it. Undefined if there is nothing. */
+  /**
+   * Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it.
+   * Undefined if there is nothing.
+   */
   async existing(path: string): Promise<FileHandle | undefined> {
     return (await stat(path).catch(unlessMissing))?.isFile() === true
       ? await this.#opened(path, 'r').catch(unlessMissing)
       : undefined
   }
 
-  /** Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write to the same. */
+  /**
+   * Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write
+   * to the same.
+   */
   async partial({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
     return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
@@ -91,7 +103,10 @@ export interface Target {
   readonly partialPath: string
 }
 
-/** Where a backup named `given` is written. A symbolic link is followed. @throws {BackupError} if something other than a file is there */
+/**
+ * Where a backup named `given` is written. A symbolic link is followed.
+ * @throws {BackupError} if something other than a file is there
+ */
 export async function targetOf(given: string): Promise<Target> {
   if ((await stat(given).catch(unlessMissing))?.isFile() === false)
     throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
@@ -112,7 +127,8 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
   await file.sync()
   const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
   if (!(await isAt(file, partialPath))) throw replaced
-  // Another run may put its empty file there right now. So the file is checked again under a name that no other run uses.
+  // Another run may put its empty file there right now. So the file is checked again under a name that no other run
+  // uses.
   const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
   await rename(partialPath, ownPath)
   const isOwn = await isAt(file, ownPath)
@@ -125,7 +141,10 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
   }
 }
 
-/** The errors of a directory that may be written but not read, and of systems that cannot sync one: Windows, and some network file systems. */
+/**
+ * The errors of a directory that may be written but not read, and of systems that cannot sync one: Windows, and some
+ * network file systems.
+ */
 const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
 
 /** Makes the name of a published backup durable, where that is possible. @throws {BackupError} */

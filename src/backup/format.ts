@@ -1,4 +1,7 @@
-/** The layout of a backup file (`docs/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old files must stay readable. */
+/**
+ * The layout of a backup file (`docs/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old files must
+ * stay readable.
+ */
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { BUCKET_COUNT } from '../base/index.js'
@@ -21,7 +24,10 @@ export interface Header {
   readonly clusterId: string
   /** When the backup began, by the cluster's clock, in ms since 1970. */
   readonly timeMs: number
-  /** Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file had. */
+  /**
+   * Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file
+   * had.
+   */
   readonly base?: { readonly checksum: string; readonly file: string }
 }
 
@@ -38,7 +44,10 @@ export interface SectionBegin {
 export interface SectionClose {
   /** The keys in this section of the file. In an incremental backup, these are the changed and the deleted ones. */
   readonly records: number
-  /** The number and the SHA-256 of all keys that the buckets had. In an incremental backup, these are known only together with its bases. */
+  /**
+   * The number and the SHA-256 of all keys that the buckets had. In an incremental backup, these are known only
+   * together with its bases.
+   */
   readonly keys: number
   readonly sha256: string
 }
@@ -57,7 +66,10 @@ export function headOf(type: number, sizeBytes: number): Buffer {
   return head
 }
 
-/** Undefined unless the value is an object with these whole numbers and texts. Other fields are allowed, for later versions. */
+/**
+ * Undefined unless the value is an object with these whole numbers and texts. Other fields are allowed, for later
+ * versions.
+ */
 export function shaped<Shape>(
   value: unknown,
   numbers: readonly string[],

@@ -1,4 +1,7 @@
-/** Streams of keys in the order of `compareSavedKeys`. They move in batches, because a promise for each key would cost more than all other work. */
+/**
+ * Streams of keys in the order of `compareSavedKeys`. They move in batches, because a promise for each key would cost
+ * more than all other work.
+ */
 import { createHash } from 'node:crypto'
 import { compareSavedKeys, encodeSavedKeys, savedKeyBytes } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
@@ -40,7 +43,10 @@ export class KeyCursor {
   }
 }
 
-/** Walks through two streams together, and calls `pick` once for each key that either has. What it returns makes the new stream. */
+/**
+ * Walks through two streams together, and calls `pick` once for each key that either has. What it returns makes the new
+ * stream.
+ */
 export async function* join(
   left: Keys,
   right: Keys,
@@ -51,7 +57,8 @@ export async function* join(
   let [leftAt, rightAt] = [0, 0]
   while (lefts.length > 0 || rights.length > 0) {
     const picked: SavedKey[] = []
-    // An empty batch is the end of its stream. One that is used up may be followed by a smaller key than the other stream's next.
+    // An empty batch is the end of its stream. One that is used up may be followed by a smaller key than the other
+    // stream's next.
     while ((lefts.length === 0 || leftAt < lefts.length) && (rights.length === 0 || rightAt < rights.length)) {
       const one = lefts[leftAt]
       const other = rights[rightAt]
@@ -68,7 +75,10 @@ export async function* join(
 export const hasSameValue = ({ value: one }: SavedKey, { value: other }: SavedKey): boolean =>
   one !== undefined && other !== undefined && Buffer.compare(one, other) === 0
 
-/** What turns `before` into `now`. It compares contents, because revisions do not show a changed expiry, and are used again after a recovery. */
+/**
+ * What turns `before` into `now`. It compares contents, because revisions do not show a changed expiry, and are used
+ * again after a recovery.
+ */
 export const changesBetween = (before: Keys, now: Keys): Keys =>
   join(before, now, (old, present) => {
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }

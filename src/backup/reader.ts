@@ -22,7 +22,10 @@ import {
 } from './format.js'
 import type { Header, Section, SectionBegin } from './format.js'
 
-/** An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one takes its name. */
+/**
+ * An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one
+ * takes its name.
+ */
 export interface Input {
   readonly name: string
   readonly file: Pick<FileHandle, 'read'>
@@ -36,7 +39,10 @@ export interface Mark {
 
 export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
-/** Reads a backup from its beginning. It returns nothing before its checksum was checked. Damage is thrown as a `BackupError` with its place. */
+/**
+ * Reads a backup from its beginning. It returns nothing before its checksum was checked. Damage is thrown as a
+ * `BackupError` with its place.
+ */
 export class BackupReader {
   /** Undefined until `keys` has read it. */
   header: Header | undefined

@@ -25,7 +25,10 @@ export interface RestoreResult {
   readonly endedCount: number
 }
 
-/** Restores a backup. Nothing is changed before all files are known to be intact. @throws {BackupError} with `hasChangedCluster` after that */
+/**
+ * Restores a backup. Nothing is changed before all files are known to be intact.
+ * @throws {BackupError} with `hasChangedCluster` after that
+ */
 export async function restore(
   cluster: Cluster,
   files: Files,
@@ -73,8 +76,9 @@ async function changeMark(cluster: Cluster, operation: object): Promise<void> {
 const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
 
 /**
- * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen node carries a request out when
- * it runs again, perhaps long after the restore has ended, and a clear would then delete the restored keys.
+ * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen
+ * node carries a request out when it runs again, perhaps long after the restore has ended, and a clear would then
+ * delete the restored keys.
  */
 async function deleteOthers(
   cluster: Cluster,
@@ -111,7 +115,10 @@ async function deleteOthers(
   )
 }
 
-/** Writes the keys that have not ended by the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster. */
+/**
+ * Writes the keys that have not ended by the cluster's time. This machine's clock decides nothing, and a key that ends
+ * during the restore is removed by the cluster.
+ */
 async function load(
   cluster: Cluster,
   chain: Chain,

@@ -7,7 +7,10 @@ import { inGroups } from './key-streams.js'
 import { START } from './reader.js'
 import type { Mark } from './reader.js'
 
-/** A block of keys ends with the key that reaches this size. A reader holds one block of each file, and names damage no closer than by its block. */
+/**
+ * A block of keys ends with the key that reaches this size. A reader holds one block of each file, and names damage no
+ * closer than by its block.
+ */
 const BLOCK_BYTES_TARGET = 256 * 1024
 const COPY_BYTES = 256 * 1024
 
@@ -27,8 +30,9 @@ async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<vo
 }
 
 /**
- * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose snapshot is lost. With a `sink`, the
- * file only holds those bytes, and `commit` passes them on. So a slow sink never keeps a snapshot open.
+ * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose
+ * snapshot is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
+ * keeps a snapshot open.
  */
 export class BackupWriter {
   readonly #file: FileHandle

@@ -15,10 +15,16 @@ const TRANSACTION: GroupLimits = {
   countMax: TRANSACTION_OPERATION_COUNT_MAX,
   belongTogether: (one, next) => one.bucket === next.bucket && one.database === next.database
 }
-/** Transactions that arrive together share a log entry and an fsync. More than this would only wait at the master, and be refused as overload. */
+/**
+ * Transactions that arrive together share a log entry and an fsync. More than this would only wait at the master, and
+ * be refused as overload.
+ */
 const RUNNING_COUNT_MAX = 32
 const RUNNING_BYTES_MAX = 2 * 1024 * 1024
-/** A check fails after a lost answer, or if its key has just expired. If that happens this often in a row, a client is writing. */
+/**
+ * A check fails after a lost answer, or if its key has just expired. If that happens this often in a row, a client is
+ * writing.
+ */
 const ATTEMPTS_MAX = 32
 
 /** For messages. */
@@ -47,7 +53,9 @@ export async function post(cluster: Cluster, json: string): Promise<Conflict | u
   return conflict
 }
 
-/** Base64 even for text: its size is known, whereas JSON's escapes make a value of control characters six times as long. */
+/**
+ * Base64 even for text: its size is known, whereas JSON's escapes make a value of control characters six times as long.
+ */
 const base64 = (bytes: Uint8Array): string => (bytes as Buffer).toString('base64')
 
 const keyJson = ({ key }: SavedKey): string => `"keyEncoding":"base64","key":"${base64(key)}"`
@@ -57,7 +65,9 @@ const operationJson = (saved: SavedKey): string =>
     ? `{"op":"delete",${keyJson(saved)}}`
     : `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
 
-/** Commits operations on `keys`, under the check that one of them has its present revision, or else that all are absent. */
+/**
+ * Commits operations on `keys`, under the check that one of them has its present revision, or else that all are absent.
+ */
 async function commit(
   cluster: Cluster,
   keys: readonly SavedKey[],
@@ -98,7 +108,10 @@ export class Writes {
     this.#mayExist = mayExist
   }
 
-  /** Begins to set the keys, and to delete those without a value, as soon as there is room. @throws {BackupError} if an earlier write has failed */
+  /**
+   * Begins to set the keys, and to delete those without a value, as soon as there is room.
+   * @throws {BackupError} if an earlier write has failed
+   */
   async add(keys: readonly SavedKey[]): Promise<void> {
     for (const group of inGroups(keys, TRANSACTION)) {
       const json = group.map(operationJson).join(',')

@@ -1,9 +1,15 @@
-/** A binary heap, which returns its items in the order that `isBefore` defines. Adding or removing an item takes O(log n) comparisons. */
+/**
+ * A binary heap, which returns its items in the order that `isBefore` defines. Adding or removing an item takes O(log
+ * n) comparisons.
+ */
 export class BinaryHeap<Item> {
   readonly #items: Item[] = []
   readonly #isBefore: (one: Item, other: Item) => boolean
 
-  /** @param isBefore whether `one` must be returned before `other`. Equal items are returned in an arbitrary but deterministic order */
+  /**
+   * @param isBefore whether `one` must be returned before `other`. Equal items are returned in an arbitrary but
+   * deterministic order
+   */
   constructor(isBefore: (one: Item, other: Item) => boolean) {
     this.#isBefore = isBefore
   }

@@ -2,8 +2,8 @@
 const DISTANCE_MAX = 3
 
 /**
- * The most similar candidate, if `word` is probably a misspelling of it; otherwise undefined. Case is ignored, and `-`, `_` and a space count as the
- * same character. Of equally similar candidates, the first one is returned.
+ * The most similar candidate, if `word` is probably a misspelling of it; otherwise undefined. Case is ignored, and `-`,
+ * `_` and a space count as the same character. Of equally similar candidates, the first one is returned.
  */
 export function closest(word: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined
@@ -19,7 +19,10 @@ export function closest(word: string, candidates: Iterable<string>): string | un
   return best
 }
 
-/** Returns `; did you mean "x"?`, where x is `prefix` followed by the most similar candidate, or an empty string if none is similar enough. */
+/**
+ * Returns `; did you mean "x"?`, where x is `prefix` followed by the most similar candidate, or an empty string if none
+ * is similar enough.
+ */
 export function didYouMean(word: string, candidates: Iterable<string>, prefix = ''): string {
   const meant = closest(word, candidates)
   return meant === undefined ? '' : `; did you mean "${prefix}${meant}"?`
@@ -28,7 +31,8 @@ export function didYouMean(word: string, candidates: Iterable<string>, prefix = 
 const plain = (word: string): string => word.slice(0, 64).toLowerCase().replace(/[_ ]/g, '-')
 
 /**
- * The number of insertions, deletions, substitutions and swaps of neighbouring characters between two words (optimal string alignment, Damerau 1964).
+ * The number of insertions, deletions, substitutions and swaps of neighbouring characters between two words (optimal
+ * string alignment, Damerau 1964).
  */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = []

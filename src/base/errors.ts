@@ -1,6 +1,7 @@
 /**
- * The reasons for which a request can fail. Two reasons have different codes if a client should react to them differently. `KvError.outcome` says
- * whether the request had an effect: `unchanged` means that it had none, and `unknown` means that a change may or may not take effect.
+ * The reasons for which a request can fail. Two reasons have different codes if a client should react to them
+ * differently. `KvError.outcome` says whether the request had an effect: `unchanged` means that it had none, and
+ * `unknown` means that a change may or may not take effect.
  */
 export type KvErrorDetail =
   | { readonly code: 'bad_request'; readonly field: string; readonly reason: string }
@@ -21,7 +22,10 @@ export type KvErrorDetail =
   /** Two keys of an atomic batch that lie in different buckets, in readable form. */
   | { readonly code: 'keys_apart'; readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
-  /** The check with this index failed. `key` is in readable form. `revision` is the key's present one, or 0 if the key is absent. */
+  /**
+   * The check with this index failed. `key` is in readable form. `revision` is the key's present one, or 0 if the key
+   * is absent.
+   */
   | { readonly code: 'condition_failed'; readonly check: number; readonly key: string; readonly revision: number }
   /** The operation with this index is impossible. */
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
@@ -113,7 +117,10 @@ export class KvError extends Error {
   }
 }
 
-/** Why a step has failed, for a message about the whole. The usual descriptions say that nothing was changed, which need not hold for the whole. */
+/**
+ * Why a step has failed, for a message about the whole. The usual descriptions say that nothing was changed, which need
+ * not hold for the whole.
+ */
 export const causeOf = (detail: KvErrorDetail): string =>
   'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)
 

@@ -1,4 +1,7 @@
-/** Items that wait, in one first-in, first-out line for each owner. However many items an owner has, it cannot keep the others waiting. */
+/**
+ * Items that wait, in one first-in, first-out line for each owner. However many items an owner has, it cannot keep the
+ * others waiting.
+ */
 export class FairQueue<Owner, Item> {
   /** In the order of their next turns. None is empty. */
   readonly #lines = new Map<Owner, Set<Item>>()

@@ -1,4 +1,7 @@
-/** Counts values in fixed ranges. `counts[i]` is the number of values up to `bounds[i]` and above the bound before; the last count has the rest. */
+/**
+ * Counts values in fixed ranges. `counts[i]` is the number of values up to `bounds[i]` and above the bound before; the
+ * last count has the rest.
+ */
 export class Histogram {
   readonly bounds: readonly number[]
   readonly counts: number[]
@@ -37,7 +40,10 @@ export class Histogram {
     for (const [place, count] of counts.entries()) this.counts[place] = (this.counts[place] as number) + count
   }
 
-  /** Interpolates within a range, like Prometheus' `histogram_quantile`. Undefined if there are no values. @param share above 0, up to 1 */
+  /**
+   * Interpolates within a range, like Prometheus' `histogram_quantile`. Undefined if there are no values.
+   * @param share above 0, up to 1
+   */
   quantile(share: number): number | undefined {
     let rest = share * this.count
     for (const [place, count] of this.counts.entries()) {

@@ -1,4 +1,7 @@
-/** A list of character codes for each length of a short key. Making the string from it takes half as long as the call into C++ for a longer key. */
+/**
+ * A list of character codes for each length of a short key. Making the string from it takes half as long as the call
+ * into C++ for a longer key.
+ */
 const CODES = Array.from({ length: 33 }, (_, length) => Array.from({ length }, () => 0))
 
 /** A key's bytes as a string, one character per byte, for use as the key of a Map. */
@@ -10,7 +13,10 @@ export function keyText(key: Uint8Array): string {
   return String.fromCharCode.apply(undefined, codes)
 }
 
-/** 30 bits of FNV-1a, with its high bits mixed into the low ones. Keys that collide on purpose only push each other out of a cache. */
+/**
+ * 30 bits of FNV-1a, with its high bits mixed into the low ones. Keys that collide on purpose only push each other out
+ * of a cache.
+ */
 export function textHash(text: string): number {
   let hash = 0x811c9dc5 | 0
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)

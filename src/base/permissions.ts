@@ -1,13 +1,15 @@
 /**
- * The modes with which files and directories for data, logs and secrets are created. Each call names its mode, because the umask belongs to the
- * process, which may be another program that embeds a node. What exists already keeps its mode: the operator may have chosen it.
+ * The modes with which files and directories for data, logs and secrets are created. Each call names its mode, because
+ * the umask belongs to the process, which may be another program that embeds a node. What exists already keeps its
+ * mode: the operator may have chosen it.
  */
 export const PRIVATE_FILE_MODE = 0o600
 export const PRIVATE_DIRECTORY_MODE = 0o700
 
 /**
- * Whether the mode of a file or directory gives other users any permission. A group that root has chosen for a file of its own does not count: that
- * is how Debian (ssl-cert) and Kubernetes (fsGroup) hand a key or a volume to a service. Windows has no such modes, so callers skip it there.
+ * Whether the mode of a file or directory gives other users any permission. A group that root has chosen for a file of
+ * its own does not count: that is how Debian (ssl-cert) and Kubernetes (fsGroup) hand a key or a volume to a service.
+ * Windows has no such modes, so callers skip it there.
  */
 export const isOpenToOthers = ({ mode, uid, gid }: Readonly<Record<'mode' | 'uid' | 'gid', number>>): boolean =>
   (mode & (uid === 0 && gid !== 0 ? 0o007 : 0o077)) !== 0

@@ -1,6 +1,6 @@
 /**
- * sfc32 (Chris Doty-Humphrey's Small Fast Chaotic generator, PractRand): 128 bits of state, integer operations only, so that a seed gives the same
- * sequence on every JavaScript engine. Not for secrets.
+ * sfc32 (Chris Doty-Humphrey's Small Fast Chaotic generator, PractRand): 128 bits of state, integer operations only, so
+ * that a seed gives the same sequence on every JavaScript engine. Not for secrets.
  */
 export class Prng {
   #a: number

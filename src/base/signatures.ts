@@ -1,6 +1,8 @@
 import type { PeerId } from '../../protocols/types/index.js'
 
-/** Signs and verifies statements. Both methods are synchronous and deterministic, so that code without I/O can use them. */
+/**
+ * Signs and verifies statements. Both methods are synchronous and deterministic, so that code without I/O can use them.
+ */
 export interface Signatures {
   /** Signs with this node's own key. @returns SIGNATURE_SIZE_BYTES bytes */
   sign(statement: Uint8Array): Uint8Array

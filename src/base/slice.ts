@@ -1,20 +1,31 @@
 import type { BucketRange, Catalog, Epoch } from '../../protocols/types/index.js'
 
-/** The hash buckets that a partition holds, and how much data is in them. This is a part of the partition's replicated state. */
+/**
+ * The hash buckets that a partition holds, and how much data is in them. This is a part of the partition's replicated
+ * state.
+ */
 export interface Slice {
   readonly range: BucketRange
-  /** Number of keys in each bucket of `range`, also ended and cleared ones that are still on the disk. With them, a split need not count keys. */
+  /**
+   * Number of keys in each bucket of `range`, also ended and cleared ones that are still on the disk. With them, a
+   * split need not count keys.
+   */
   readonly keyCounts: readonly number[]
-  /** Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys in the two parts. */
+  /**
+   * Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys
+   * in the two parts.
+   */
   readonly sizeBytes: number
   /**
-   * Undefined unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map with which the merge began. A
-   * sealed partition accepts no reads or writes until it has been merged into its left neighbour, or until the merge is revoked.
+   * Undefined unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map
+   * with which the merge began. A sealed partition accepts no reads or writes until it has been merged into its left
+   * neighbour, or until the merge is revoked.
    */
   readonly sealed: Epoch | undefined
   /**
-   * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based on an older map must not change
-   * these two fields. The epoch is undefined if neither has changed since the cluster was founded.
+   * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based
+   * on an older map must not change these two fields. The epoch is undefined if neither has changed since the cluster
+   * was founded.
    */
   readonly mapEpoch: Epoch | undefined
   /** Absent while the partition has seen nothing but plain sets and deletes. */

@@ -49,11 +49,16 @@ type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
 const NO_ROOT =
   'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
-/** PEM, also in base64 as Kubernetes keeps it. Given instead of a path, it may hold the private key, and is not quoted. */
+/**
+ * PEM, also in base64 as Kubernetes keeps it. Given instead of a path, it may hold the private key, and is not quoted.
+ */
 const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
-/** Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers. */
+/**
+ * Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node
+ * also serves its peers.
+ */
 export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult {
   const files = new Files(paths, read)
   const [pair, trust] = [pairIn(files), trustIn(files)]
@@ -64,8 +69,8 @@ export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult
 }
 
 /**
- * The credentials after their files have changed. Only a part that cannot be used stays as it was, so that a failed renewal does not keep a removed
- * authority trusted, and a missing `ca` does not stop a renewal.
+ * The credentials after their files have changed. Only a part that cannot be used stays as it was, so that a failed
+ * renewal does not keep a removed authority trusted, and a missing `ca` does not stop a renewal.
  */
 export function reloadCredentials(
   previous: Credentials,
@@ -148,8 +153,8 @@ function pairIn(files: Files): Pair | undefined {
 }
 
 /**
- * The authorities are the whole certificates in the file, whatever else is wrong with it: a mistake in removing one must not leave it trusted. TLS
- * gets these and not the file's text, in which OpenSSL could find more.
+ * The authorities are the whole certificates in the file, whatever else is wrong with it: a mistake in removing one
+ * must not leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find more.
  */
 function trustIn(files: Files): Trust | undefined {
   const found = files.load('ca', certificatesIn)?.parsed
@@ -163,7 +168,10 @@ function trustIn(files: Files): Trust | undefined {
     : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
 }
 
-/** The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so `#` comments it out. */
+/**
+ * The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so
+ * `#` comments it out.
+ */
 function certificatesIn(text: string): {
   readonly whole: readonly X509Certificate[]
   readonly problem: string | undefined

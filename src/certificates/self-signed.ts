@@ -6,9 +6,9 @@ const DAY_MS = 86_400_000
 const BACKDATED_MS = 3_600_000
 
 /**
- * A self-signed server certificate. It is not a CA certificate, so a client that trusts it trusts only these hosts.
- * Its name is random, because clients look trusted certificates up by name, and must be able to trust an old and a new one together.
- * `lastDay` is written as 2030-12-31.
+ * A self-signed server certificate. It is not a CA certificate, so a client that trusts it trusts only these hosts. Its
+ * name is random, because clients look trusted certificates up by name, and must be able to trust an old and a new one
+ * together. `lastDay` is written as 2030-12-31.
  */
 export async function selfSigned(
   hosts: readonly string[],

@@ -5,8 +5,8 @@ import type { Credentials } from './credentials.js'
 
 const DAY_MS = 86_400_000
 /**
- * A certificate's end is near in its last two weeks, or in the last sixth of its life if that is shorter. Tools renew it when a third is left, so the
- * warning means that this has failed.
+ * A certificate's end is near in its last two weeks, or in the last sixth of its life if that is shorter. Tools renew
+ * it when a third is left, so the warning means that this has failed.
  */
 const NEAR_MS_MAX = 14 * DAY_MS
 const NEAR_SHARE = 1 / 6
@@ -29,8 +29,9 @@ export interface CertificateReport {
 type Reading = ReadonlyMap<string, string | Error>
 
 /**
- * Follows the files of `network.tls`. It reads them again and again, since notifications of the file system miss swapped symbolic links and
- * network disks. A change counts once two readings in a row agree, so files that are being written one after the other cause no warning.
+ * Follows the files of `network.tls`. It reads them again and again, since notifications of the file system miss
+ * swapped symbolic links and network disks. A change counts once two readings in a row agree, so files that are being
+ * written one after the other cause no warning.
  */
 export class CredentialsWatcher {
   readonly #log: Logger

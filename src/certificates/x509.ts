@@ -1,4 +1,7 @@
-/** Makes certificates. Node.js can read and sign but not encode them, which `@peculiar/asn1-x509` does: the core of `@peculiar/x509`, without its global polyfill. */
+/**
+ * Makes certificates. Node.js can read and sign but not encode them, which `@peculiar/asn1-x509` does: the core of
+ * `@peculiar/x509`, without its global polyfill.
+ */
 import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
@@ -52,7 +55,9 @@ export interface CertificateOrder {
   readonly issuer?: KeyPair | undefined
 }
 
-/** Makes a key on the curve P-256, which every client knows and which keeps handshakes cheap, and a certificate for it. */
+/**
+ * Makes a key on the curve P-256, which every client knows and which keeps handshakes cheap, and a certificate for it.
+ */
 export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: CertificateOrder): KeyPair {
   const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
@@ -75,7 +80,8 @@ export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: Cert
   const signatureAlgorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
-    serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer, // the first byte keeps it positive, and free of leading zeros
+    // The first byte keeps it positive, and free of leading zeros.
+    serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
     signature: signatureAlgorithm,
     issuer: nameOf(issuer?.name ?? name),
     validity: new Validity({ notBefore: wholeSeconds(fromMs), notAfter: wholeSeconds(toMs) }),

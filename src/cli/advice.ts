@@ -9,7 +9,10 @@ export interface AdvisedMember {
   readonly revoked?: boolean
   /** The number of partitions that the cluster map places on this member. */
   readonly replicas?: number | null
-  /** Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not connect to all members. */
+  /**
+   * Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not
+   * connect to all members.
+   */
   readonly reached?: boolean | null
   /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
@@ -62,10 +65,12 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
     ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
   ) // including leaving members: one of them may have the only copy of a partition
   const masterless = partitions?.masterless ?? 0
-  // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises. Until then, the careful advice wins.
+  // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises.
+  // Until then, the careful advice wins.
   const isAwaitingCopies =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
-  // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would split the cluster.
+  // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would
+  // split the cluster.
   const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
@@ -130,16 +135,17 @@ function missingAdvice(
 }
 
 /**
- * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign them, whatever that node's own
- * file says.
+ * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign
+ * them, whatever that node's own file says.
  */
 export const OTHER_NAME_ADVICE =
   'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
- * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.
- * The usual way, declaring them lost one at a time, needs a quorum.
- * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from its copies
+ * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members
+ * lost with `gokeydb recover`. The usual way, declaring them lost one at a time, needs a quorum.
+ * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from
+ * its copies
  */
 function masterlessAdvice(missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
   const names = missing.map(({ name }) => name)

@@ -5,9 +5,15 @@ import type { NodeAnswer, WithToken } from './ask-node.js'
 export const PATIENCE_MS = 60_000
 /** Milliseconds between two tries. */
 const RETRY_EVERY_MS = 500
-/** How often the member list is re-read to find other nodes to ask, in ms. The list changes while a cluster grows or shrinks. */
+/**
+ * How often the member list is re-read to find other nodes to ask, in ms. The list changes while a cluster grows or
+ * shrinks.
+ */
 const MEMBER_LIST_INTERVAL_MS = 10_000
-/** HTTP statuses of temporary errors, after which a retry may succeed: overloaded (429), no quorum or not ready (503), timeout (504). */
+/**
+ * HTTP statuses of temporary errors, after which a retry may succeed: overloaded (429), no quorum or not ready (503),
+ * timeout (504).
+ */
 const TEMPORARY_STATUSES: readonly number[] = [429, 503, 504]
 
 interface Member {
@@ -19,8 +25,9 @@ interface Member {
 }
 
 /**
- * The addresses at which a command can go on if the node at `givenUrl` fails. The token is sent to them, so this leaves out peers that are not members
- * or are revoked, and loopback addresses that a remote node has reported. A command that began with TLS never goes on without.
+ * The addresses at which a command can go on if the node at `givenUrl` fails. The token is sent to them, so this leaves
+ * out peers that are not members or are revoked, and loopback addresses that a remote node has reported. A command that
+ * began with TLS never goes on without.
  */
 export function otherUrls(members: readonly Member[], givenUrl: string): string[] {
   const urls = members
@@ -59,8 +66,10 @@ export class ClusterClient {
   }
 
   /**
-   * Sends a request, and retries at other nodes until one answers. If an answer is lost, the cluster may receive the same request twice.
-   * @throws {Error} after a minute without an answer, or immediately if the node given to the constructor has never answered
+   * Sends a request, and retries at other nodes until one answers. If an answer is lost, the cluster may receive the
+   * same request twice.
+   * @throws {Error} after a minute without an answer, or immediately if the node given to the constructor has never
+   * answered
    */
   async ask(path: string, method: 'GET' | 'POST' = 'GET'): Promise<NodeAnswer> {
     const untilMs = this.#io.nowMs() + PATIENCE_MS
@@ -69,7 +78,8 @@ export class ClusterClient {
       const url = this.#urls[0] as string
       const answer = await this.#try(url, path, method)
       if (!(answer instanceof Error)) return answer
-      if (reason === undefined || answer.cause === undefined) reason = answer // a node's refusal says more than a failed connection
+      // A node's refusal says more than a failed connection.
+      if (reason === undefined || answer.cause === undefined) reason = answer
       if (this.#io.nowMs() > untilMs) throw new Error(`given up after ${PATIENCE_MS / 1000} s: ${reason.message}`)
       if (tries === 1)
         this.#io.say(`${answer.message}; retrying${this.#urls.length > 1 ? ', also at the other nodes' : ''}`)
@@ -88,7 +98,8 @@ export class ClusterClient {
         : answer
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
-      // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come back.
+      // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come
+      // back.
       const hasPresented =
         this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
       if (error instanceof AccessDenied && hasPresented) throw error

@@ -35,7 +35,8 @@ export class NodeClient {
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
-   * @param command the command's name. If the node does not answer, the error message suggests running this command with another address
+   * @param command the command's name. If the node does not answer, the error message suggests running this command
+   * with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
   constructor(url: string, command: string, flags: readonly string[], presented: WithToken) {
@@ -66,7 +67,10 @@ export class NodeClient {
     return this.ask(path, 'POST', TIMEOUT_MS, json)
   }
 
-  /** Sends a request, and leaves the answer unread. Rejects with the system's error. Not with `fetch`, which cannot present a certificate. */
+  /**
+   * Sends a request, and leaves the answer unread. Rejects with the system's error. Not with `fetch`, which cannot
+   * present a certificate.
+   */
   open(
     path: string,
     headers: Readonly<Record<string, string>>,
@@ -134,13 +138,17 @@ export const answerOf = async (response: IncomingMessage): Promise<NodeAnswer> =
 export const isLoopback = (url: string): boolean =>
   URL.canParse(url) && isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, ''))
 
-/** A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate. */
+/**
+ * A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate.
+ */
 export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.replace(/^https/, 'http') : url)
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
-/** Returns an error with the reason that a node gave for refusing a request, or undefined if the answer gives no reason. */
+/**
+ * Returns an error with the reason that a node gave for refusing a request, or undefined if the answer gives no reason.
+ */
 export function refusalOf(body: unknown): Error | undefined {
   const error = isObject(body) ? body['error'] : undefined
   return isObject(error) && typeof error['message'] === 'string' ? new Error(error['message']) : undefined

@@ -2,8 +2,8 @@ import { closeSync, fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 /**
- * Lets the process continue, and exit normally, when nobody reads its output any more because the terminal was closed or the other end of a pipe has
- * exited. The lines that are written afterwards are lost.
+ * Lets the process continue, and exit normally, when nobody reads its output any more because the terminal was closed
+ * or the other end of a pipe has exited. The lines that are written afterwards are lost.
  */
 export function surviveClosedOutput(streams: readonly NodeJS.WriteStream[]): void {
   for (const stream of streams) stream.on('error', () => {}) // there is no place left to report the error
@@ -11,9 +11,9 @@ export function surviveClosedOutput(streams: readonly NodeJS.WriteStream[]): voi
 }
 
 /**
- * When Node.js exits, it restores the settings of its terminal, and aborts if that terminal has been closed (measured with Node.js 20.20: exit code
- * 134). Node.js skips closed descriptors, so this function closes those of a closed terminal. Such a terminal is still a character device, but
- * `isatty` is false for it.
+ * When Node.js exits, it restores the settings of its terminal, and aborts if that terminal has been closed (measured
+ * with Node.js 20.20: exit code 134). Node.js skips closed descriptors, so this function closes those of a closed
+ * terminal. Such a terminal is still a character device, but `isatty` is false for it.
  */
 function releaseClosedTerminal(): void {
   for (const descriptor of [0, 1, 2]) {

@@ -90,7 +90,10 @@ export type Command =
   | { readonly kind: 'help'; readonly command: CommandName | undefined }
   | { readonly kind: 'version' }
 
-/** What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of the key in that directory. */
+/**
+ * What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of the
+ * key in that directory.
+ */
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /** The command line is invalid: show the problems and exit with 2. */
@@ -102,8 +105,8 @@ export interface UsageError {
 }
 
 /**
- * Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. It need not check for flags that belong to other
- * commands: the caller does that.
+ * Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. It need not check for
+ * flags that belong to other commands: the caller does that.
  */
 type Reader = (
   given: GivenFlags,
@@ -139,7 +142,10 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   completion: readCompletion
 }
 
-/** Parses the command line, and reads the environment variables for its options. @param argv the arguments after the program's name */
+/**
+ * Parses the command line, and reads the environment variables for its options.
+ * @param argv the arguments after the program's name
+ */
 export function parseCommandLine(
   argv: readonly string[],
   env: Environment
@@ -172,19 +178,22 @@ function readCommand(argv: readonly string[], env: Environment): (Command & { re
     return { kind: 'help', command: first !== undefined && isCommandName(first) ? first : undefined }
   if (given.has('version')) return { kind: 'version' }
   const command = first ?? COMMAND_DEFAULT
-  // If a flag was unknown, `command` may really be that flag's value. So an unknown command is only reported if there is no other problem.
+  // If a flag was unknown, `command` may really be that flag's value. So an unknown command is only reported if there
+  // is no other problem.
   if (!isCommandName(command)) return usageError(problems.length > 0 ? problems : [unknownCommand(command)])
   if (command !== 'sim') problems.push(...foreignFlags(command, given))
   const access = CLIENT_COMMANDS.includes(command) ? readAccess(given, env, problems) : {}
   if (!isDataCommand(command)) return { ...READERS[command](given, words, problems, env), ...access }
-  if (problems.length > 0) return usageError(problems) // the value of an unknown flag would be reported as one more mistake
+  // The value of an unknown flag would be reported as one more mistake.
+  if (problems.length > 0) return usageError(problems)
   const data = readDataCommand(command, new Arguments(given, env, problems), words)
   return problems.length > 0 ? usageError(problems) : { ...data, ...access }
 }
 
 /**
- * There is no flag for the token, because other users of the machine can see a command line. A token counts before `GOKEYDB_DATA`, since it is set to
- * have fewer rights. A node's `GOKEYDB_STORAGE_PATH` does not count: every command in its container would send an administrator's proof, to any URL.
+ * There is no flag for the token, because other users of the machine can see a command line. A token counts before
+ * `GOKEYDB_DATA`, since it is set to have fewer rights. A node's `GOKEYDB_STORAGE_PATH` does not count: every command
+ * in its container would send an administrator's proof, to any URL.
  */
 function readAccess(given: GivenFlags, env: Environment, problems: ConfigProblem[]): { readonly access?: Access } {
   const [directory] = given.get('data') ?? []
@@ -197,7 +206,10 @@ function readAccess(given: GivenFlags, env: Environment, problems: ConfigProblem
   return { access: { token } }
 }
 
-/** In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write that was done. */
+/**
+ * In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write
+ * that was done.
+ */
 function mistakenFlag(
   command: DataCommandName,
   given: GivenFlags,
@@ -232,7 +244,10 @@ const adviceFor = (command: CommandName, foreignFlag: string): string =>
     ? 'name the node to ask with --url'
     : `usage: gokeydb ${commandInfo(command).usage}`
 
-/** What to use instead of commands that people know from redis-cli and etcdctl. The most similar name would mislead: `decr` is not `incr`. */
+/**
+ * What to use instead of commands that people know from redis-cli and etcdctl. The most similar name would mislead:
+ * `decr` is not `incr`.
+ */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['put', '"gokeydb set KEY VALUE"'],
   ['delete', '"gokeydb del KEY"'],
@@ -303,8 +318,8 @@ function readTokens(
 }
 
 /**
- * As with Go's flags, one dash before a word means the same as two. `parseArgs` would read `-config` as `-c onfig`. A negative number is no flag, so
- * it is shown to `parseArgs` without its sign.
+ * As with Go's flags, one dash before a word means the same as two. `parseArgs` would read `-config` as `-c onfig`. A
+ * negative number is no flag, so it is shown to `parseArgs` without its sign.
  */
 function normalise(argv: readonly string[]): string[] {
   const end = argv.indexOf('--')
@@ -528,7 +543,10 @@ function readUrl(address: string | undefined, problems: ConfigProblem[]): string
   return url
 }
 
-/** For commands that change nothing. Those that do, such as `leave`, must not find their node in a variable that was set for `get`. */
+/**
+ * For commands that change nothing. Those that do, such as `leave`, must not find their node in a variable that was set
+ * for `get`.
+ */
 function readUrlToLookAt(address: string | undefined, problems: ConfigProblem[], env: Environment): string | undefined {
   return readUrl(address ?? urlsOf(new Arguments(new Map(), env, problems))[0] ?? localPort(env), problems)
 }

@@ -17,8 +17,9 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
 
 /**
- * All commands. To add one, add a row here, and list the command under each of its flags in `flags.ts`. The compiler then requires a parser for its
- * arguments in `READERS` (`command-line.ts`). The command is run from `src/program.ts`. Help, shell completion and flag validation need no change.
+ * All commands. To add one, add a row here, and list the command under each of its flags in `flags.ts`. The compiler
+ * then requires a parser for its arguments in `READERS` (`command-line.ts`). The command is run from `src/program.ts`.
+ * Help, shell completion and flag validation need no change.
  */
 export const COMMANDS = {
   start: {

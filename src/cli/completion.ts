@@ -3,7 +3,10 @@ import type { CommandInfo, CommandName, Shell } from './commands.js'
 import { flagsOf, flagTable, helpOf } from './flags.js'
 import type { Flag } from './flags.js'
 
-/** What `gokeydb completion SHELL` prints: a script that completes the commands, the flags of the typed command, and their values. */
+/**
+ * What `gokeydb completion SHELL` prints: a script that completes the commands, the flags of the typed command, and
+ * their values.
+ */
 export const completionScript = (shell: Shell): string => ({ bash, zsh, fish })[shell]()
 
 /** The code, in one shell's syntax, that offers each kind of completion. */
@@ -28,9 +31,9 @@ const completing = (what: CommandInfo['completes']): readonly CommandName[] =>
   COMMAND_NAMES.filter((name) => commandInfo(name).completes === what)
 
 /**
- * The part of the completion function that bash and zsh share. It expects the word at the cursor in `current`, and those before it in `typed`.
- * If a flag takes a value, the next argument is its value, even if it looks like a command. Bash splits `--flag=value` into three arguments:
- * `--flag`, `=` and `value`.
+ * The part of the completion function that bash and zsh share. It expects the word at the cursor in `current`, and
+ * those before it in `typed`. If a flag takes a value, the next argument is its value, even if it looks like a command.
+ * Bash splits `--flag=value` into three arguments: `--flag`, `=` and `value`.
  * @param otherCommand completes the command line that begins after the first `count` words of `typed`
  */
 function decision(offers: Offers, otherCommand: string): string {
@@ -85,7 +88,10 @@ compdef _gokeydb gokeydb
 `
 }
 
-/** Fish's own `__fish_seen_subcommand_from` looks at all words, so it would take the key in `gokeydb get config` for a command. */
+/**
+ * Fish's own `__fish_seen_subcommand_from` looks at all words, so it would take the key in `gokeydb get config` for a
+ * command.
+ */
 const FISH_FUNCTIONS = `function __gokeydb_is
   for word in (commandline -opc)
     if contains -- $word ${COMMAND_NAMES.join(' ')}

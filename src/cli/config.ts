@@ -2,7 +2,10 @@ import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { WithToken } from './ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from './text.js'
 
-/** A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by `GET /v1/cluster/config`. */
+/**
+ * A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by
+ * `GET /v1/cluster/config`.
+ */
 interface Request {
   readonly setting: string
   readonly value: string
@@ -43,7 +46,8 @@ const isSettings = (body: unknown): body is Settings =>
   isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])
 
 /**
- * Renders three sections: the settings in effect, the requests that are not in effect (newest first), and notes for the operator.
+ * Renders three sections: the settings in effect, the requests that are not in effect (newest first), and notes for the
+ * operator.
  * @param address the address of the node that was queried, as it is written on the command line
  */
 export function renderConfig({ node, confirmed, changing, settings, requests }: Settings, address: string): string {

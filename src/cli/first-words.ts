@@ -4,7 +4,10 @@ export interface Started {
   readonly http: string
   /** Whether the data directory held no node before. */
   readonly isNew: boolean
-  /** Whether the node was given addresses to join. Even without arguments, such addresses can come from environment variables. */
+  /**
+   * Whether the node was given addresses to join. Even without arguments, such addresses can come from environment
+   * variables.
+   */
   readonly joins: boolean
 }
 

@@ -9,10 +9,15 @@ export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 /** The commands that take the flags of one node. `doctor` examines the node that they would start. */
 const ONE_NODE: readonly CommandName[] = ['start', 'join', 'doctor']
-/** The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node flags. */
+/**
+ * The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node
+ * flags.
+ */
 export const NODE_COMMANDS: readonly CommandName[] = [...ONE_NODE, 'local']
 
-/** The defaults of `gokeydb tls self-signed`. Apple's systems refuse certificates that are valid for more than 825 days. */
+/**
+ * The defaults of `gokeydb tls self-signed`. Apple's systems refuse certificates that are valid for more than 825 days.
+ */
 export const SELF_SIGNED = { directory: './tls', days: 730 } as const
 
 /** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
@@ -25,9 +30,15 @@ const KEY_WRITES = ['set', 'del', 'incr'] as const
 export interface Flag {
   /** The commands that take the flag. All others refuse it, and neither their help nor their completion shows it. */
   readonly commands: readonly CommandName[]
-  /** The placeholder for the value in the help, or undefined if the flag takes no value. Shells complete `FILE` and `DIR` as paths. */
+  /**
+   * The placeholder for the value in the help, or undefined if the flag takes no value. Shells complete `FILE` and
+   * `DIR` as paths.
+   */
   readonly value?: string
-  /** Whether the value may be empty. For other flags that is refused, because it is usually an unset variable of a script. */
+  /**
+   * Whether the value may be empty. For other flags that is refused, because it is usually an unset variable of a
+   * script.
+   */
   readonly mayBeEmpty?: true
   /** The values that shell completion offers. */
   readonly choices?: readonly string[]

@@ -23,7 +23,8 @@ export function helpText(command?: CommandName): string {
 
 function commandHelp(command: CommandName): string {
   const { usage, summary, details } = commandInfo(command)
-  const startsNodes = NODE_COMMANDS.includes(command) // for the other commands, no variable stands for a key of the file
+  // For the other commands, no variable stands for a key of the file.
+  const startsNodes = NODE_COMMANDS.includes(command)
   const flags = flagsOf(command).map(([name, flag]) => [
     `  --${name}${flag.value === undefined ? '' : ` ${flag.value}`}`,
     `${helpOf(flag, command)}${startsNodes ? variableNote(flag) : ''}`

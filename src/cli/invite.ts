@@ -37,7 +37,8 @@ async function ask(
 }
 
 /**
- * Returns what the command prints on stdout. For a new invite that is the invite alone, so that a script can capture it.
+ * Returns what the command prints on stdout. For a new invite that is the invite alone, so that a script can capture
+ * it.
  * @param note gets what is meant for a person
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */

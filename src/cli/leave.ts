@@ -5,15 +5,19 @@ import type { WithToken } from './ask-node.js'
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
 /**
- * How many checks in a row may show that the member is not leaving before the command fails. A few such checks are normal, because the queried node's
- * copy of the cluster map may not show the accepted request yet.
+ * How many checks in a row may show that the member is not leaving before the command fails. A few such checks are
+ * normal, because the queried node's copy of the cluster map may not show the accepted request yet.
  */
 const STAYS_COUNT_MAX = 20
 /**
- * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator (the node that moves replicas).
+ * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator
+ * (the node that moves replicas).
  */
 const IDLE_COUNT_MAX = 20
-/** How long to wait for the cluster's decision, in ms. If the member was killed a moment ago, the failure detector must notice that first. */
+/**
+ * How long to wait for the cluster's decision, in ms. If the member was killed a moment ago, the failure detector must
+ * notice that first.
+ */
 const DECISION_MS_MAX = 20_000
 
 const REPLACEMENT_ADVICE =
@@ -37,7 +41,8 @@ export interface LeaveIo extends WithToken {
 }
 
 /**
- * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member holds no data.
+ * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member
+ * holds no data.
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
 export async function leaveCluster(url: string, name: string | undefined, io: LeaveIo): Promise<void> {
@@ -63,8 +68,10 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
   for (let staysCount = 0, idleCount = 0; ;) {
     const peers = await node.members<Member>()
     const members = peers.filter(isAdmitted)
-    const found = members.find(({ memberId }) => memberId === leavingMemberId) // by its member id, because a new node may take over its name at any moment
-    isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '') // a member can also be lost while it is leaving
+    // By its member id, because a new node may take over its name at any moment.
+    const found = members.find(({ memberId }) => memberId === leavingMemberId)
+    // A member can also be lost while it is leaving.
+    isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '')
     if (!isReported) {
       isReported = true
       io.say(
@@ -74,8 +81,8 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
       )
     }
     const named = members.find((each) => each.name === member)
-    // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name must not be reported as free.
-    // The queried node may still list the member for a while.
+    // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name
+    // must not be reported as free. The queried node may still list the member for a while.
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && named.leaving === false && !isUnused) {
       for (const line of freeNameLines(member, peers)) io.say(line)
@@ -123,7 +130,10 @@ async function needsInvites(node: NodeClient): Promise<boolean> {
   return isObject(body) && body['needsInvites'] === true
 }
 
-/** What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may already wait for that name. */
+/**
+ * What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may
+ * already wait for that name.
+ */
 function freeNameLines(member: string, peers: readonly Member[]): readonly string[] {
   return peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))
     ? [
@@ -136,15 +146,16 @@ function freeNameLines(member: string, peers: readonly Member[]): readonly strin
 }
 
 /**
- * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the command at another address. The
- * suggested command must name the leaving member with `-node`, or else the node at the other address would leave instead.
+ * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the
+ * command at another address. The suggested command must name the leaving member with `-node`, or else the node at the
+ * other address would leave instead.
  */
 const clientFor = (url: string, member: string, presented: WithToken): NodeClient =>
   new NodeClient(url, 'leave', [`-node=${member}`], presented)
 
 /**
- * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there are none. A leave may be
- * blocked until these members return or are replaced.
+ * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there
+ * are none. A leave may be blocked until these members return or are replaced.
  */
 function absentText(member: string, others: readonly Member[]): string | undefined {
   const names = others
@@ -155,14 +166,16 @@ function absentText(member: string, others: readonly Member[]): string | undefin
     : `${member}: the moves may be waiting for ${names.join(', ')}, which cannot be reached; "gokeydb members" shows what to do`
 }
 
-/** The message names two possible causes, a large copy and a full disk, because the queried node cannot tell them apart. */
+/**
+ * The message names two possible causes, a large copy and a full disk, because the queried node cannot tell them apart.
+ */
 const slowLossText = (member: string): string =>
   `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
   `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
 
 /**
- * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check requests the scaling plan, which
- * only the coordinator can provide.
+ * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check
+ * requests the scaling plan, which only the coordinator can provide.
  * @throws {Error} if no coordinator answers
  */
 async function checkCoordinator(node: NodeClient, member: string): Promise<void> {
@@ -174,8 +187,8 @@ async function checkCoordinator(node: NodeClient, member: string): Promise<void>
 }
 
 /**
- * Checks that the asked node is a member. The node's own refusal says "try again", which is wrong for a node that waits to replace a lost member:
- * once it is admitted, the same command makes the new node leave.
+ * Checks that the asked node is a member. The node's own refusal says "try again", which is wrong for a node that waits
+ * to replace a lost member: once it is admitted, the same command makes the new node leave.
  * @throws {Error} if it is not a member; the message names the next command
  */
 function checkAdmitted(peers: readonly Member[], address: string): void {
@@ -192,5 +205,7 @@ function checkAdmitted(peers: readonly Member[], address: string): void {
   )
 }
 
-/** Whether the cluster map lists a peer. Other peers were not admitted to the cluster, so their names cannot be trusted. */
+/**
+ * Whether the cluster map lists a peer. Other peers were not admitted to the cluster, so their names cannot be trusted.
+ */
 const isAdmitted = ({ memberId }: Member): boolean => typeof memberId === 'number'

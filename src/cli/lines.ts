@@ -1,7 +1,9 @@
 /** Maximum characters of one line; the rest of a longer line is dropped. */
 const LINE_SIZE_MAX = 64 * 1024
 
-/** Cuts a stream of text into lines, without the line breaks. Call `push` for each chunk, and `end` after the last one. */
+/**
+ * Cuts a stream of text into lines, without the line breaks. Call `push` for each chunk, and `end` after the last one.
+ */
 export class LineSplitter {
   readonly #onLine: (line: string) => void
   #rest = ''

@@ -3,7 +3,10 @@ import type { Clock, Door, Layout } from '../lab/index.js'
 import type { LocalNode } from './local.js'
 import type { Supervisor } from './supervisor.js'
 
-/** Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an administrator's token. */
+/**
+ * Reads the key in a node's data directory, and returns a function that makes a proof of it, which stands in for an
+ * administrator's token.
+ */
 export type KeyProofs = (directory: string) => Promise<() => string>
 
 /** A node accepts a proof for a minute. */
@@ -15,7 +18,10 @@ interface LocalCluster {
   readonly supervisor: Supervisor
 }
 
-/** The fault lab of a supervisor's nodes. Its check presents each node's own key, so that it also works with `network.require_token`. */
+/**
+ * The fault lab of a supervisor's nodes. Its check presents each node's own key, so that it also works with
+ * `network.require_token`.
+ */
 export function localLab(
   { nodes, layout, supervisor }: LocalCluster,
   io: Clock & { readonly say: (line: string) => void },

@@ -95,7 +95,10 @@ export function resolveLocal(options: Options, readFile: ReadFile, containerByte
   }
 }
 
-/** Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places them on different machines. */
+/**
+ * Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places
+ * them on different machines.
+ */
 function sharedPort(kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
   const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)
   return shared === undefined ? undefined : `${kind} port ${shared}`

@@ -12,8 +12,9 @@ export interface LogFile {
 }
 
 /**
- * Appends lines to `log.jsonl` in a directory, which is created when the first line is written. Keeps at most two files of `sizeBytesMax` each. After
- * a failed write (reported once) nothing more is written: a full disk must not stop the nodes.
+ * Appends lines to `log.jsonl` in a directory, which is created when the first line is written. Keeps at most two files
+ * of `sizeBytesMax` each. After a failed write (reported once) nothing more is written: a full disk must not stop the
+ * nodes.
  */
 export class RotatingLogFile implements LogFile {
   readonly #directory: string
@@ -62,7 +63,10 @@ export class RotatingLogFile implements LogFile {
   }
 }
 
-/** Creates a private directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a path under /proc. */
+/**
+ * Creates a private directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a
+ * path under /proc.
+ */
 function makeDirectory(path: string): void {
   if (existsSync(path)) return
   if (dirname(path) !== path) makeDirectory(dirname(path))

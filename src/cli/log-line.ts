@@ -7,8 +7,8 @@ export interface LogLine {
 const MESSAGE_SIZE_MAX = 300
 
 /**
- * Reads one line of a node's stderr. Returns the line if it is a warning or an error, and otherwise undefined. A line that is not JSON (a crash's
- * stack, Node's own warnings) counts as an error if it looks like one.
+ * Reads one line of a node's stderr. Returns the line if it is a warning or an error, and otherwise undefined. A line
+ * that is not JSON (a crash's stack, Node's own warnings) counts as an error if it looks like one.
  */
 export function readLogLine(line: string): LogLine | undefined {
   const parsed = parseObject(line)

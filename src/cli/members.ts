@@ -46,7 +46,10 @@ const COLUMN_NAMES = [
   'PEER'
 ] as const
 
-/** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is none of these. */
+/**
+ * Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is
+ * none of these.
+ */
 export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
   const text = /^\d+$/.test(address)
     ? `http://127.0.0.1:${address}`
@@ -81,8 +84,8 @@ export async function membersText(
 }
 
 /**
- * Returns notes on the members other than the asked node: why details are missing for some that are running, and which are low on disk space.
- * `adviceOf` covers the asked node's own disk.
+ * Returns notes on the members other than the asked node: why details are missing for some that are running, and which
+ * are low on disk space. `adviceOf` covers the asked node's own disk.
  */
 function notesOf(members: readonly Member[]): string[] {
   const others = members.filter(
@@ -104,8 +107,9 @@ function notesOf(members: readonly Member[]): string[] {
 }
 
 /**
- * Returns the asked node's advice on which member to restart, if its configuration file places copies on it and the cluster follows an older file.
- * Such a node can be ready. Its status then has no reasons, and only its readiness checks have the advice.
+ * Returns the asked node's advice on which member to restart, if its configuration file places copies on it and the
+ * cluster follows an older file. Such a node can be ready. Its status then has no reasons, and only its readiness
+ * checks have the advice.
  */
 async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
   const isAdvice = (text: unknown): text is string =>

@@ -1,7 +1,9 @@
 import { isObject } from './ask-node.js'
 import { alignedText, barText, countText, durationText, sizeText } from './text.js'
 
-/** One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them. */
+/**
+ * One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them.
+ */
 interface Step {
   readonly kind: 'split' | 'move' | 'merge'
   readonly partition: number
@@ -68,14 +70,20 @@ export function progressOf(plan: Plan): string {
   return parts.join(', ')
 }
 
-/** Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string if the plan is not stalled. */
+/**
+ * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
+ * if the plan is not stalled.
+ */
 export function waitOf({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs
   return `waiting: ${waitingFor}${typeof deadlineMs === 'number' ? `; cancelled in ${durationText(deadlineMs)} unless it can continue` : ''}`
 }
 
-/** A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise by its progress. */
+/**
+ * A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise
+ * by its progress.
+ */
 export function progressBar(plan: Plan): string {
   const wait = waitOf(plan)
   return `${barText(shareOf(plan))} ${wait === '' ? progressOf(plan) : `${percentOf(plan)}, ${wait}`}`
@@ -84,8 +92,8 @@ export function progressBar(plan: Plan): string {
 const percentOf = (plan: Plan): string => `${Math.floor(shareOf(plan) * 100)} %`
 
 /**
- * Progress from 0 to 1: the mean of the fraction of steps done and the fraction of bytes copied. Either alone would be misleading: splits copy
- * nothing, and one of a hundred moves may copy most of the bytes.
+ * Progress from 0 to 1: the mean of the fraction of steps done and the fraction of bytes copied. Either alone would be
+ * misleading: splits copy nothing, and one of a hundred moves may copy most of the bytes.
  */
 function shareOf({ steps, bytes }: Plan): number {
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
@@ -121,7 +129,10 @@ const stateText = (partitions: number): string =>
 
 const because = (reason: string): string => (reason === '' ? '' : `: ${reason}`)
 
-/** Renders a line for each restarted stage, followed by a table of the remaining steps. Returns an empty string if there are neither. */
+/**
+ * Renders a line for each restarted stage, followed by a table of the remaining steps. Returns an empty string if there
+ * are neither.
+ */
 export function stepsTable({ left, stages }: Plan): string {
   const retries = stages
     .filter((stage) => stage.retries > 0)

@@ -1,23 +1,34 @@
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { LeaveIo } from './leave.js'
 
-/** How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps checking, both in ms. */
+/**
+ * How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps
+ * checking, both in ms.
+ */
 const POLL_INTERVAL_MS = 500
 const PATIENCE_MS = 60_000
-/** How long to wait for the cluster to decide on the recovery, in ms. The cluster must first learn who is unreachable and which replicas remain. */
+/**
+ * How long to wait for the cluster to decide on the recovery, in ms. The cluster must first learn who is unreachable
+ * and which replicas remain.
+ */
 const DECISION_MS_MAX = 30_000
 /** How long to wait for that decision to appear in the cluster map of the node that the command talks to, in ms. */
 const MAP_UPDATE_MS_MAX = 5000
 
-/** The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft term. */
+/**
+ * The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft
+ * term.
+ */
 interface Recovery {
   readonly term: number
   readonly empty: boolean
 }
 
 /**
- * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes again.
- * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why, and what to do
+ * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes
+ * again.
+ * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why,
+ * and what to do
  */
 export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
   const node = new NodeClient(url, 'recover', [`--lost ${lost.join(',')}`], io)

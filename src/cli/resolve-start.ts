@@ -51,13 +51,15 @@ export type ReadFile = (path: string) => string
 /** Maximum number of node names that one message lists; the sample configuration has six. */
 const NAMES_SHOWN_MAX = 20
 /**
- * With a configuration file, flags for these keys apply only to this node, exactly as given. Unlike other flags, they are not merged into the file's
- * values, because a port in the file is a base port: the first node gets it, and each further node gets the next port.
+ * With a configuration file, flags for these keys apply only to this node, exactly as given. Unlike other flags, they
+ * are not merged into the file's values, because a port in the file is a base port: the first node gets it, and each
+ * further node gets the next port.
  */
 const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.redis_port', 'network.listen', 'network.announce']
 
 /**
- * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no files or directories.
+ * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no
+ * files or directories.
  */
 export function resolveStart(options: Options, readFile: ReadFile): StartResult {
   const plain = resolveOwn(options, readFile)
@@ -77,8 +79,9 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
   if (!result.ok) return result
   const { settings } = result
-  // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the secret is being removed
-  // (`docs/the-secret.md`). The stored invite then loses it, and stays without it even if the command line repeats the invite.
+  // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the
+  // secret is being removed (`docs/the-secret.md`). The stored invite then loses it, and stays without it even if the
+  // command line repeats the invite.
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved
@@ -211,7 +214,8 @@ export function readConfigFile(file: string, readFile: ReadFile, report: Report)
   try {
     return readFile(file)
   } catch (problem) {
-    if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content') // which may hold the secret
+    // Which may hold the secret.
+    if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
     else
       report(
         originOf(file),

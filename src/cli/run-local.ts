@@ -19,7 +19,10 @@ import type { Child, ChildEvents } from './supervisor.js'
 export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number
-  /** Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired meanwhile. */
+  /**
+   * Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired
+   * meanwhile.
+   */
   readonly nowMs: () => number
   readonly keyProofs: KeyProofs
 }
@@ -37,7 +40,8 @@ const after: Clock['after'] = (delayMs, body) => {
  * `gokeydb local`: runs every node of a configuration file, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
- * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
+ * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and
+ * nothing was started
  */
 export async function runLocal(
   options: Options,
@@ -70,7 +74,8 @@ export async function runLocal(
   const lab = localLab({ ...resolved, supervisor }, { nowMs, after, say }, keyProofs)
   const stop = (signal: NodeJS.Signals): void => {
     lab.stop()
-    // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown is ignored.
+    // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown
+    // is ignored.
     if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
   }
   surviveClosedOutput([process.stdout, process.stderr])
@@ -84,9 +89,9 @@ export async function runLocal(
 }
 
 /**
- * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only through the supervisor. The
- * `ipc` channel closes when the supervisor exits for any reason, and the child then stops (`onSupervisorGone`). It also carries the
- * messages of the fault lab.
+ * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
+ * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
+ * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
 function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
   const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/measured.md`, "Memory settings"
@@ -142,7 +147,10 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
   }
 }
 
-/** Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local` did not start. */
+/**
+ * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local`
+ * did not start.
+ */
 export function onSupervisorGone(stop: () => void): void {
   if (process.connected === undefined) return // not a child of `local`
   if (!process.connected) {

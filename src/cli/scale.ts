@@ -5,8 +5,8 @@ import { headlineOf, isPlan, isUnderWay, progressBar, progressOf, stepsTable, su
 import type { Plan } from './plan.js'
 
 /**
- * How often the plan (the cluster's steps to a new number of partitions) is polled if the output is a terminal, in ms. The progress bar is redrawn
- * after each poll.
+ * How often the plan (the cluster's steps to a new number of partitions) is polled if the output is a terminal, in ms.
+ * The progress bar is redrawn after each poll.
  */
 const REDRAW_EVERY_MS = 250
 /** How often the plan is polled if the output is not a terminal, in ms. Each change then gets a line of its own. */
@@ -28,8 +28,8 @@ export interface ScaleIo extends CommandIo {
 }
 
 /**
- * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or cancelling a plan, it shows
- * the progress until the plan has ended.
+ * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or
+ * cancelling a plan, it shows the progress until the plan has ended.
  * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
  */
 export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
@@ -101,8 +101,8 @@ class Scaling {
 
   /**
    * Requests a change of the plan.
-   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because the refused request may be a
-   * retry: an earlier attempt may have succeeded, and only its answer was lost
+   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because
+   * the refused request may be a retry: an earlier attempt may have succeeded, and only its answer was lost
    */
   async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')
@@ -111,8 +111,9 @@ class Scaling {
   }
 
   /**
-   * Shows the plan's progress until it ends, and returns its final state. A node that lags behind may still report the old state (`before`), or a
-   * different plan (one for which `isMeant` returns false). Such reports are ignored for up to `PATIENCE_MS`.
+   * Shows the plan's progress until it ends, and returns its final state. A node that lags behind may still report the
+   * old state (`before`), or a different plan (one for which `isMeant` returns false). Such reports are ignored for up
+   * to `PATIENCE_MS`.
    */
   async #watch(before: Plan, isMeant: (plan: Plan) => boolean): Promise<Plan> {
     const { redraw, say, nowMs, wait } = this.#io

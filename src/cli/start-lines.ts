@@ -1,7 +1,11 @@
-/** The first wait between two checks of whether the node is ready, in ms. Each further wait is longer by a twentieth of the time waited so far. */
+/**
+ * The first wait between two checks of whether the node is ready, in ms. Each further wait is longer by a twentieth of
+ * the time waited so far.
+ */
 const CHECK_MS_MIN = 10
 /**
- * The longest wait between two checks, in ms. The waits grow because each check looks at all partitions, and a node can wait hours for other nodes.
+ * The longest wait between two checks, in ms. The waits grow because each check looks at all partitions, and a node can
+ * wait hours for other nodes.
  */
 const CHECK_MS_MAX = 200
 
@@ -20,7 +24,10 @@ export interface StartLinesIo {
   after(ms: number, body: () => void): void
 }
 
-/** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. */
+/**
+ * Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the
+ * first time.
+ */
 export function printStartLines(node: ListeningNode, io: StartLinesIo): void {
   const fields = `${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}`
   const check = (waitedMs: number): void => {

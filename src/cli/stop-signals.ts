@@ -5,14 +5,15 @@ import { SETTINGS } from '../config/index.js'
 /** How long the node gets to stop, in ms. After that the process exits, even if the node has not finished. */
 const STOP_MS_MAX = 10_000
 /**
- * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer than a failover, but well
- * below the ten seconds after which process managers such as Docker kill a process. The margin is needed if all nodes are stopped together: the
- * cluster then never decides, and each node still needs time for an ordinary stop.
+ * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer
+ * than a failover, but well below the ten seconds after which process managers such as Docker kill a process. The
+ * margin is needed if all nodes are stopped together: the cluster then never decides, and each node still needs time
+ * for an ordinary stop.
  */
 export const DECISION_MS_MAX = 4000
 /**
- * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops without having left, and stays a
- * member.
+ * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
+ * without having left, and stays a member.
  */
 const LEAVE_MS_MAX = 30 * 60_000
 
@@ -26,11 +27,15 @@ export type StopSignal = (typeof STOP_SIGNALS)[number]
 /** What `StopSignals` needs from the node. */
 export interface StoppableNode {
   /**
-   * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the reason if the cluster refuses,
-   * and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must be called once the node no longer holds any data.
+   * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the
+   * reason if the cluster refuses, and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must
+   * be called once the node no longer holds any data.
    */
   leave(decided: (failure: KvErrorDetail | undefined) => void): void
-  /** Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it is undefined. */
+  /**
+   * Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it
+   * is undefined.
+   */
   checkLeaving(checked: (problem: string | undefined) => void): void
   /** From now on the node reports that it is not ready, but keeps serving. */
   drain(): void
@@ -41,15 +46,19 @@ export interface StoppableNode {
 export interface StopOptions {
   /** On a signal the node leaves its cluster permanently, if the cluster allows it, instead of staying a member. */
   readonly leaves: boolean
-  /** How long a stopping node keeps serving while it reports "not ready", in ms, so that load balancers notice. With 0, it stops immediately. */
+  /**
+   * How long a stopping node keeps serving while it reports "not ready", in ms, so that load balancers notice. With 0,
+   * it stops immediately.
+   */
   readonly drainMs: number
   /** The minimum time that a node keeps serving after it has left its cluster, in ms. */
   readonly departedMs: number
 }
 
 /**
- * The `drainMs` of a node: the configured value, if there is one. The default gives load balancers time to notice that the node is stopping. If a
- * person at a terminal started the node, the default is 0 instead, so that Ctrl-C stops the node immediately.
+ * The `drainMs` of a node: the configured value, if there is one. The default gives load balancers time to notice that
+ * the node is stopping. If a person at a terminal started the node, the default is 0 instead, so that Ctrl-C stops the
+ * node immediately.
  */
 export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolean): number =>
   configuredMs ?? (isAtTerminal ? 0 : SETTINGS['network.drain'].default)
@@ -72,7 +81,10 @@ export class StopSignals {
   #isSignalled = false
   /** Why the node stops. It is undefined until something asks the node to stop. */
   #reason: string | undefined
-  /** The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to leave. */
+  /**
+   * The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to
+   * leave.
+   */
   #isDraining = false
   #isStopping = false
 
@@ -83,9 +95,9 @@ export class StopSignals {
   }
 
   /**
-   * The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal ends that wait. In all other
-   * cases, a second signal makes the process exit immediately. SIGHUP never counts as a second signal, because a terminal that is closed may cause
-   * two of them: one from the shell and one from the kernel.
+   * The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal
+   * ends that wait. In all other cases, a second signal makes the process exit immediately. SIGHUP never counts as a
+   * second signal, because a terminal that is closed may cause two of them: one from the shell and one from the kernel.
    */
   signal(signal: StopSignal): void {
     if (signal === 'SIGHUP' && this.#reason !== undefined) return
@@ -108,8 +120,8 @@ export class StopSignals {
   }
 
   /**
-   * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request made it leave. Stops the node
-   * after `departedMs` or `drainMs`, whichever is longer.
+   * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request
+   * made it leave. Stops the node after `departedMs` or `drainMs`, whichever is longer.
    */
   departed(): void {
     this.#begin('this node has left its cluster')
@@ -184,7 +196,10 @@ export class StopSignals {
     })
   }
 
-  /** Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that take over its data stop too. */
+  /**
+   * Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that
+   * take over its data stop too.
+   */
   #watchLeaving(): void {
     this.#io.after(CHECK_EVERY_MS, () => {
       if (this.#isDraining) return
@@ -195,7 +210,10 @@ export class StopSignals {
     })
   }
 
-  /** Stops the node without leaving. The request to leave need not be cancelled, because it lapses when the process ends. */
+  /**
+   * Stops the node without leaving. The request to leave need not be cancelled, because it lapses when the process
+   * ends.
+   */
   #stayMember(reason: string): void {
     if (this.#isDraining) return
     this.#io.log.warn('this node stops without having left its cluster: it stays a member', { reason })

@@ -30,7 +30,10 @@ export interface SupervisorIo extends Clock {
   readonly warn: (line: string) => void
 }
 
-/** Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most 2 s. */
+/**
+ * Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most
+ * 2 s.
+ */
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_PATIENCE_MS = 15_000
@@ -42,11 +45,17 @@ interface Run {
   state: 'starting' | 'listening' | 'ready' | 'stopped'
   http: string | undefined
   lastError: string | undefined
-  /** Set from a kill by the fault lab until the next process starts; `restarting` if that is to happen as soon as the old one is gone. */
+  /**
+   * Set from a kill by the fault lab until the next process starts; `restarting` if that is to happen as soon as the
+   * old one is gone.
+   */
   lab: 'killed' | 'restarting' | undefined
 }
 
-/** Runs all nodes of a configuration file as child processes: shows their addresses, writes their logs, and stops them together. */
+/**
+ * Runs all nodes of a configuration file as child processes: shows their addresses, writes their logs, and stops them
+ * together.
+ */
 export class Supervisor implements Processes {
   readonly #io: SupervisorIo
   readonly #runs: readonly Run[]
@@ -73,7 +82,10 @@ export class Supervisor implements Processes {
     }))
   }
 
-  /** Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without being asked to. */
+  /**
+   * Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without
+   * being asked to.
+   */
   start(): Promise<number> {
     this.#timers.push(
       this.#io.after(START_PATIENCE_MS, () => {
@@ -84,7 +96,9 @@ export class Supervisor implements Processes {
     return this.#ended
   }
 
-  /** Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately. */
+  /**
+   * Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately.
+   */
   stop(): void {
     if (this.#stopping) {
       this.#signal('SIGKILL')

@@ -21,7 +21,8 @@ export class Terminal implements ScaleIo {
 
   constructor(output: Output) {
     this.#output = output
-    // Cuts the line to the width of the terminal. A longer line would wrap, and `CLEAR_LINE` would clear only its last row.
+    // Cuts the line to the width of the terminal. A longer line would wrap, and `CLEAR_LINE` would clear only its last
+    // row.
     if (output.isTTY === true)
       this.redraw = (line) => {
         this.#write(line.slice(0, (output.columns || COLUMNS_DEFAULT) - 1))

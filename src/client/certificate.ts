@@ -10,7 +10,8 @@ export interface ClientCertificate {
 
 /** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. */
 export function certificateProblemOf({ cert, key }: ClientCertificate): string | undefined {
-  const pem = (text: string | Buffer): string => String(text) // X509Certificate would also take DER, which node:tls does not
+  // X509Certificate would also take DER, which node:tls does not.
+  const pem = (text: string | Buffer): string => String(text)
   let problem = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
   try {
     const certificate = new X509Certificate(pem(cert))

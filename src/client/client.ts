@@ -9,17 +9,24 @@ import { watch } from './watch.js'
 import type { WatchEvent, WatchRequest } from './watch.js'
 
 export interface ClientOptions {
-  /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. `NODE_EXTRA_CA_CERTS` adds certificates to trust. */
+  /**
+   * `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. `NODE_EXTRA_CA_CERTS` adds
+   * certificates to trust.
+   */
   readonly urls: readonly string[]
-  /** From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each request. */
+  /**
+   * From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each
+   * request.
+   */
   readonly token?: string | (() => string) | undefined
   /** Presented to `https://` nodes. It gives the rights of the token that its CN names, unless `token` is set too. */
   readonly certificate?: ClientCertificate | undefined
   /** For how long each request is tried, in ms. Default 15 s. */
   readonly timeoutMs?: number | undefined
   /**
-   * Whether writes have an idempotency key, so that they can be sent again if a node fails. Default true. The cluster keeps each key for ten
-   * minutes, in 64 MiB per partition, so a program that writes thousands of times a second needs false, and must handle unknown outcomes.
+   * Whether writes have an idempotency key, so that they can be sent again if a node fails. Default true. The cluster
+   * keeps each key for ten minutes, in 64 MiB per partition, so a program that writes thousands of times a second needs
+   * false, and must handle unknown outcomes.
    */
   readonly idempotencyKeys?: boolean | undefined
 }
@@ -83,7 +90,10 @@ export class Client {
     return status === 404 ? undefined : { key: bufferOf(key), value: body, revision: revisionOf(answer), expiresAtMs }
   }
 
-  /** Waits until the key is no longer at `revision`, for at most `waitMs`. @returns its revision then, or 0 if it is absent */
+  /**
+   * Waits until the key is no longer at `revision`, for at most `waitMs`.
+   * @returns its revision then, or 0 if it is absent
+   */
   async waitForChange(
     database: number,
     key: Bytes,
@@ -109,7 +119,9 @@ export class Client {
     return answer.status === 404 ? 0 : answer.status === 304 ? revision : revisionOf(answer)
   }
 
-  /** Applies all operations at once, if all checks hold. An impossible operation, such as adding to a text, is an error. */
+  /**
+   * Applies all operations at once, if all checks hold. An impossible operation, such as adding to a text, is an error.
+   */
   async transact(
     { database, checks = [], operations }: Transaction,
     options: WriteOptions = {}
@@ -188,7 +200,10 @@ export class Client {
     }
   }
 
-  /** Deletes the keys with a prefix, which is not atomic, or with an empty prefix the whole database. @returns how many keys that were */
+  /**
+   * Deletes the keys with a prefix, which is not atomic, or with an empty prefix the whole database.
+   * @returns how many keys that were
+   */
   async clear(database: number, prefix: Bytes, options?: CallOptions): Promise<number> {
     const path = `/v1/kv?${queryOf([['db', database], prefix.length === 0 ? ['all', 1] : ['prefix', prefix]])}`
     const { body } = await this.#nodes.ask(
@@ -198,7 +213,10 @@ export class Client {
     return numberIn(parseObject(body.toString()), 'deleted')
   }
 
-  /** Every change once. After a lost connection it goes on at another node, for as long as it takes. It ends when the caller ends its loop. */
+  /**
+   * Every change once. After a lost connection it goes on at another node, for as long as it takes. It ends when the
+   * caller ends its loop.
+   */
   watch(request: WatchRequest, signal?: AbortSignal): AsyncGenerator<WatchEvent, void> {
     return watch(this.#nodes, request, signal)
   }

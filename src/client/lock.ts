@@ -19,7 +19,9 @@ export interface LockRequest {
 
 /** A lock is renewed when this share of its ttl has passed. */
 const RENEW_SHARE = 1 / 3
-/** A lock that could not be renewed is given up when this share of its ttl is left, so that its holder has time to stop. */
+/**
+ * A lock that could not be renewed is given up when this share of its ttl is left, so that its holder has time to stop.
+ */
 export const STOP_SHARE = 1 / 5
 /** The longest single wait at a node, in ms. A frozen node is noticed only after it. */
 const WAIT_MS_MAX = 10_000
@@ -29,7 +31,8 @@ type LockClient = Pick<Client, 'transact' | 'waitForChange'>
 /**
  * Takes a lock (`DESIGN.md`, "Locks"). Waiters are not served in order.
  * @returns undefined if another still has the lock after `waitMs`
- * @throws {ClientError} if the cluster does not answer. If the outcome is unknown, the lock may be taken, and ends after its ttl
+ * @throws {ClientError} if the cluster does not answer. If the outcome is unknown, the lock may be taken, and ends
+ * after its ttl
  */
 export async function acquireLock(
   client: LockClient,
@@ -83,7 +86,10 @@ export class Lock {
   #deadline: NodeJS.Timeout | undefined
   #lastFailure = 'no answer has come, or this process was paused'
 
-  /** @param sentMs when the request that set the lock's ttl was first sent. The cluster counts the ttl from a later moment */
+  /**
+   * @param sentMs when the request that set the lock's ttl was first sent. The cluster counts the ttl from a later
+   * moment
+   */
   constructor(client: LockClient, request: LockRequest, token: number, sentMs: number) {
     this.#client = client
     this.#request = request

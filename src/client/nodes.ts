@@ -8,18 +8,27 @@ import { ClientError, errorIn, isTemporary, parseObject, tlsProblemOf, unexpecte
 
 /** The default of `timeoutMs`: three attempts with the nodes' own default deadline. */
 export const TIMEOUT_MS_DEFAULT = 15_000
-/** Half of the ten minutes for which the cluster remembers an idempotency key. A later retry could be applied a second time. */
+/**
+ * Half of the ten minutes for which the cluster remembers an idempotency key. A later retry could be applied a second
+ * time.
+ */
 export const TIMEOUT_MS_MAX = 300_000
 /** A node gets a third of the time, and at most this, so that a frozen node leaves time for others. */
 const ATTEMPT_MS_MAX = 5000
 /** A node answers at its deadline. If it is silent for this many times as long, it is given up. */
 const SILENCE_FACTOR = 1.2
-/** The pause after each node has failed once doubles from the first to the second of these. An election takes 0.1 to 2 s. */
+/**
+ * The pause after each node has failed once doubles from the first to the second of these. An election takes 0.1 to 2
+ * s.
+ */
 const PAUSE_MS_MIN = 50
 const PAUSE_MS_MAX = 1000
 /** The largest answer is a page of a few MiB, which JSON's escapes can make six times as long. */
 export const ANSWER_BYTES_MAX = 64 * 1024 * 1024
-/** Idle connections are closed before a node or a proxy does it, because a write on a closing connection has an unknown outcome. */
+/**
+ * Idle connections are closed before a node or a proxy does it, because a write on a closing connection has an unknown
+ * outcome.
+ */
 const IDLE_MS_MAX = 4000
 /** What a proxy answers if it cannot reach a node. */
 const PROXY_STATUSES: readonly number[] = [502, 503, 504]
@@ -37,7 +46,10 @@ export interface Request {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
-  /** `repeatable`: a write that does no harm if it arrives twice. A write that is `once` is only sent again if it has certainly changed nothing. */
+  /**
+   * `repeatable`: a write that does no harm if it arrives twice. A write that is `once` is only sent again if it has
+   * certainly changed nothing.
+   */
   readonly effect: 'read' | 'repeatable' | 'once'
   /** The codes of errors that are returned as answers, not thrown. */
   readonly answerCodes?: readonly string[]
@@ -86,12 +98,17 @@ export class Nodes {
     this.#token = typeof token === 'string' ? () => token : token
   }
 
-  /** @throws {ClientError} if the request is refused, if the time is over, or at once if no node has ever been reached */
+  /**
+   * @throws {ClientError} if the request is refused, if the time is over, or at once if no node has ever been reached
+   */
   ask(request: Request, options: CallOptions = {}): Promise<Answer> {
     return this.#failOver(request, options, async (response, url) => await readAnswer(response, url, request))
   }
 
-  /** Like `ask`, but returns as soon as an answer with status 200 begins. Its stream fails if the node is silent for `silenceMs`. */
+  /**
+   * Like `ask`, but returns as soon as an answer with status 200 begins. Its stream fails if the node is silent for
+   * `silenceMs`.
+   */
   stream(request: Request, silenceMs: number, options: CallOptions = {}): Promise<IncomingMessage> {
     return this.#failOver(request, options, async (response, url) => {
       if (response.statusCode === 200) return response.setTimeout(silenceMs)
@@ -134,7 +151,8 @@ export class Nodes {
         if (!(error instanceof ClientError)) throw error
         const raisesDoubt = error.outcome === 'unknown' && request.effect !== 'read'
         isInDoubt ||= raisesDoubt
-        if (reason === undefined || raisesDoubt || error.code !== 'unreachable') reason = error // a node's refusal says more than a failed connection
+        // A node's refusal says more than a failed connection.
+        if (reason === undefined || raisesDoubt || error.code !== 'unreachable') reason = error
         if (isTemporary(error) && this.#current === index) this.skip()
         const isRoundOver = tries % this.#urls.length === 0
         const isHopeless =

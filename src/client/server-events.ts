@@ -1,7 +1,10 @@
 import { unexpectedAnswer } from './errors.js'
 import { ANSWER_BYTES_MAX } from './nodes.js'
 
-/** One event of `text/event-stream` (HTML Living Standard, section 9.2). `id` is undefined unless the event itself has one. */
+/**
+ * One event of `text/event-stream` (HTML Living Standard, section 9.2). `id` is undefined unless the event itself has
+ * one.
+ */
 export interface ServerEvent {
   readonly name: string
   readonly id: string | undefined

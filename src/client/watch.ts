@@ -29,7 +29,10 @@ export type WatchEvent =
 /** A node sends a mark at least this often. One that has missed two is frozen or cut off. */
 const MARK_MS_MAX = 10_000
 const SILENCE_MS_MAX = 2.5 * MARK_MS_MAX
-/** How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after an interruption. */
+/**
+ * How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after
+ * an interruption.
+ */
 const REMEMBERED_COUNT_MAX = 200_000
 /** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
 const QUERY_BYTES_MAX = 4096
@@ -103,7 +106,9 @@ async function* receive(
   }
 }
 
-/** Knows where a watch goes on, and drops the changes that then come again because they had no position of their own. */
+/**
+ * Knows where a watch goes on, and drops the changes that then come again because they had no position of their own.
+ */
 export class WatchProgress {
   #position: string | undefined
   /** Between `reset` and `current`. */
@@ -141,7 +146,8 @@ export class WatchProgress {
             .map(changeIn)
             .filter((each) => this.#isNew(each, id))
         : []
-    // `ended` may repeat the position of the last mark. The changes since that mark will then come again, and must stay remembered.
+    // `ended` may repeat the position of the last mark. The changes since that mark will then come again, and must stay
+    // remembered.
     if (id !== undefined && id !== this.#position) this.#reach(id)
     const error = errorIn(body)
     if (error !== undefined) throw error

@@ -66,7 +66,10 @@ function cancelInvites(
   })
 }
 
-/** A stolen machine knows the secret, can make a new identity, and may have made invites. So its peer id alone would not keep it out. */
+/**
+ * A stolen machine knows the secret, can make a new identity, and may have made invites. So its peer id alone would not
+ * keep it out.
+ */
 function revokeNode(
   map: ClusterMap,
   { invites, revoked }: MapAdmission,
@@ -89,8 +92,8 @@ function revokeNode(
 }
 
 /**
- * Why a closed cluster admits no node with this invite, as text for that node's operator. Undefined if the invite is unused. The map has no clock, so
- * the caller checks the expiry.
+ * Why a closed cluster admits no node with this invite, as text for that node's operator. Undefined if the invite is
+ * unused. The map has no clock, so the caller checks the expiry.
  * @param key undefined if the node has no invite
  */
 export function inviteProblem(map: ClusterMap, key: PeerId | undefined): string | undefined {
@@ -106,7 +109,10 @@ export function inviteProblem(map: ClusterMap, key: PeerId | undefined): string 
   return `the invite ${why}: ${NEW_INVITE_ADVICE}`
 }
 
-/** Completes the step that admits `peer`. In a closed cluster, the same step uses up the invite, so that only one of two nodes that have it gets in. */
+/**
+ * Completes the step that admits `peer`. In a closed cluster, the same step uses up the invite, so that only one of two
+ * nodes that have it gets in.
+ */
 export function withInviteUsed(
   map: ClusterMap,
   step: MapStep,

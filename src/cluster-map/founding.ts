@@ -18,9 +18,10 @@ import { foundMap } from './map.js'
 type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readonly kind: Kind }>
 
 /**
- * Founding is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the first-listed node proposes an id, and
- * the others accept it.
- * Returns the state in which this node starts: the node waits for a cluster to be founded, founds one, joins one, or already belongs to one.
+ * Founding is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the
+ * first-listed node proposes an id, and the others accept it.
+ * Returns the state in which this node starts: the node waits for a cluster to be founded, founds one, joins one, or
+ * already belongs to one.
  */
 export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowMs: number): FoundingStep {
   const { record } = stored
@@ -58,7 +59,8 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
 }
 
 /**
- * Handles one input. Inputs must be passed in the order of their arrival. Messages may be lost, duplicated or late; none of them causes an exception.
+ * Handles one input. Inputs must be passed in the order of their arrival. Messages may be lost, duplicated or late;
+ * none of them causes an exception.
  */
 export function stepFounding(
   setup: FoundingSetup,
@@ -95,7 +97,10 @@ function refuseForeign(peer: PeerId, own: ClusterId, other: ClusterId): Founding
   )
 }
 
-/** The cluster that this node belongs to or whose proposal it has accepted, if any. This node refuses the map of any other cluster. */
+/**
+ * The cluster that this node belongs to or whose proposal it has accepted, if any. This node refuses the map of any
+ * other cluster.
+ */
 function settledClusterId({ phase }: FoundingState): ClusterId | undefined {
   return phase.kind === 'member' || phase.kind === 'promised' ? phase.clusterId : undefined
 }
@@ -154,7 +159,10 @@ function answerProposal(
   }
 }
 
-/** Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then ask to become a member. */
+/**
+ * Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then
+ * ask to become a member.
+ */
 function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'acceptance'>): FoundingEffect[] {
   const { phase } = state
   return phase.kind === 'member' && phase.clusterId === clusterId
@@ -163,8 +171,8 @@ function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'
 }
 
 /**
- * Tells a peer that `clusterId`, which the peer has accepted, will never be founded. This node can be sure of that in two cases: it proposed
- * `clusterId` but belongs to another cluster, or it has founded another cluster itself.
+ * Tells a peer that `clusterId`, which the peer has accepted, will never be founded. This node can be sure of that in
+ * two cases: it proposed `clusterId` but belongs to another cluster, or it has founded another cluster itself.
  */
 function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: ClusterId): FoundingEffect[] {
   if (
@@ -183,7 +191,10 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
   ]
 }
 
-/** Handles a refusal. If it says that the proposer has withdrawn the cluster id that this node accepted, this node clears its acceptance. */
+/**
+ * Handles a refusal. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
+ * clears its acceptance.
+ */
 function considerRefusal(
   setup: FoundingSetup,
   state: FoundingState,
@@ -214,9 +225,9 @@ function considerMap(setup: FoundingSetup, state: FoundingState, { peer, map }: 
   if (state.phase.kind === 'member') return { state, effects: [] }
   const problem = clusterMapProblem(map)
   if (problem !== undefined) return refused(refuse(peer, 'configuration_differs', `the map is wrong: ${problem}`, own))
-  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its cluster by the other names in
-  // the configuration file. The first-listed node does not need these names: it learns the cluster's id from the handshakes of the other nodes,
-  // and stores that id in `record.contender`.
+  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its
+  // cluster by the other names in the configuration file. The first-listed node does not need these names: it learns
+  // the cluster's id from the handshakes of the other nodes, and stores that id in `record.contender`.
   const known = setup.role === 'first-listed' ? [setup.ownName] : setup.names
   const isExpected =
     own !== undefined ||

@@ -8,19 +8,25 @@ export interface GroupRoles {
 }
 
 /**
- * Roles for a partition's desired replicas. The number of voters is odd, so if the number of replicas is even, the last one is a learner. As a voter,
- * that replica would make the quorum larger, but the group would tolerate no more failures. A group with two voters would even stop when one of them
- * fails.
+ * Roles for a partition's desired replicas. The number of voters is odd, so if the number of replicas is even, the last
+ * one is a learner. As a voter, that replica would make the quorum larger, but the group would tolerate no more
+ * failures. A group with two voters would even stop when one of them fails.
  */
 export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
   replicas.length % 2 === 1
     ? { voters: replicas, learners: [] }
     : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
 
-/** With at least this many replicas, every acknowledged write is on two disks. Two replicas are not enough, because only one of them votes. */
+/**
+ * With at least this many replicas, every acknowledged write is on two disks. Two replicas are not enough, because only
+ * one of them votes.
+ */
 export const SAFE_VOTER_COUNT = 3
 
-/** Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred master (leader). */
+/**
+ * Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred
+ * master (leader).
+ */
 export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
   a.length === b.length && a.every((member, position) => member === b[position])
 
@@ -32,7 +38,10 @@ export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]):
 export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean =>
   hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
 
-/** Whether a member has its desired role in a group. For a member that should be a learner, being a voter counts as well. */
+/**
+ * Whether a member has its desired role in a group. For a member that should be a learner, being a voter counts as
+ * well.
+ */
 export const hasDesiredRole = ({ voters, learners }: GroupRoles, desired: GroupRoles, member: MemberId): boolean =>
   desired.voters.includes(member)
     ? voters.includes(member)

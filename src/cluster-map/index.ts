@@ -1,4 +1,7 @@
-/** The cluster map: how it is founded, the commands that change it, and lookups. One Raft group, the system partition, replicates it. */
+/**
+ * The cluster map: how it is founded, the commands that change it, and lookups. One Raft group, the system partition,
+ * replicates it.
+ */
 export {
   FOUNDING_GRACE_MS,
   PROPOSAL_RETRY_MS,

@@ -2,7 +2,9 @@ import { assert } from '../base/index.js'
 import type { Bucket, MemberId, NodeName, PartitionId, PeerId } from '../base/index.js'
 import type { ClusterMap, MapMember, MapPartition } from '../../protocols/cluster/index.js'
 
-/** A partition and its position in the map's list of partitions, which is also its position in the key space, from 0. */
+/**
+ * A partition and its position in the map's list of partitions, which is also its position in the key space, from 0.
+ */
 export interface PlacedPartition extends MapPartition {
   readonly position: number
 }
@@ -14,8 +16,9 @@ interface MemberIndex {
 }
 
 /**
- * Memoizes `build`, so that one part of a cluster map (its members or its partitions) is indexed only once, on first use. Maps are immutable, and
- * each epoch (version) shares its unchanged parts with the previous one, so little has to be indexed when hundreds of epochs are applied in a row.
+ * Memoizes `build`, so that one part of a cluster map (its members or its partitions) is indexed only once, on first
+ * use. Maps are immutable, and each epoch (version) shares its unchanged parts with the previous one, so little has to
+ * be indexed when hundreds of epochs are applied in a row.
  */
 function indexed<Part extends object, Index>(build: (part: Part) => Index): (part: Part) => Index {
   const indexes = new WeakMap<Part, Index>()
@@ -61,7 +64,10 @@ export const memberByPeer = (map: ClusterMap, peer: PeerId): MapMember | undefin
 export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition | undefined =>
   partitionsOf(map.partitions).get(id)
 
-/** Like `partitionById`, but builds no index. An index does not pay off for a map that is only read to compute the next epoch. */
+/**
+ * Like `partitionById`, but builds no index. An index does not pay off for a map that is only read to compute the next
+ * epoch.
+ */
 export function findPartition({ partitions }: ClusterMap, id: PartitionId): PlacedPartition | undefined {
   const position = partitions.findIndex((partition) => partition.id === id)
   const partition = partitions[position]
@@ -79,7 +85,10 @@ export function partitionAt(map: ClusterMap, bucket: Bucket): PlacedPartition {
 export const isMergedAway = (map: ClusterMap, id: PartitionId): boolean =>
   id <= map.partitionIdMax && !partitionsOf(map.partitions).has(id)
 
-/** All members that share a Raft group with `member` according to the map. This includes `member` itself, unless it is in no group. */
+/**
+ * All members that share a Raft group with `member` according to the map. This includes `member` itself, unless it is
+ * in no group.
+ */
 export function membersBeside(map: ClusterMap, member: MemberId): readonly MemberId[] {
   const groups = [map.systemVoters, ...map.partitions.map(({ replicas }) => replicas)]
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
@@ -93,6 +102,9 @@ export const isClosed = (map: ClusterMap | undefined): boolean => map?.admission
 
 const revokedOf = indexed((revoked: readonly PeerId[]): ReadonlySet<PeerId> => new Set(revoked))
 
-/** Whether an operator has shut a peer out. The map still lists its member, as a lost one, until that member's copies are replaced. */
+/**
+ * Whether an operator has shut a peer out. The map still lists its member, as a lost one, until that member's copies
+ * are replaced.
+ */
 export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean =>
   map?.admission !== undefined && revokedOf(map.admission.revoked).has(peer)

@@ -18,12 +18,13 @@ import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
 /**
- * A recovery removes permanently lost members, and raises the map's epoch (its version) by `EPOCHS_AHEAD`. The removed members may in fact only be
- * cut off, still have a quorum, and keep changing their own copy of the map. But even years of changes would not raise their epoch that far. So when
- * they reach a remaining member again, that member's map is newer than theirs, and no longer lists them.
+ * A recovery removes permanently lost members, and raises the map's epoch (its version) by `EPOCHS_AHEAD`. The removed
+ * members may in fact only be cut off, still have a quorum, and keep changing their own copy of the map. But even years
+ * of changes would not raise their epoch that far. So when they reach a remaining member again, that member's map is
+ * newer than theirs, and no longer lists them.
  *
- * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because `RemainingCopies.nextSystemTerm` uses the
- * epoch as a stand-in for the terms of earlier recoveries.
+ * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because
+ * `RemainingCopies.nextSystemTerm` uses the epoch as a stand-in for the terms of earlier recoveries.
  */
 const EPOCHS_AHEAD = 2 ** 20
 
@@ -33,9 +34,10 @@ export const recoveryCountOf = ({ epoch }: ClusterMap): number => Math.floor(epo
 type Recover = MapCommand & { readonly kind: 'recover' }
 
 /**
- * Declares a member lost. Unlike `leave`, this only requires that one other member stays in the cluster. If the configuration file places replicas on
- * the lost member, a new member id takes over its name and replicas, and a new node can then join under that id. The old id is never reused, because
- * the votes and acknowledgements made under it are lost.
+ * Declares a member lost. Unlike `leave`, this only requires that one other member stays in the cluster. If the
+ * configuration file places replicas on the lost member, a new member id takes over its name and replicas, and a new
+ * node can then join under that id. The old id is never reused, because the votes and acknowledgements made under it
+ * are lost.
  */
 export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
@@ -60,7 +62,9 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   })
 }
 
-/** Replaces each lost member in a list by its successor (the new member that gets its name), or drops it if it has none. */
+/**
+ * Replaces each lost member in a list by its successor (the new member that gets its name), or drops it if it has none.
+ */
 type Replacer = (ids: readonly MemberId[]) => MemberId[]
 
 /** @param successors the successor of each lost member, or undefined for one that has none */
@@ -70,8 +74,8 @@ const replacer =
     ids.flatMap((id) => (successors.has(id) ? (successors.get(id) ?? []) : [id]))
 
 /**
- * The members without the lost ones. If the configuration file places replicas on a lost member, a new member (its successor) is created with the
- * same name, so that a replacement node can join as that member.
+ * The members without the lost ones. If the configuration file places replicas on a lost member, a new member (its
+ * successor) is created with the same name, so that a replacement node can join as that member.
  */
 function succeed(
   map: ClusterMap,
@@ -90,8 +94,8 @@ function succeed(
 }
 
 /**
- * Replaces members in a plan's groups by their successors. Lost members without a successor stay in the groups, like members that have left the
- * cluster. Otherwise a group could become empty, and no map may contain an empty group.
+ * Replaces members in a plan's groups by their successors. Lost members without a successor stay in the groups, like
+ * members that have left the cluster. Otherwise a group could become empty, and no map may contain an empty group.
  */
 export function replacedPlan(
   plan: ScalePlan | undefined,
@@ -104,7 +108,10 @@ export function replacedPlan(
   return plan && { ...plan, from: inShape(plan.from), to: inShape(plan.to) }
 }
 
-/** The members that can be given copies after the loss of `lost`: all that are not leaving or, if there are none, the leaving ones. */
+/**
+ * The members that can be given copies after the loss of `lost`: all that are not leaving or, if there are none, the
+ * leaving ones.
+ */
 export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): readonly MapMember[] {
   const remaining = map.members.filter(({ id, peer }) => peer !== undefined && !lost.includes(id))
   const staying = remaining.filter(({ leaving }) => !leaving)
@@ -112,10 +119,10 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
 }
 
 /**
- * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving copy named in `groups`, or starts
- * empty. The lost members are ignored if they return, because the recovered groups will have diverged from those members' copies. If different parts
- * of a partition survive on different members, the partition is divided between those members, and a plan (a change of the number of partitions)
- * later merges the parts.
+ * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving copy
+ * named in `groups`, or starts empty. The lost members are ignored if they return, because the recovered groups will
+ * have diverged from those members' copies. If different parts of a partition survive on different members, the
+ * partition is divided between those members, and a plan (a change of the number of partitions) later merges the parts.
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
@@ -134,14 +141,16 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
   const systemVoters = replaced(map.systemVoters)
   const divided = dividePartitions(map, groups)
   const partitions = divided.map((partition, index): MapPartition => {
-    // The member whose copy the group continues from is added to the desired replicas, if missing. But if the configuration file places the replicas
-    // (`PLACED_BY_FILE`), the member is not added, and later hands its copy over to the nodes that replace the lost ones.
+    // The member whose copy the group continues from is added to the desired replicas, if missing. But if the
+    // configuration file places the replicas (`PLACED_BY_FILE`), the member is not added, and later hands its copy over
+    // to the nodes that replace the lost ones.
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
-    // The partition may be in the middle of a merge into its left neighbour. That merge is dropped if the partition is recovered from a surviving
-    // copy, because the copy's log may lack the seal (the entry that closes the partition for the merge). The merge is also dropped if the left
-    // neighbour is recovered from a copy that has not yet taken over this partition's buckets (hash slots).
+    // The partition may be in the middle of a merge into its left neighbour. That merge is dropped if the partition is
+    // recovered from a surviving copy, because the copy's log may lack the seal (the entry that closes the partition
+    // for the merge). The merge is also dropped if the left neighbour is recovered from a copy that has not yet taken
+    // over this partition's buckets (hash slots).
     const merge =
       recovery !== undefined || (ofLeft !== undefined && (ofLeft.lastBucket ?? 0) < partition.range.last)
         ? undefined
@@ -153,7 +162,8 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
         : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)
     return { ...partition, replicas, recovery, merge }
   })
-  const cancelsLeaves = first.leaving || remaining.length < map.replicaCount // the members that were leaving are needed for copies now
+  // The members that were leaving are needed for copies now.
+  const cancelsLeaves = first.leaving || remaining.length < map.replicaCount
   const { map: recovered, outcome } = changed(
     { ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) },
     {
@@ -173,8 +183,9 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
 }
 
 /**
- * Divides partitions whose parts survive on different members. In `groups`, the entry with a partition's own id names the last bucket (hash slot)
- * that the partition keeps. The entries after it have new ids, and get the rest of the buckets.
+ * Divides partitions whose parts survive on different members. In `groups`, the entry with a partition's own id names
+ * the last bucket (hash slot) that the partition keeps. The entries after it have new ids, and get the rest of the
+ * buckets.
  */
 function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Recover['groups']): MapPartition[] {
   return partitions.flatMap((partition): MapPartition[] => {
@@ -220,8 +231,9 @@ function mergingPlan(map: ClusterMap): ScalePlan {
 }
 
 /**
- * Two partitions that are being merged must have their replicas on the same members. If the recovery has changed that, a merge that is not decided
- * yet is dropped. If it is decided, the right partition moves to the members of the left one.
+ * Two partitions that are being merged must have their replicas on the same members. If the recovery has changed that,
+ * a merge that is not decided yet is dropped. If it is decided, the right partition moves to the members of the left
+ * one.
  */
 function mendMerges(partitions: readonly MapPartition[]): MapPartition[] {
   return partitions.map((partition, position) => {
@@ -235,8 +247,8 @@ function mendMerges(partitions: readonly MapPartition[]): MapPartition[] {
 }
 
 /**
- * Whether the configuration file places replicas on a member. The member might not have them yet: if a plan (a change of the number of
- * partitions) ended while the member was absent, the member gets its replicas later.
+ * Whether the configuration file places replicas on a member. The member might not have them yet: if a plan (a change
+ * of the number of partitions) ended while the member was absent, the member gets its replicas later.
  */
 function isPlacedByFile(map: ClusterMap, id: MemberId): boolean {
   const { replicaCount, partitions, plan } = map

@@ -29,10 +29,16 @@ import { applyAddToken, applyRevokeToken } from './token-commands.js'
 
 const NAME_LENGTH_MAX = 64
 
-/** Limit of the cluster map's epoch (version number). No correct map reaches it, although recovery from a lost quorum skips a million epochs. */
+/**
+ * Limit of the cluster map's epoch (version number). No correct map reaches it, although recovery from a lost quorum
+ * skips a million epochs.
+ */
 const EPOCH_MAX = 2 ** 52
 
-/** Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any member could send one. */
+/**
+ * Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any
+ * member could send one.
+ */
 export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
   if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
   switch (command.kind) {
@@ -109,9 +115,10 @@ function applyAdmit(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
     return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
   const id = map.memberIdMax + 1
   if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
-  // If a leaving member (`former`) still has this name, the new member takes the name over at once. `former` is renamed, and keeps its replicas
-  // until its Raft groups have removed it. The new member also replaces `former` in `map.plan`, which describes the latest change to the number of
-  // partitions. That matters because the plan stores the replica groups that the cluster returns to if the change is cancelled.
+  // If a leaving member (`former`) still has this name, the new member takes the name over at once. `former` is
+  // renamed, and keeps its replicas until its Raft groups have removed it. The new member also replaces `former` in
+  // `map.plan`, which describes the latest change to the number of partitions. That matters because the plan stores the
+  // replica groups that the cluster returns to if the change is cancelled.
   const others = map.members.map((each) => (each === former ? { ...former, name: formerName(map, former) } : each))
   return changed(map, {
     members: [...others, { id: toMemberId(id), name, peer, leaving: false }],
@@ -121,8 +128,8 @@ function applyAdmit(map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
 }
 
 /**
- * Makes a new name for a leaving member, because its successor takes over the old one. The new name contains the member id. Hyphens are appended
- * until the name is unique.
+ * Makes a new name for a leaving member, because its successor takes over the old one. The new name contains the member
+ * id. Hyphens are appended until the name is unique.
  */
 function formerName(map: ClusterMap, { id, name }: MapMember): NodeName {
   for (let ending = `.was-${id}`; ; ending += '-') {
@@ -164,11 +171,17 @@ function applyPlace(
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 
-/** A hint for refusals. A failed member counts as running until the failure detector notices, and until then it cannot be declared lost. */
+/**
+ * A hint for refusals. A failed member counts as running until the failure detector notices, and until then it cannot
+ * be declared lost.
+ */
 const justFailedText = (name: string): string =>
   `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
 
-/** Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about that. */
+/**
+ * Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about
+ * that.
+ */
 export const placedByFileText = (name: string): string =>
   `the configuration places replicas on ${name}: first take it out of master_slaves and restart a member with that file, or ${justFailedText(name)}`
 
@@ -176,7 +189,8 @@ function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | 
   const member = memberById(map, id)
   if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
   if (member.leaving) {
-    // A leave request from an operator (`leavingProcess` is undefined) takes precedence over one from the member's own process.
+    // A leave request from an operator (`leavingProcess` is undefined) takes precedence over one from the member's own
+    // process.
     const isCovered =
       member.leavingProcess === undefined || (leavingProcess !== undefined && leavingProcess <= member.leavingProcess)
     return isCovered ? unchanged(map) : withMember(map, leavingMember(member, leavingProcess))

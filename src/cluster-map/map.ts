@@ -24,15 +24,19 @@ import {
 export interface FoundingPlan {
   readonly clusterId: ClusterId
   readonly clusterName: string
-  /** The names of the nodes (at least one), in the order of the configuration file. The first node is the founder, which creates the map. */
+  /**
+   * The names of the nodes (at least one), in the order of the configuration file. The first node is the founder, which
+   * creates the map.
+   */
   readonly names: readonly NodeName[]
   /** The peer ids of the nodes that have joined so far, including the founder, by name. */
   readonly bound: ReadonlyMap<NodeName, PeerId>
   /** A power of two. */
   readonly partitionCount: number
   /**
-   * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes them). Undefined if the
-   * configuration file does not say where replicas go. The founder then has the only replica of each partition until others join.
+   * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes
+   * them). Undefined if the configuration file does not say where replicas go. The founder then has the only replica of
+   * each partition until others join.
    */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
@@ -42,8 +46,8 @@ export interface FoundingPlan {
 }
 
 /**
- * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration file. That file has already
- * been validated, so an input that exceeds the limits of protocols/cluster is a bug.
+ * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration
+ * file. That file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function foundMap(plan: FoundingPlan): ClusterMap {
   const { names, bound, replicaSets, replicaCount, partitionCount, level = 1 } = plan
@@ -103,9 +107,10 @@ const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
 const SAFE_VOTER_COUNT = 3
 
 /**
- * Chooses the first voters of the system partition, which replicates the map. There are as many voters as possible, up to five, and their number is
- * odd: an even number would need one more vote and tolerate no more failures. Members whose nodes have joined are chosen first. A member whose node
- * has not joined yet may never show up, so it becomes a voter only if that is needed to reach three voters.
+ * Chooses the first voters of the system partition, which replicates the map. There are as many voters as possible, up
+ * to five, and their number is odd: an even number would need one more vote and tolerate no more failures. Members
+ * whose nodes have joined are chosen first. A member whose node has not joined yet may never show up, so it becomes a
+ * voter only if that is needed to reach three voters.
  */
 function chooseSystemVoters(members: readonly MapMember[]): MemberId[] {
   const bound = members.filter((member) => member.peer !== undefined)

@@ -18,7 +18,10 @@ import type { MapStep } from './map-step.js'
 export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined =>
   plan?.state === 'running' || plan?.state === 'cancelling' ? plan : undefined
 
-/** The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape before it. */
+/**
+ * The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape
+ * before it.
+ */
 export const goalOf = (plan: ScalePlan): ClusterShape =>
   plan.state === 'running' || plan.state === 'done' ? plan.to : plan.from
 
@@ -43,8 +46,9 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
   const { partitionCount, placement } = command
   const running = runningPlan(map)
   const { members, memberIdMax } = withNames(map, placement?.names ?? [])
-  // Start from the shape that the last plan leads to, not from where the replicas are now. The two can differ: a member that was unreachable while a
-  // plan was being cancelled might still lack replicas that the configuration file assigns to it.
+  // Start from the shape that the last plan leads to, not from where the replicas are now. The two can differ: a member
+  // that was unreachable while a plan was being cancelled might still lack replicas that the configuration file assigns
+  // to it.
   const from = desiredShapeOf(map)
   const shape =
     placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
@@ -80,7 +84,10 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 
-/** The map's members, plus a new member for each of `names` that is not in the map yet. The nodes of these new members have not joined yet. */
+/**
+ * The map's members, plus a new member for each of `names` that is not in the map yet. The nodes of these new members
+ * have not joined yet.
+ */
 function withNames(map: ClusterMap, names: readonly NodeName[]): Pick<ClusterMap, 'members' | 'memberIdMax'> {
   const members: MapMember[] = [...map.members]
   let idMax: number = map.memberIdMax
@@ -105,8 +112,9 @@ export const desiredShapeOf = (map: ClusterMap): ClusterShape =>
   map.plan === undefined ? shapeOf(map) : goalOf(map.plan)
 
 /**
- * Whether the configuration file assigns replicas to a member, now or at the end of the plan in progress. Such a member cannot leave: a replica can
- * be moved only if it was placed by the coordinator (the leader of the cluster map's Raft group).
+ * Whether the configuration file assigns replicas to a member, now or at the end of the plan in progress. Such a member
+ * cannot leave: a replica can be moved only if it was placed by the coordinator (the leader of the cluster map's Raft
+ * group).
  */
 export const isInConfiguredGroup = (map: ClusterMap, member: MemberId): boolean =>
   desiredShapeOf(map).groups.some((group) => group.includes(member))

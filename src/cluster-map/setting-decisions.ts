@@ -23,8 +23,9 @@ import {
 } from './settings.js'
 
 /**
- * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of partitions, or their placement.
- * A request is an edit of a node's configuration file, or an operator's command (`DESIGN.md`, "Files and commands").
+ * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of
+ * partitions, or their placement. A request is an edit of a node's configuration file, or an operator's command
+ * (`DESIGN.md`, "Files and commands").
  */
 
 type Scale = MapCommand & { readonly kind: 'scale' }
@@ -103,8 +104,9 @@ export function decideOnFile(
 }
 
 /**
- * Whether an edit is a new request, rather than an earlier edit being copied to one more node's file. An edit from value A to value B counts as such
- * a copy if some file was already edited to B, and no file has been edited to A since then.
+ * Whether an edit is a new request, rather than an earlier edit being copied to one more node's file. An edit from
+ * value A to value B counts as such a copy if some file was already edited to B, and no file has been edited to A since
+ * then.
  */
 function isNew(requests: Requests, { setting, before }: SettingEdit, value: string): boolean {
   const positionOf = (wanted: string): number => {
@@ -124,7 +126,10 @@ function outsidersOf(map: ClusterMap, names: readonly NodeName[]): Outsiders {
   }
 }
 
-/** The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may have been truncated. */
+/**
+ * The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may
+ * have been truncated.
+ */
 function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
   if (Math.max(then.leaving.length, then.missing.length) >= SETTING_NAME_COUNT_MAX) return []
   return [...now.leaving, ...now.missing]
@@ -133,9 +138,10 @@ function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
 }
 
 /**
- * A cluster can be founded from a file that lists more groups (each a master and its slaves) than partitions. The cluster map omits the extra groups,
- * so they must be taken from the file when partitions are added. Returns whether this file lists the founding groups followed by such extra groups.
- * Returns false if another placement was requested since the founding, or if a node in the file's groups is leaving or has left.
+ * A cluster can be founded from a file that lists more groups (each a master and its slaves) than partitions. The
+ * cluster map omits the extra groups, so they must be taken from the file when partitions are added. Returns whether
+ * this file lists the founding groups followed by such extra groups. Returns false if another placement was requested
+ * since the founding, or if a node in the file's groups is leaving or has left.
  */
 function completesFoundingGroups(
   map: ClusterMap,
@@ -157,7 +163,8 @@ function completesFoundingGroups(
 }
 
 /**
- * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is already recorded.
+ * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is
+ * already recorded.
  * @param asked the command as the node sent it
  * @param complete the command as it is applied
  */

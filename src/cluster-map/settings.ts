@@ -16,8 +16,9 @@ import { memberById } from './lookup.js'
 import { desiredShapeOf } from './plan-commands.js'
 
 /**
- * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an operator's command, that asks for
- * a value of a setting: the number of partitions, or the placement of their replicas (`DESIGN.md`, "Files and commands").
+ * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an
+ * operator's command, that asks for a value of a setting: the number of partitions, or the placement of their replicas
+ * (`DESIGN.md`, "Files and commands").
  */
 
 export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
@@ -26,8 +27,9 @@ export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
 export type SettingValues = Readonly<Record<SettingName, string>>
 
 /**
- * A shape (the values of both settings) that refers to nodes by name. Each of `groups` lists nodes that hold replicas of the same partition, the
- * preferred master first. `groups` is empty if the coordinator chooses the nodes itself, `replicaCount` of them for each partition.
+ * A shape (the values of both settings) that refers to nodes by name. Each of `groups` lists nodes that hold replicas
+ * of the same partition, the preferred master first. `groups` is empty if the coordinator chooses the nodes itself,
+ * `replicaCount` of them for each partition.
  */
 export interface NamedShape {
   readonly partitionCount: number
@@ -47,7 +49,10 @@ export function fullValuesOf({ partitionCount, replicaCount, groups }: NamedShap
   }
 }
 
-/** The values as they are recorded and compared. The end of a long list of groups is replaced by a checksum (FNV-1a) of the whole list. */
+/**
+ * The values as they are recorded and compared. The end of a long list of groups is replaced by a checksum (FNV-1a) of
+ * the whole list.
+ */
 export function valuesOf(shape: NamedShape): SettingValues {
   const { partitions, placement } = fullValuesOf(shape)
   if (placement.length <= SETTING_VALUE_SIZE_BYTES_MAX) return { partitions, placement }
@@ -77,8 +82,9 @@ export const fileShapeOf = (
 })
 
 /**
- * The placement that a file requests. Its `names` lists only the nodes in the groups, not every node in the file. Unknown names in that list get
- * added to the cluster map, so listing every node could bring back a member that has left.
+ * The placement that a file requests. Its `names` lists only the nodes in the groups, not every node in the file.
+ * Unknown names in that list get added to the cluster map, so listing every node could bring back a member that has
+ * left.
  */
 export function placementOf(replicaCount: number, groups: ReadonlyArray<readonly NodeName[]>): ConfiguredPlacement {
   const names = [...new Set(groups.flat())]
@@ -109,9 +115,9 @@ export const editTo = (
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
- * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, and the cancellation of a plan (the steps
- * towards new settings). In the returned list, the newest accepted request for each setting
- * has the value that the cluster has or is changing to.
+ * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, and the
+ * cancellation of a plan (the steps towards new settings). In the returned list, the newest accepted request for each
+ * setting has the value that the cluster has or is changing to.
  */
 export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
   const values = valuesOf(namedShapeOf(map))
@@ -135,8 +141,8 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the coordinator itself gave up on the
- * plan: that request goes back to `waiting`.
+ * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the
+ * coordinator itself gave up on the plan: that request goes back to `waiting`.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map
@@ -152,8 +158,9 @@ function withCancellation(map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Appends a request. If its setting then has more than its share of `SETTING_REQUEST_COUNT_MAX`, the setting's oldest request is dropped. Two are
- * exempt: the request that the cluster follows, and the newest edit, which operators might still be copying to other nodes' files.
+ * Appends a request. If its setting then has more than its share of `SETTING_REQUEST_COUNT_MAX`, the setting's oldest
+ * request is dropped. Two are exempt: the request that the cluster follows, and the newest edit, which operators might
+ * still be copying to other nodes' files.
  */
 export function withRequest(requests: readonly SettingRequest[], request: SettingRequest): readonly SettingRequest[] {
   const all = [...requests, request]

@@ -8,8 +8,9 @@ import type { MapStep } from './map-step.js'
 import { hasSameReplicas, rolesOf } from './group-roles.js'
 
 /**
- * The commands that change the cluster map to split partitions, or to merge a partition into its left neighbour (the one with the preceding buckets).
- * They are only accepted while a plan (a change of the number of partitions) runs or is being cancelled.
+ * The commands that change the cluster map to split partitions, or to merge a partition into its left neighbour (the
+ * one with the preceding buckets). They are only accepted while a plan (a change of the number of partitions) runs or
+ * is being cancelled.
  */
 
 /** The number of buckets (parts of the key space) in a partition. */
@@ -19,20 +20,27 @@ export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'ra
 export const nextPartitionId = (idMax: PartitionId): PartitionId =>
   (idMax + (idMax + 1 === SYSTEM_PARTITION ? 2 : 1)) as PartitionId
 
-/** A partition's left neighbour, if the two can be merged: they must be equal in size, and the merged range must start at a multiple of its size. */
+/**
+ * A partition's left neighbour, if the two can be merged: they must be equal in size, and the merged range must start
+ * at a multiple of its size.
+ */
 export function mergeTarget(map: ClusterMap, { position, range }: PlacedPartition): MapPartition | undefined {
   const left = map.partitions[position - 1]
   const size = bucketCountOf({ range })
   return left === undefined || bucketCountOf(left) !== size || left.range.first % (2 * size) !== 0 ? undefined : left
 }
 
-/** Whether the partition at a position takes part in a merge, as the left or the right half. If so, its replicas must not move. */
+/**
+ * Whether the partition at a position takes part in a merge, as the left or the right half. If so, its replicas must
+ * not move.
+ */
 export const isMerging = (map: ClusterMap, position: number): boolean =>
   map.partitions[position]?.merge !== undefined || map.partitions[position + 1]?.merge !== undefined
 
 /**
- * Halves every partition that is too large for a cluster with `partitionCount` partitions. The left half keeps the partition's id. The right half is
- * a new partition with the same replicas. The new partition's Raft group is created by an entry in the log of the old partition.
+ * Halves every partition that is too large for a cluster with `partitionCount` partitions. The left half keeps the
+ * partition's id. The right half is a new partition with the same replicas. The new partition's Raft group is created
+ * by an entry in the log of the old partition.
  */
 export function applySplit(map: ClusterMap, partitionCount: number): MapStep {
   if (!isRunning(map)) return refuse(map, 'outdated', 'partitions are only split while a plan runs')
@@ -76,7 +84,8 @@ export function applySeal(map: ClusterMap, id: PartitionId): MapStep {
 
 /**
  * Decides whether an attempted merge takes place. This decision is final.
- * @param sealedAt the log position at which the partition was sealed, that is, closed for the merge. If undefined, the merge is abandoned.
+ * @param sealedAt the log position at which the partition was sealed, that is, closed for the merge. If undefined, the
+ * merge is abandoned.
  */
 export function applyDecision(
   map: ClusterMap,

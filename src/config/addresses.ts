@@ -13,14 +13,20 @@ export interface NodeAddress {
   readonly bindIp: string
   /** 0 lets the operating system choose a port. */
   readonly httpPort: number
-  /** The port that only speaks the Redis protocol, at `bindIp` too. Undefined if there is none; 0 lets the operating system choose. */
+  /**
+   * The port that only speaks the Redis protocol, at `bindIp` too. Undefined if there is none; 0 lets the operating
+   * system choose.
+   */
   readonly redisPort: number | undefined
   readonly p2pPort: number
   /** The address that the other nodes dial, with a `/p2p/ID` suffix only if the configuration file gives one. */
   readonly multiaddr: Multiaddr
   /** The addresses at which the node listens for libp2p. */
   readonly listen: readonly Multiaddr[]
-  /** The addresses from `network.announce`, which the node advertises instead of its listen addresses. Empty if that key is not set. */
+  /**
+   * The addresses from `network.announce`, which the node advertises instead of its listen addresses. Empty if that key
+   * is not set.
+   */
   readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined
@@ -33,7 +39,10 @@ export interface PlacedNode extends NodeAddress {
   readonly listenParts: readonly TcpAddress[]
 }
 
-/** Gives the nodes of each machine consecutive ports, starting at the base ports. Ports may exceed the valid range, which `checkPorts` reports. */
+/**
+ * Gives the nodes of each machine consecutive ports, starting at the base ports. Ports may exceed the valid range,
+ * which `checkPorts` reports.
+ */
 export function placeNodes(names: readonly NodeName[], keys: ConfigKeys): readonly PlacedNode[] {
   const counts = new Map<string, number>()
   return names.map((name) => {
@@ -111,6 +120,9 @@ function ipAddress(ip: string): TcpAddress {
 
 const dialable = (address: TcpAddress): TcpAddress => ({ ...address, host: dialableIp(address.host) })
 
-/** Limits the port to 65535, because a multiaddr cannot contain a larger one. `checkPorts` reports the invalid port later. */
+/**
+ * Limits the port to 65535, because a multiaddr cannot contain a larger one. `checkPorts` reports the invalid port
+ * later.
+ */
 const withValidPort = (address: TcpAddress): Multiaddr =>
   formatTcpAddress({ ...address, port: Math.min(address.port ?? 0, 65535) })

@@ -18,10 +18,16 @@ export interface LocatedEntry {
 export const CONFIG_SIZE_MAX = 1024 * 1024
 /** Maximum nesting depth of mappings and lists. The configuration format itself needs five levels. */
 const DEPTH_MAX = 16
-/** Maximum number of values after YAML aliases are expanded. A small file with nested aliases could otherwise exhaust the memory. */
+/**
+ * Maximum number of values after YAML aliases are expanded. A small file with nested aliases could otherwise exhaust
+ * the memory.
+ */
 const NODES_MAX = 100_000
 
-/** Parses YAML 1.2. Returns undefined if the file is too large, or its syntax is too broken for the values to be checked. */
+/**
+ * Parses YAML 1.2. Returns undefined if the file is too large, or its syntax is too broken for the values to be
+ * checked.
+ */
 export function readDocument(text: string, file: string, report: Report): Located | undefined {
   const lines = new LineCounter()
   const start: Origin = { source: file, line: 1, column: 1 }
@@ -49,7 +55,10 @@ export function readDocument(text: string, file: string, report: Report): Locate
   }
 }
 
-/** If one of these variables is set, for whatever program, the `yaml` package prints all that it reads. It has no option against that. */
+/**
+ * If one of these variables is set, for whatever program, the `yaml` package prints all that it reads. It has no option
+ * against that.
+ */
 const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM']
 
 function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
@@ -62,7 +71,10 @@ function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
   }
 }
 
-/** The problems for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the secret. */
+/**
+ * The problems for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the
+ * secret.
+ */
 const FIXED_MESSAGES: readonly ErrorCode[] = [
   'BAD_INDENT',
   'BLOCK_AS_IMPLICIT_KEY',
@@ -124,7 +136,8 @@ class Walker {
     const keyAt = isScalar(keyNode) && keyNode.range != null ? this.#originAt(keyNode.range[0]) : parent
     const key = isScalar(keyNode) ? String(keyNode.value) : ''
     const value = this.locate(nodeOf(valueNode), keyAt, depth + 1)
-    // the `yaml` package places an absent value after the colon, possibly on the next line; messages should point to the key
+    // the `yaml` package places an absent value after the colon, possibly on the next line; messages should point to
+    // the key
     const empty = value.kind === 'scalar' && value.value === null
     return { key, keyAt, value: empty ? { ...value, at: keyAt } : value }
   }

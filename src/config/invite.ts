@@ -20,7 +20,10 @@ export function inviteText(invite: Invite): string {
   return PREFIX + Buffer.concat([bytes, checksumOf(bytes)]).toString('base64url')
 }
 
-/** The invite, or what is wrong with the text. The message never quotes the text. White space is skipped, because mail and chat fold long lines. */
+/**
+ * The invite, or what is wrong with the text. The message never quotes the text. White space is skipped, because mail
+ * and chat fold long lines.
+ */
 export function parseInvite(text: string): Invite | string {
   const joined = text.replace(/\s/g, '')
   if (!joined.startsWith(PREFIX))
@@ -41,8 +44,8 @@ export function parseInvite(text: string): Invite | string {
 export const isLoopbackMultiaddr = (multiaddr: string): boolean => /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(multiaddr)
 
 /**
- * The defaults of an invited node without a configuration file. If the cluster is on other machines, the node has to be reachable from there. If it
- * is on this machine, the usual ports and the usual directory are taken.
+ * The defaults of an invited node without a configuration file. If the cluster is on other machines, the node has to be
+ * reachable from there. If it is on this machine, the usual ports and the usual directory are taken.
  */
 export function invitedDefaults({ multiaddrs, certificate }: Invite): KeyOverride[] {
   const defaults = multiaddrs.every(isLoopbackMultiaddr)

@@ -14,7 +14,10 @@ import { chooseTls } from './tls.js'
 import type { TlsPaths } from './tls.js'
 import { readTuning } from './tuning.js'
 
-/** The value of every key of the configuration file, each validated on its own. A value is undefined if it was not given or is invalid. */
+/**
+ * The value of every key of the configuration file, each validated on its own. A value is undefined if it was not given
+ * or is invalid.
+ */
 export interface ConfigKeys extends GivenSettings {
   /** Whether a partition count was given, valid or not. */
   readonly partitionsGiven: boolean
@@ -35,13 +38,18 @@ export type SecretSource =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'file'; readonly path: string }
 
-/** While the cluster's secret is being changed, some peers refuse this node's secret. The fallback is what the node then tries instead. */
+/**
+ * While the cluster's secret is being changed, some peers refuse this node's secret. The fallback is what the node then
+ * tries instead.
+ */
 export interface Fallback<Secret> {
   /** If undefined, the node connects to those peers without a secret. */
   readonly secret: Secret | undefined
 }
 
-/** Reads all keys of a configuration, and checks each value. Relations between keys are checked where the keys are used. */
+/**
+ * Reads all keys of a configuration, and checks each value. Relations between keys are checked where the keys are used.
+ */
 export function readKeys(root: Located, overrides: readonly KeyOverride[], report: Report): ConfigKeys {
   const file = new MappingReader('', root, report)
   let networkComplete = true
@@ -94,10 +102,14 @@ function readSettings(sections: ReadonlyMap<string, MappingReader>): GivenSettin
     return [path, read(section, key)]
   })
   for (const section of sections.values()) section.finish()
-  return Object.fromEntries(given) as GivenSettings // each row's `read` returns the type that `GivenSettings` derives from it
+  // Each row's `read` returns the type that `GivenSettings` derives from it.
+  return Object.fromEntries(given) as GivenSettings
 }
 
-/** A secret is given inline (`key`) or as a path (`<key>_file`). It is an error if one source (config file, environment or flags) gives both. */
+/**
+ * A secret is given inline (`key`) or as a path (`<key>_file`). It is an error if one source (config file, environment
+ * or flags) gives both.
+ */
 function chooseSecret(
   given: GivenSettings,
   key: 'cluster.secret' | 'cluster.fallback_secret',

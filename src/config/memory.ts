@@ -12,7 +12,8 @@ export type MemoryChoice =
   | { readonly ok: false; readonly problem: ConfigProblem }
 
 /**
- * Chooses a node's memory limit. `storage.memory` overrides the container's limit, which might be only a soft limit that the node can exceed.
+ * Chooses a node's memory limit. `storage.memory` overrides the container's limit, which might be only a soft limit
+ * that the node can exceed.
  * @param givenBytes `storage.memory`, or undefined if it is not set
  * @param containerBytes what the container allows, or Infinity
  */
@@ -26,7 +27,10 @@ export function chooseMemory(givenBytes: number | undefined, containerBytes: num
   return { ok: true, bytes, warning: bytes > containerBytes ? warning : undefined }
 }
 
-/** The value of `--memory` for each of several nodes in one container, and a warning if the container is too small for them. */
+/**
+ * The value of `--memory` for each of several nodes in one container, and a warning if the container is too small for
+ * them.
+ */
 export function shareMemory(
   containerBytes: number,
   nodeCount: number

@@ -65,8 +65,8 @@ export function hostAddress(host: string): TcpAddress | undefined {
 }
 
 /**
- * A host name consists of labels of letters, digits, `-` and `_`. The last label must not be a number, so that a mistyped IPv4 address is not taken
- * for a name.
+ * A host name consists of labels of letters, digits, `-` and `_`. The last label must not be a number, so that a
+ * mistyped IPv4 address is not taken for a name.
  */
 function isHostName(text: string): boolean {
   const labels = text.split('.')

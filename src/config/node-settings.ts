@@ -17,7 +17,10 @@ import { clusterSignature } from './signature.js'
 
 /** The settings of one node, merged from file, environment, flags and defaults. */
 export interface NodeSettings extends CommonSettings {
-  /** If undefined, the node keeps its stored name, or is named after the last characters of its peer id (`src/open-storage.ts`). */
+  /**
+   * If undefined, the node keeps its stored name, or is named after the last characters of its peer id
+   * (`src/open-storage.ts`).
+   */
   readonly name: NodeName | undefined
   /** An absolute path. */
   readonly dataDirectory: string
@@ -40,8 +43,8 @@ export interface NodeSettings extends CommonSettings {
 }
 
 /**
- * Command-line flags that override the configuration file for one node. Their values are used exactly as given. A port in the file, in contrast, is a
- * base port: the first node gets it, and each further node gets the next port.
+ * Command-line flags that override the configuration file for one node. Their values are used exactly as given. A port
+ * in the file, in contrast, is a base port: the first node gets it, and each further node gets the next port.
  */
 export interface NodeOverrides {
   readonly httpPort?: number
@@ -138,7 +141,10 @@ export function standaloneSettings(
   return { ok: true, settings }
 }
 
-/** Reports a problem if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is listed twice. */
+/**
+ * Reports a problem if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is
+ * listed twice.
+ */
 export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {
   if (redisPort === httpPort && redisPort !== 0) {
     report(

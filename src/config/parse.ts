@@ -21,11 +21,14 @@ export interface CommonSettings {
   /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
   readonly replicas: number
   readonly clusterName: string
-  /** The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster has no secret. */
+  /**
+   * The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster
+   * has no secret.
+   */
   readonly secret: Field<SecretSource> | undefined
   /**
-   * How to connect to peers that refuse `secret`: with a second secret, or without any secret. Defined only while the cluster's secret is being
-   * introduced, changed or removed.
+   * How to connect to peers that refuse `secret`: with a second secret, or without any secret. Defined only while the
+   * cluster's secret is being introduced, changed or removed.
    */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Undefined if the ports for clients do not speak TLS. */
@@ -53,7 +56,10 @@ export interface ClusterConfig extends CommonSettings {
   readonly file: string
   /** The number of partitions: a power of two, 1–1024. Its key in the file is `cluster.nodes`, despite the name. */
   readonly partitions: number
-  /** The nodes that hold the partitions (`cluster.master_slaves`). If undefined, the cluster itself chooses `replicas` nodes for each partition. */
+  /**
+   * The nodes that hold the partitions (`cluster.master_slaves`). If undefined, the cluster itself chooses `replicas`
+   * nodes for each partition.
+   */
   readonly groups: readonly ReplicaGroup[] | undefined
   /** Relative to the working directory. Each node stores its data in a subdirectory named after the node. */
   readonly storagePath: string
@@ -130,8 +136,8 @@ export const storagePathOf = (keys: ConfigKeys): string =>
   keys['storage.path']?.value ?? SETTINGS['storage.path'].default
 
 /**
- * The names of the nodes: from `master_slaves`, else from `hosts`, else `node1`, `node2`, … as many as there are partitions. Undefined if the key
- * that determines the names is invalid or missing.
+ * The names of the nodes: from `master_slaves`, else from `hosts`, else `node1`, `node2`, … as many as there are
+ * partitions. Undefined if the key that determines the names is invalid or missing.
  */
 function namedNodes(keys: ConfigKeys, report: Report): NodeNames | undefined {
   const { groups, hosts, 'cluster.nodes': partitions } = keys

@@ -6,7 +6,10 @@ import type { Origin, Report } from './problem.js'
 
 const PORT_MAX = 65535
 
-/** Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or unreachable. */
+/**
+ * Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or
+ * unreachable.
+ */
 export function checkPorts(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   checkListenPort(keys, report)
   checkRange(nodes, keys, report)
@@ -74,7 +77,9 @@ function portUses({ name, httpPort, p2pPort, listenParts, redisPort }: PlacedNod
   ]
 }
 
-/** No port may be used twice on one machine. Reports only the first collision, since the others follow the same pattern. */
+/**
+ * No port may be used twice on one machine. Reports only the first collision, since the others follow the same pattern.
+ */
 function checkCollisions(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   const users = new Map<string, PortUse>()
   for (const node of nodes) {

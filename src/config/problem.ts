@@ -21,7 +21,8 @@ export type Report = (at: Origin, message: string) => void
 /** `file:line:column: message`, or `--flag: message`. */
 export function formatProblem({ source, line, column, message }: ConfigProblem): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
-  // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's password can be recognised.
+  // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's
+  // password can be recognised.
   return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@')
 }
 

@@ -1,6 +1,7 @@
 /**
- * What a message may repeat of a configuration. Messages go to journals and log collectors, and a slip puts a secret anywhere: a missing space makes
- * it a key, and wrong indentation a part of the value above. No shape tells a secret, so text is quoted only if it has the shape of something else.
+ * What a message may repeat of a configuration. Messages go to journals and log collectors, and a slip puts a secret
+ * anywhere: a missing space makes it a key, and wrong indentation a part of the value above. No shape tells a secret,
+ * so text is quoted only if it has the shape of something else.
  */
 const HARMLESS: readonly RegExp[] = [
   /^.{0,5}$/, // too short to protect anything
@@ -13,7 +14,10 @@ const HARMLESS: readonly RegExp[] = [
 
 export const isHarmless = (text: string): boolean => HARMLESS.some((shape) => shape.test(text))
 
-/** Describes a value for an error message. What could be a secret is not quoted, and the rest is cut after 60 characters. */
+/**
+ * Describes a value for an error message. What could be a secret is not quoted, and the rest is cut after 60
+ * characters.
+ */
 export function show(value: unknown): string {
   if (value === null || value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of ${value.length}`

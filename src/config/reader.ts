@@ -18,7 +18,9 @@ export interface Field<Value> {
 
 export type Rank = 0 | 1 | 2
 
-/** A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text. */
+/**
+ * A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text.
+ */
 export interface KeyOverride {
   /** `section.key` */
   readonly key: string
@@ -30,8 +32,8 @@ export interface KeyOverride {
 }
 
 /**
- * Reads the keys of one YAML mapping. Checks every given value, even if a source with a higher rank overrides it. `finish` reports as unknown every
- * key that the caller never asked for.
+ * Reads the keys of one YAML mapping. Checks every given value, even if a source with a higher rank overrides it.
+ * `finish` reports as unknown every key that the caller never asked for.
  */
 export class MappingReader {
   readonly at: Origin
@@ -49,7 +51,8 @@ export class MappingReader {
     this.#overrides = overrides
     const empty = located.kind === 'scalar' && (located.value === null || located.value === undefined)
     if (located.kind !== 'mapping' && !empty) {
-      const found = name === '' && located.kind === 'scalar' ? 'a single value' : show(toPlain(located)) // it may be the secret's file
+      // It may be the secret's file.
+      const found = name === '' && located.kind === 'scalar' ? 'a single value' : show(toPlain(located))
       report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${found}`)
     }
     this.#entries = new Map(located.kind === 'mapping' ? located.entries.map((entry) => [entry.key, entry]) : [])
@@ -66,7 +69,10 @@ export class MappingReader {
     return this.#entries.get(key)?.keyAt ?? this.at
   }
 
-  /** A key's value from the source with the highest rank, or undefined if no source gives a valid one. Invalid values are reported. */
+  /**
+   * A key's value from the source with the highest rank, or undefined if no source gives a valid one. Invalid values
+   * are reported.
+   */
   text<Value>(key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
     return this.#scalar(key, schema, (text) => text)
   }

@@ -12,7 +12,9 @@ export type ValueSchema<Value> = v.GenericSchema<unknown, Value>
 
 /** Maximum number of replicas of one partition, including the master's. Each write waits for a majority of them. */
 export const REPLICAS_MAX = PARTITION_REPLICA_COUNT_MAX
-/** Maximum number of nodes in a configuration file. The cluster map (the replicated list of members) cannot hold more. */
+/**
+ * Maximum number of nodes in a configuration file. The cluster map (the replicated list of members) cannot hold more.
+ */
 export const NODES_MAX = MAP_MEMBER_COUNT_MAX
 /** Maximum number of items in one list, such as a node's listen, announce or join addresses. */
 export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX
@@ -47,7 +49,10 @@ const MIB = 1024 * 1024
 export const MEMORY_MIN_TEXT = `${MEMORY_BYTES_MIN / MIB}MiB`
 const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its unit, such as 256MiB or 2GiB, or "unlimited"`
 
-/** A memory limit in bytes, or Infinity. `256m` and `256Mi` mean 256 MiB, as they do for Docker and Kubernetes; `256MB` means 256 million bytes. */
+/**
+ * A memory limit in bytes, or Infinity. `256m` and `256Mi` mean 256 MiB, as they do for Docker and Kubernetes; `256MB`
+ * means 256 million bytes.
+ */
 export const memorySchema: ValueSchema<number> = v.pipe(
   v.string(MEMORY_MESSAGE),
   v.rawTransform(({ dataset, addIssue, NEVER }) => {
@@ -129,8 +134,8 @@ const ORIGIN_MESSAGE =
   'must be the origin of web pages, such as https://shop.example or http://localhost:3000, or "*" for all'
 
 /**
- * The origin of a web page, as browsers write it in the `Origin` header: scheme, host and port, without a path. A "*" within a host is refused,
- * because it would not work as a wildcard.
+ * The origin of a web page, as browsers write it in the `Origin` header: scheme, host and port, without a path. A "*"
+ * within a host is refused, because it would not work as a wildcard.
  */
 export const originSchema: ValueSchema<string> = v.pipe(
   v.string(ORIGIN_MESSAGE),

@@ -4,8 +4,9 @@ import type { Field } from './reader.js'
 import { SECRET_SIZE_MAX } from './schema.js'
 
 /**
- * Returns the cluster's secret, either from the configuration itself or from the secret file. One line break at the end of that file is removed.
- * Returns undefined if no secret is configured. If the file is unreadable or invalid, reports the problem and also returns undefined.
+ * Returns the cluster's secret, either from the configuration itself or from the secret file. One line break at the end
+ * of that file is removed. Returns undefined if no secret is configured. If the file is unreadable or invalid, reports
+ * the problem and also returns undefined.
  */
 export function readSecret(
   source: Field<SecretSource> | undefined,
@@ -19,7 +20,8 @@ export function readSecret(
   try {
     text = readFile(path)
   } catch (problem) {
-    // Neither the path nor the system's message is quoted, because the secret itself may have been given instead of its path.
+    // Neither the path nor the system's message is quoted, because the secret itself may have been given instead of its
+    // path.
     const code = (problem as NodeJS.ErrnoException).code ?? 'failed'
     report(
       source.at,

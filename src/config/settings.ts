@@ -53,22 +53,26 @@ const structure: SettingReader<Located | undefined> = {
 }
 
 /**
- * Maximum of `network.drain`. This is longer than any load balancer needs to notice that a node is stopping, and short enough that an operator does
- * not forget that the node is still draining.
+ * Maximum of `network.drain`. This is longer than any load balancer needs to notice that a node is stopping, and short
+ * enough that an operator does not forget that the node is still draining.
  */
 const DRAIN_MINUTES_MAX = 10
-/** Default of `network.drain`: enough for three health checks of a load balancer that checks every second, as most do. */
+/**
+ * Default of `network.drain`: enough for three health checks of a load balancer that checks every second, as most do.
+ */
 const DRAIN_SECONDS = 3
 /** Maximum of each limit for clients: more than any node can serve. */
 const QUOTA_MAX = 100_000_000_000
 
 /**
- * One row for each key of the configuration file, with its valid values, its default, and a description for users (`comment`). The rows of the
- * `tuning` section are in `src/ports/tuning.ts`. The parser, the environment variables and the defaults in `--help` are made from these rows, and a
- * test compares the comments with those in config.yaml. `{default}` stands for the row's default. If a misspelt key is equally close to two of
- * these keys, the error message suggests the one listed first.
+ * One row for each key of the configuration file, with its valid values, its default, and a description for users
+ * (`comment`). The rows of the `tuning` section are in `src/ports/tuning.ts`. The parser, the environment variables and
+ * the defaults in `--help` are made from these rows, and a test compares the comments with those in config.yaml.
+ * `{default}` stands for the row's default. If a misspelt key is equally close to two of these keys, the error message
+ * suggests the one listed first.
  *
- * `usedAs` is the field of `NodeSettings` that the key determines, and `usedIn` is the main source file that reads this field. A test checks both.
+ * `usedAs` is the field of `NodeSettings` that the key determines, and `usedIn` is the main source file that reads this
+ * field. A test checks both.
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
@@ -220,7 +224,10 @@ export const SETTINGS = {
     usedIn: 'src/start-node.ts',
     usedAs: 'httpHost',
     ...text(bindIpSchema),
-    /** Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless configured otherwise. */
+    /**
+     * Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless
+     * configured otherwise.
+     */
     default: '127.0.0.1',
     /** With `hosts`, nodes must be reachable from other machines. */
     defaultWithHosts: '0.0.0.0',

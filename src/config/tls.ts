@@ -13,7 +13,8 @@ export interface TlsPaths {
 
 /**
  * Undefined if TLS is not wanted, or if a path is missing, which is reported.
- * @param sectionAt where the file has the key `tls`, if it has. An empty section is a mistake, and must not leave the ports unencrypted
+ * @param sectionAt where the file has the key `tls`, if it has. An empty section is a mistake, and must not leave the
+ * ports unencrypted
  */
 export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, report: Report): TlsPaths | undefined {
   const [cert, key, ca] = [given['network.tls.cert'], given['network.tls.key'], given['network.tls.ca']]
@@ -27,7 +28,9 @@ export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, r
   return undefined
 }
 
-/** Reads and checks the files. Returns undefined if TLS is not wanted, or after it has reported why they cannot be used. */
+/**
+ * Reads and checks the files. Returns undefined if TLS is not wanted, or after it has reported why they cannot be used.
+ */
 export function readTls(
   paths: TlsPaths | undefined,
   readFile: (path: string) => string,

@@ -11,15 +11,16 @@ export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (lette
 const HEARTBEATS_PER_ELECTION_MIN = 3
 
 /**
- * A dead member must be remembered for at least this many syncs (exchanges of the whole member list). If a node forgot it too early, gossip from
- * nodes that have not yet heard of the death would bring the member back (foca #19).
+ * A dead member must be remembered for at least this many syncs (exchanges of the whole member list). If a node forgot
+ * it too early, gossip from nodes that have not yet heard of the death would bring the member back (foca #19).
  */
 const SYNCS_PER_REMEMBERED_MIN = 10
 
 /**
- * How long a SWIM probe can take, in ms, including the indirect probes through other members (helpers). This is the sum of the direct probe's
- * timeout, another 80 % of that timeout until a helper reports failure (a nack), and three message delays of 30 ms. The probe interval must be
- * longer. Otherwise, a healthy node that probes a dead member would miss the helpers' nacks, and conclude from their absence that it is slow itself.
+ * How long a SWIM probe can take, in ms, including the indirect probes through other members (helpers). This is the sum
+ * of the direct probe's timeout, another 80 % of that timeout until a helper reports failure (a nack), and three
+ * message delays of 30 ms. The probe interval must be longer. Otherwise, a healthy node that probes a dead member would
+ * miss the helpers' nacks, and conclude from their absence that it is slow itself.
  */
 const probeRoundMs = (probeTimeoutMs: number): number => probeTimeoutMs + Math.floor(0.8 * probeTimeoutMs) + 90
 

@@ -9,16 +9,17 @@ export const CHECKSUM_BYTES = 4
 const DATA_PREFIX_CRC = crc32(Buffer.of(KEY_PREFIX.data))
 
 /**
- * The CRC of a key. A data key has one of two prefixes, because each hash bucket has two alternative storage areas, called sides (`Sides`). The CRC
- * is the same for both prefixes, so a snapshot's records are valid on either side.
+ * The CRC of a key. A data key has one of two prefixes, because each hash bucket has two alternative storage areas,
+ * called sides (`Sides`). The CRC is the same for both prefixes, so a snapshot's records are valid on either side.
  */
 const keyCrc = (key: Uint8Array): number =>
   key[0] === KEY_PREFIX.backData ? crc32(key, DATA_PREFIX_CRC, 1) : crc32(key)
 
 /**
- * Returns a record as it is stored on disk: the CRC-32 of key and payload, big-endian, and then the payload. The checksum is needed because LevelDB
- * does not verify its own checksums when it reads (`docs/measured.md`, "LevelDB does not check what it reads"). It covers the key too, so it also
- * detects a valid record that is stored under the wrong key.
+ * Returns a record as it is stored on disk: the CRC-32 of key and payload, big-endian, and then the payload. The
+ * checksum is needed because LevelDB does not verify its own checksums when it reads (`docs/measured.md`,
+ * "LevelDB does not check what it reads"). It covers the key too, so it also detects a valid record that is stored
+ * under the wrong key.
  */
 export function withChecksum(key: Uint8Array, payload: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(CHECKSUM_BYTES + payload.length)

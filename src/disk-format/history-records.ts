@@ -1,4 +1,7 @@
-/** The records of a node's history of changes (`src/node/watches/DESIGN.md`). A chunk of the history has two: a small label, and its changes. */
+/**
+ * The records of a node's history of changes (`src/node/watches/DESIGN.md`). A chunk of the history has two: a small
+ * label, and its changes.
+ */
 import { DecodeError, toRevision } from '../base/index.js'
 import type { BucketRange, Revision } from '../base/index.js'
 import {

@@ -1,7 +1,7 @@
 /**
- * The format of a node's database: its keys and records. Every record has a CRC over its key and its payload: `withChecksum` adds it, and
- * `verifiedPayload` checks it. The code that encodes payloads is in protocols/ for log entries, hard states and cluster maps, in src/kv for sessions,
- * and in this folder for all other records.
+ * The format of a node's database: its keys and records. Every record has a CRC over its key and its payload:
+ * `withChecksum` adds it, and `verifiedPayload` checks it. The code that encodes payloads is in protocols/ for log
+ * entries, hard states and cluster maps, in src/kv for sessions, and in this folder for all other records.
  */
 export { crc32, crc32OfPart } from './crc32.js'
 export {

@@ -11,9 +11,9 @@ import {
 } from '../base/index.js'
 
 /**
- * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's data. The other is empty,
- * except while a snapshot replaces the data (`BucketSides`). This array says for each bucket whether its data is on the back side
- * (`KEY_PREFIX.backData`).
+ * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's
+ * data. The other is empty, except while a snapshot replaces the data (`BucketSides`). This array says for each bucket
+ * whether its data is on the back side (`KEY_PREFIX.backData`).
  */
 export type Sides = readonly boolean[]
 
@@ -22,9 +22,10 @@ export const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUC
 export const ALL_FRONT: Sides = Object.freeze(new Array<boolean>(BUCKET_COUNT).fill(false))
 
 /**
- * The first byte of each key in a node's database, which says what the record is. The comments show the other bytes: `‖` means "followed by", and the
- * number of bytes is in parentheses. Numbers are big-endian, so that byte order is numeric order. Clients' data has the highest prefixes, so that a
- * node can read all other records with one range scan when it starts. A prefix is never reused for another kind of record.
+ * The first byte of each key in a node's database, which says what the record is. The comments show the other bytes:
+ * `‖` means "followed by", and the number of bytes is in parentheses. Numbers are big-endian, so that byte order is
+ * numeric order. Clients' data has the highest prefixes, so that a node can read all other records with one range scan
+ * when it starts. A prefix is never reused for another kind of record.
  */
 export const KEY_PREFIX = {
   /** The node's identity. */
@@ -35,18 +36,24 @@ export const KEY_PREFIX = {
   founding: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
-  /** The state machine of the system partition (the Raft group that replicates the map): the cluster map at this node's last applied entry. */
+  /**
+   * The state machine of the system partition (the Raft group that replicates the map): the cluster map at this node's
+   * last applied entry.
+   */
   systemMap: 0x06,
   /** The buckets whose data is on the back side. Missing if there are none. */
   sides: 0x07,
   /**
-   * The level of commands that a version must know to start on this disk. Missing at level 1. The version before levels refuses the disk because it
-   * does not know this key.
+   * The level of commands that a version must know to start on this disk. Missing at level 1. The version before levels
+   * refuses the disk because it does not know this key.
    */
   level: 0x08,
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
-  /** Up to where the database has the contents of the log's files (`../segment-log`). Versions without such files refuse the disk because of this key. */
+  /**
+   * Up to where the database has the contents of the log's files (`../segment-log`). Versions without such files refuse
+   * the disk because of this key.
+   */
   checkpoint: 0x0a,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
@@ -56,11 +63,19 @@ export const KEY_PREFIX = {
   logStart: 0x22,
   /** `‖ partition(4)`: the index of the last applied log entry, and the state machine's counters. */
   replicaState: 0x23,
-  /** `‖ partition(4)`: a snapshot is being installed, and the replica's data is invalid until the snapshot is complete. */
+  /**
+   * `‖ partition(4)`: a snapshot is being installed, and the replica's data is invalid until the snapshot is complete.
+   */
   installing: 0x24,
-  /** `‖ partition(4)`: the partition's Raft group has removed this node's replica, so the replica's data is no longer valid. */
+  /**
+   * `‖ partition(4)`: the partition's Raft group has removed this node's replica, so the replica's data is no longer
+   * valid.
+   */
   retired: 0x25,
-  /** `‖ partition(4)`: both sides of some buckets are in use, one for the partition's old data and one for the snapshot that replaces it. */
+  /**
+   * `‖ partition(4)`: both sides of some buckets are in use, one for the partition's old data and one for the snapshot
+   * that replaces it.
+   */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
@@ -74,7 +89,9 @@ export const KEY_PREFIX = {
   data: 0x80,
   /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
   backData: 0x81,
-  /** `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts. */
+  /**
+   * `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts.
+   */
   historyChanges: 0x90,
   /** `‖ segment(4) ‖ checkpoint(8)`: keys whose values have bytes in that file of the log. */
   referrers: 0xa0
@@ -99,7 +116,10 @@ const SIDES_KEY = single(KEY_PREFIX.sides)
 
 const dataPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backData : KEY_PREFIX.data)
 
-/** The first bytes of all data keys on one side of a bucket. `bucket` may be `BUCKET_COUNT`, which gives a key after all data of this side. */
+/**
+ * The first bytes of all data keys on one side of a bucket. `bucket` may be `BUCKET_COUNT`, which gives a key after all
+ * data of this side.
+ */
 const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
   Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
 
@@ -167,7 +187,9 @@ export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer
 /** Whether this is the key of a client's value. All other keys are parsed by `parseMetaKey`. */
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
 
-/** Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides. */
+/**
+ * Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides.
+ */
 export function dataKeyOn(isBack: boolean, key: Uint8Array): Uint8Array {
   const prefix = dataPrefix(isBack)
   if (key[0] === prefix) return key
@@ -191,7 +213,10 @@ export const recordRanges = (): readonly KeyRange[] => [
 /** The log records of all partitions. */
 export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
 
-/** The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the whole log. */
+/**
+ * The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the
+ * whole log.
+ */
 export function logRange(partition: PartitionId, from?: LogIndex): KeyRange {
   return {
     from: from === undefined ? numbered(KEY_PREFIX.log, partition) : logKey(partition, from),

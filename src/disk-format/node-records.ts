@@ -50,24 +50,37 @@ export interface NodeRecord {
   readonly clusterId: ClusterId | undefined
   /** Undefined if the node has not been admitted yet. */
   readonly memberId: MemberId | undefined
-  /** The `cluster` section of the configuration file with which this node was last started. Empty if it never had a file. */
+  /**
+   * The `cluster` section of the configuration file with which this node was last started. Empty if it never had a
+   * file.
+   */
   readonly configuration: string
-  /** Edits to settings in the configuration file that the cluster has neither applied nor discarded yet. Absent or empty if there are none. */
+  /**
+   * Edits to settings in the configuration file that the cluster has neither applied nor discarded yet. Absent or empty
+   * if there are none.
+   */
   readonly edits?: readonly SettingEdit[]
   /**
-   * A replica promises its master not to help elect another master for some time (a lease). After a restart, such promises by earlier processes may
-   * still be valid for up to this many ms (0 if there are none).
+   * A replica promises its master not to help elect another master for some time (a lease). After a restart, such
+   * promises by earlier processes may still be valid for up to this many ms (0 if there are none).
    */
   readonly promiseMs: number
-  /** The random numbers (marks) that processes added to this disk when they started. They distinguish the disk from its copies. */
+  /**
+   * The random numbers (marks) that processes added to this disk when they started. They distinguish the disk from its
+   * copies.
+   */
   readonly lineage: Lineage
   /**
-   * The number of the disk's newest batch (atomic write) when the node started. Until a cluster member accepts the node, the node keeps announcing
-   * this batch to its peers as its newest, even across restarts. Otherwise, a copied disk that the cluster has refused would look newer with every
-   * start. Undefined once a member has accepted the node since its last start.
+   * The number of the disk's newest batch (atomic write) when the node started. Until a cluster member accepts the
+   * node, the node keeps announcing this batch to its peers as its newest, even across restarts. Otherwise, a copied
+   * disk that the cluster has refused would look newer with every start. Undefined once a member has accepted the node
+   * since its last start.
    */
   readonly unrecognisedSince: BatchNumber | undefined
-  /** True from the node's admission to an existing cluster until the coordinator tells it that every partition has all its replicas. */
+  /**
+   * True from the node's admission to an existing cluster until the coordinator tells it that every partition has all
+   * its replicas.
+   */
   readonly isNewcomer: boolean
 }
 
@@ -227,7 +240,10 @@ export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
   })
 }
 
-/** What is stored about another node, so that this node can find it after a restart, and can notice if that node's disk is rolled back. */
+/**
+ * What is stored about another node, so that this node can find it after a restart, and can notice if that node's disk
+ * is rolled back.
+ */
 export interface KnownPeerRecord {
   readonly name: NodeName
   readonly generation: Generation
@@ -235,19 +251,28 @@ export interface KnownPeerRecord {
   readonly http: string
   /** The newest batch that the peer announced as durable. */
   readonly heardBatch: BatchNumber
-  /** The incarnation (SWIM's counter for refuting suspicions) in the peer's last membership announcement; 0 if older software wrote the record. */
+  /**
+   * The incarnation (SWIM's counter for refuting suspicions) in the peer's last membership announcement; 0 if older
+   * software wrote the record.
+   */
   readonly incarnation: Incarnation
   /** Whether the membership protocol lists the peer as `left`, that is, the peer announced that it was stopping. */
   readonly left: boolean
   /** The peer's signature of its last membership announcement; empty if older software wrote the record. */
   readonly signature: Uint8Array
-  /** The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its copies (`Lineage`). */
+  /**
+   * The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its
+   * copies (`Lineage`).
+   */
   readonly mark: LineageMark | undefined
   /** If the peer's disk was found to be rolled back, the newest mark of that disk; otherwise undefined. */
   readonly rolledBack: LineageMark | undefined
 }
 
-/** Encodes the record of a peer. Addresses that are too long or exceed the maximum number are left out: the peer will announce them again. */
+/**
+ * Encodes the record of a peer. Addresses that are too long or exceed the maximum number are left out: the peer will
+ * announce them again.
+ */
 export function encodeKnownPeer(peer: PeerId, record: KnownPeerRecord): Buffer {
   return encodeWithChecksum(peerKey(peer), (writer) => {
     writer.string(1, record.name).uint(2, record.generation).uint(3, record.heardBatch)

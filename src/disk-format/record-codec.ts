@@ -26,7 +26,10 @@ export function encodeWithChecksum(key: Uint8Array, write: (writer: Writer) => v
   return fillInChecksum(key, writer.finish())
 }
 
-/** Values of at least this many bytes stay in the log's files, and the database only refers to them (`../segment-log/DESIGN.md`). */
+/**
+ * Values of at least this many bytes stay in the log's files, and the database only refers to them
+ * (`../segment-log/DESIGN.md`).
+ */
 export const LARGE_VALUE_BYTES = 4096
 
 /** Like `encodeWithChecksum`, but large fields are not copied: they are among the parts of the result. */

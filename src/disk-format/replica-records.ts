@@ -30,18 +30,24 @@ export interface LogPosition {
   readonly term: Term
 }
 
-/** The last log entry that was discarded, by compaction or by installing a snapshot, and the group's Raft configuration at that entry. */
+/**
+ * The last log entry that was discarded, by compaction or by installing a snapshot, and the group's Raft configuration
+ * at that entry.
+ */
 export interface LogStartRecord extends LogPosition {
   /**
-   * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group started with it. The whole field
-   * is undefined if the record was written by an earlier version.
+   * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group
+   * started with it. The whole field is undefined if the record was written by an earlier version.
    */
   readonly configuration:
     | { readonly index: LogIndex; readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] }
     | undefined
 }
 
-/** Written when a replica is created, and whenever its log is compacted. The first remaining entry follows this position. */
+/**
+ * Written when a replica is created, and whenever its log is compacted. The first remaining entry follows this
+ * position.
+ */
 export function encodeLogStart(partition: PartitionId, start: LogStartRecord): Buffer {
   return encodeWithChecksum(logStartKey(partition), (writer) => {
     writer.uint(1, start.index).uint(2, start.term)
@@ -91,12 +97,13 @@ export function decodeLogStart(partition: PartitionId, record: Uint8Array): LogS
 }
 
 /**
- * Written when a replica begins to install a snapshot taken at this log position. The replica's state is invalid until the installation is complete.
+ * Written when a replica begins to install a snapshot taken at this log position. The replica's state is invalid until
+ * the installation is complete.
  */
 export interface InstallingRecord extends LogPosition {
   /**
-   * A range that covers the hash buckets of both the replica's old state and the snapshot, or undefined if neither has any. No other replica on this
-   * node may use these buckets until the snapshot is installed.
+   * A range that covers the hash buckets of both the replica's old state and the snapshot, or undefined if neither has
+   * any. No other replica on this node may use these buckets until the snapshot is installed.
    */
   readonly range: BucketRange | undefined
 }
@@ -129,9 +136,10 @@ export interface RetiredRecord {
 }
 
 /**
- * Written when a replica is retired, that is, when its group has removed it. The replica's log, state and data are deleted, but its term, its vote
- * and this record are kept. If another replica of the partition is placed here later, that replica must not vote before its log reaches `index`,
- * because the retired one may have acknowledged entries up to `index`.
+ * Written when a replica is retired, that is, when its group has removed it. The replica's log, state and data are
+ * deleted, but its term, its vote and this record are kept. If another replica of the partition is placed here later,
+ * that replica must not vote before its log reaches `index`, because the retired one may have acknowledged entries up
+ * to `index`.
  */
 export function encodeRetired(partition: PartitionId, record: RetiredRecord): Buffer {
   return encodeWithChecksum(retiredKey(partition), (writer) => {
@@ -169,14 +177,20 @@ function rangeFrom(first: number | undefined, last: number | undefined): BucketR
   return { first: toBucket(first), last: toBucket(last) }
 }
 
-/** The last log entry that was applied to a replica's data, and the replica's counters at that entry. Written in one batch with the data. */
+/**
+ * The last log entry that was applied to a replica's data, and the replica's counters at that entry. Written in one
+ * batch with the data.
+ */
 export interface ReplicaStateRecord {
   readonly appliedIndex: LogIndex
   readonly appliedTerm: Term
   readonly revision: Revision
   /** The number of keys in all buckets of the partition. */
   readonly keyCount: number
-  /** The partition's buckets and their key counts. Undefined for the system partition, which replicates the cluster map and holds no buckets. */
+  /**
+   * The partition's buckets and their key counts. Undefined for the system partition, which replicates the cluster map
+   * and holds no buckets.
+   */
   readonly slice: Slice | undefined
 }
 

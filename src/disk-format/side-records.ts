@@ -3,8 +3,8 @@ import { ALL_BUCKETS, draftKey, sidesKey, type Sides } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /**
- * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called sides. One holds its data. The
- * other, the spare side, is empty except while a snapshot replaces the data.
+ * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called
+ * sides. One holds its data. The other, the spare side, is empty except while a snapshot replaces the data.
  */
 export interface SideRun extends BucketRange {
   readonly isBack: boolean
@@ -22,7 +22,10 @@ export function sideRuns({ first, last }: BucketRange, sides: Sides): readonly S
   return runs
 }
 
-/** Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which then switch sides. */
+/**
+ * Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which
+ * then switch sides.
+ */
 export function encodeSides(sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
     for (const { first, last, isBack } of sideRuns(ALL_BUCKETS, sides)) if (isBack) writer.uint(1, first).uint(2, last)
@@ -43,16 +46,22 @@ export function decodeSides(record: Uint8Array): Sides {
   })
 }
 
-/** Marks a range of buckets as using both sides, because an incoming snapshot is replacing their data. Such a snapshot is called a draft. */
+/**
+ * Marks a range of buckets as using both sides, because an incoming snapshot is replacing their data. Such a snapshot
+ * is called a draft.
+ */
 export interface DraftRecord {
   readonly range: BucketRange
-  /** False while the snapshot is being written to the spare side. True once the snapshot is complete and the spare side holds the old data. */
+  /**
+   * False while the snapshot is being written to the spare side. True once the snapshot is complete and the spare side
+   * holds the old data.
+   */
   readonly isReplaced: boolean
 }
 
 /**
- * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits before the spare side has been
- * emptied, the node empties that side after the restart.
+ * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits
+ * before the spare side has been emptied, the node empties that side after the restart.
  */
 export function encodeDraft(partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {
   return encodeWithChecksum(draftKey(partition), (writer) => {

@@ -15,7 +15,10 @@ const FORMAT_PLAIN = 0
 const FORMAT_EXPIRING = 1
 const EXPIRY_BYTES = 6
 
-/** Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ expiry(6, if any) ‖ value, with one allocation. `key` is the storage key of the record. */
+/**
+ * Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ expiry(6, if any) ‖ value, with one allocation. `key` is the
+ * storage key of the record.
+ */
 export function encodeValueRecord(
   key: Uint8Array,
   revision: Revision,
@@ -59,7 +62,10 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): ValueRec
   return decodeValueHead(key, record)
 }
 
-/** Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty. @throws {DecodeError} */
+/**
+ * Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty.
+ * @throws {DecodeError}
+ */
 export function decodeValueHead(key: Uint8Array, record: Uint8Array): ValueRecord {
   const format = record[CHECKSUM_BYTES]
   if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING)

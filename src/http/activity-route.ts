@@ -6,7 +6,10 @@ import { toJson } from './report-routes.js'
 
 const KEY_COUNT_MAX = 20
 
-/** `GET /v1/activity`: what clients ask of the whole cluster. `exchange.api` leaves out the keys that this client may not read. */
+/**
+ * `GET /v1/activity`: what clients ask of the whole cluster. `exchange.api` leaves out the keys that this client may
+ * not read.
+ */
 export function activity(exchange: Exchange): void {
   exchange.api.activity(
     exchange.awaitAnswer((report) => {

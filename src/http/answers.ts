@@ -38,7 +38,10 @@ export interface ReadForm {
   readonly local: boolean
 }
 
-/** Headers for values that are UTF-8, and for all others. `no-store`, because a cached answer would make a linearizable read stale. */
+/**
+ * Headers for values that are UTF-8, and for all others. `no-store`, because a cached answer would make a linearizable
+ * read stale.
+ */
 const asText = new CommonHeaders(
   'Content-Type',
   'text/plain; charset=utf-8',

@@ -41,9 +41,10 @@ export interface Answer {
 }
 
 /**
- * One request and its answer. Only the first attempt to answer has any effect. If the client has already disconnected, nothing is sent. Until the
- * exchange is settled (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the
- * answers: `Exchange` for requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
+ * One request and its answer. Only the first attempt to answer has any effect. If the client has already disconnected,
+ * nothing is sent. Until the exchange is settled (answered or abandoned), the request's body counts against the
+ * server's memory limit for bodies. The subclasses send the answers: `Exchange` for requests that node:http has read,
+ * and `FastExchange` for those that the faster parser in `fast/` has read.
  */
 export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingRequest, AnsweredRequest {
   readonly method: string
@@ -102,7 +103,10 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   abstract readonly isForwarded: boolean
 
-  /** Calls `use` with the whole body, unless the request is answered with an error first, for example because the body exceeds `sizeBytesMax`. */
+  /**
+   * Calls `use` with the whole body, unless the request is answered with an error first, for example because the body
+   * exceeds `sizeBytesMax`.
+   */
   abstract withBody(sizeBytesMax: number, use: (body: Buffer) => void): void
 
   /** The request's target, for the log. */
@@ -165,21 +169,27 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     return true
   }
 
-  /** Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its body. */
+  /**
+   * Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its
+   * body.
+   */
   releaseBody(): void {
     this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
     this.#releasedBodyBytes = this.bodyBytes
   }
 
-  /** Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a limit of its own. */
+  /**
+   * Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a
+   * limit of its own.
+   */
   releaseRequest(): void {
     if (this.#holdsRequest) this.shared.gate.limits.requests.release(this.client, 1)
     this.#holdsRequest = false
   }
 
   /**
-   * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`).
-   * A request on keys is answered with an error instead if too many are waiting.
+   * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this
+   * connection (`RequestOrder`). A request on keys is answered with an error instead if too many are waiting.
    */
   runInOrder(key: Uint8Array | undefined, step: () => void): void {
     if (key !== undefined && !this.#settled) {
@@ -190,8 +200,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /**
-   * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and answered with 500.
-   * A failed assertion is then thrown again, which stops the process.
+   * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and
+   * answered with 500. A failed assertion is then thrown again, which stops the process.
    */
   run(step: () => void): void {
     try {
@@ -219,7 +229,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   /**
    * Sets what happens if the client disconnects before it has its answer.
    * @param cancel called if the connection closes; it should stop the work for the request
-   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer come sooner
+   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer
+   * come sooner
    */
   whenDisconnected(cancel: () => void, shorten: () => void): void {
     const { onClose, onEnd, socket } = this.connection
@@ -246,7 +257,10 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     }
   }
 
-  /** Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has written has to ask first. */
+  /**
+   * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
+   * written has to ask first.
+   */
   hasAnswerRoom(sizeBytes: number): boolean {
     const { answers } = this.shared
     return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasRoom(this.client, sizeBytes)
@@ -291,7 +305,10 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     })
   }
 
-  /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this `status` itself. */
+  /**
+   * Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this
+   * `status` itself.
+   */
   abandon(status = CLIENT_GONE): void {
     this.#settle(status, this.answerBytes, undefined)
   }
@@ -311,11 +328,13 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
-    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0)) // a stream has counted its own
+    // A stream has counted its own.
+    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0))
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
-    // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be idle.
+    // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be
+    // idle.
     if (this.client === this.shared.gate.limits.anonymousClient && this.connection.slot.hasLapsed) this.isSurplus = true
     this.send(answer)
     this.connection.order.leave(this)

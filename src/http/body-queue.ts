@@ -1,13 +1,19 @@
-/** Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much anyway. */
+/**
+ * Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much
+ * anyway.
+ */
 const SMALL_BYTES = 64 * 1024
 /**
- * A body waits, paused, until it gets a place among the bodies being read. It keeps that place until its request is answered, but for at most this
- * many ms. Without this limit, other bodies could be held up by a slow client, or by a write that waits because its partition has no master.
- * A body that has lost its place is still read, and still counts towards the server's memory limit for all bodies, but no longer towards this
- * queue's size limit.
+ * A body waits, paused, until it gets a place among the bodies being read. It keeps that place until its request is
+ * answered, but for at most this many ms. Without this limit, other bodies could be held up by a slow client, or by a
+ * write that waits because its partition has no master. A body that has lost its place is still read, and still counts
+ * towards the server's memory limit for all bodies, but no longer towards this queue's size limit.
  */
 const PLACE_MS_MAX = 2000
-/** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers delays no other request. */
+/**
+ * A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers delays
+ * no other request.
+ */
 export const PROGRESS_BYTES_MIN = 16 * 1024
 /** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
 const PROGRESS_MS = 250
@@ -25,7 +31,10 @@ export interface PausableBody {
 /** Calls the given callback after `ms` ms. Returns a function that cancels the call. */
 export type After = (ms: number, body: () => void) => () => void
 
-/** Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because this process was busy. */
+/**
+ * Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because
+ * this process was busy.
+ */
 const afterByTimer: After = (ms, body) => {
   let immediate: NodeJS.Immediate | undefined
   const timer = setTimeout(() => {
@@ -45,8 +54,9 @@ interface Entry {
 }
 
 /**
- * Makes large request bodies take turns on a node with little memory. If all were read at once, the server's memory limit for all bodies would be
- * reached while each was only half read, and nearly all would be refused. A body that waits is not read, so TCP slows its client down.
+ * Makes large request bodies take turns on a node with little memory. If all were read at once, the server's memory
+ * limit for all bodies would be reached while each was only half read, and nearly all would be refused. A body that
+ * waits is not read, so TCP slows its client down.
  */
 export class BodyQueue {
   readonly #sizeBytesMax: number
@@ -56,7 +66,10 @@ export class BodyQueue {
   /** The announced sizes of the bodies that have a place. */
   #placedBytes = 0
 
-  /** @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A lone body can exceed it */
+  /**
+   * @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A
+   * lone body can exceed it
+   */
   constructor(sizeBytesMax: number, after = afterByTimer) {
     this.#sizeBytesMax = sizeBytesMax
     this.#after = after
@@ -65,7 +78,8 @@ export class BodyQueue {
   /**
    * Pauses a body until its turn comes.
    * @param sizeBytes the announced size, or NaN if there is none
-   * @param refuse answers the request with an error. It is called if too many bodies are waiting, or if this one has waited too long
+   * @param refuse answers the request with an error. It is called if too many bodies are waiting, or if this one has
+   * waited too long
    * @returns a function to call once the request is answered, or undefined if the body has not entered the queue
    */
   enter(body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {

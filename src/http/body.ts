@@ -5,8 +5,8 @@ import type { BodyFormat } from './media.js'
 import type { HttpShared } from './shared.js'
 
 /**
- * Maximum bytes of a body in addition to the key and the value: field names, separators, quotes, an encoding, a ttl, and in multipart forms the
- * headers of the parts.
+ * Maximum bytes of a body in addition to the key and the value: field names, separators, quotes, an encoding, a ttl,
+ * and in multipart forms the headers of the parts.
  */
 const OVERHEAD_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 1024, json: 1024, multipart: 8192 }
 /** Maximum size of one byte of a key or value after escaping: `%XX` in a form, `\u00XX` in JSON. */
@@ -36,9 +36,10 @@ interface BodyOwner {
 }
 
 /**
- * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the total size of all
- * bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before anything is read; otherwise the received bytes are
- * counted. If the client closes the connection, the request is abandoned.
+ * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the
+ * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before
+ * anything is read; otherwise the received bytes are counted. If the client closes the connection, the request is
+ * abandoned.
  */
 export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
@@ -60,7 +61,8 @@ export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body:
     }
     if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
       mayQueue = false
-      // Large bodies may have to wait in a queue. The chunk is put back until this body's turn, so it does not count towards the total limit yet.
+      // Large bodies may have to wait in a queue. The chunk is put back until this body's turn, so it does not count
+      // towards the total limit yet.
       if (exchange.queueBody()) return request.unshift(chunk)
     }
     if (!exchange.reserveBodyBytes(chunk.length)) return
@@ -81,8 +83,8 @@ export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body:
 }
 
 /**
- * Appends to a buffer that doubles when it is full. A list of chunks would cost a hundred bytes per chunk, and a hostile client can send
- * chunks of one byte.
+ * Appends to a buffer that doubles when it is full. A list of chunks would cost a hundred bytes per chunk, and a
+ * hostile client can send chunks of one byte.
  */
 function append(body: Buffer, length: number, chunk: Buffer): Buffer {
   const needed = length + chunk.length

@@ -18,7 +18,9 @@ const recoveryFields = formFields('lost', 'timeout')
 const planFields = formFields('partitions', 'timeout')
 const timeoutFields = formFields('timeout')
 
-/** `POST /v1/cluster/leave?member=NAME`: the member (default: this node) hands over its replicas and leaves the cluster. */
+/**
+ * `POST /v1/cluster/leave?member=NAME`: the member (default: this node) hands over its replicas and leaves the cluster.
+ */
 export const leave: Route = changeMember('leave')
 
 /** `POST /v1/cluster/stay?member=NAME`: cancels an earlier `leave` request, so that the member stays in the cluster. */
@@ -46,8 +48,8 @@ function changeMember(change: 'leave' | 'stay'): Route {
 }
 
 /**
- * `POST /v1/cluster/recover?lost=NAME,NAME`: removes members that are permanently lost. Partitions without a quorum continue with the copies that are
- * left.
+ * `POST /v1/cluster/recover?lost=NAME,NAME`: removes members that are permanently lost. Partitions without a quorum
+ * continue with the copies that are left.
  */
 export function recover(exchange: Exchange, query: string): void {
   readFields(exchange, query, recoveryFields, ([lost, timeout]) => {
@@ -76,8 +78,8 @@ export function recover(exchange: Exchange, query: string): void {
 }
 
 /**
- * `POST /v1/cluster/scale?partitions=COUNT`: begins a plan, which changes the number of partitions to COUNT. `GET /v1/cluster/plan` shows its
- * progress.
+ * `POST /v1/cluster/scale?partitions=COUNT`: begins a plan, which changes the number of partitions to COUNT.
+ * `GET /v1/cluster/plan` shows its progress.
  */
 export function scale(exchange: Exchange, query: string): void {
   readFields(exchange, query, planFields, ([count, timeout]) => {
@@ -102,7 +104,10 @@ export function cancelPlan(exchange: Exchange, query: string): void {
   })
 }
 
-/** `GET /v1/cluster/plan`: the current plan, or the last one. With `?partitions=COUNT`, for administrators: what such a plan would do. */
+/**
+ * `GET /v1/cluster/plan`: the current plan, or the last one. With `?partitions=COUNT`, for administrators: what such a
+ * plan would do.
+ */
 export function plan(exchange: Exchange, query: string): void {
   const fields = parseQuery(query, planFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
@@ -132,7 +137,10 @@ export function config(exchange: Exchange, query: string): void {
   })
 }
 
-/** A question takes one of its client's places, so only the requests of that client share it. The coordinator computes once for all. */
+/**
+ * A question takes one of its client's places, so only the requests of that client share it. The coordinator computes
+ * once for all.
+ */
 function askCoordinator(
   exchange: Exchange,
   question: string,
@@ -155,7 +163,10 @@ function askCoordinator(
   })
 }
 
-/** Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and otherwise the error. */
+/**
+ * Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and
+ * otherwise the error.
+ */
 export function answerChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
   return exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
     if (failure !== undefined) exchange.fail(failure)
@@ -164,8 +175,9 @@ export function answerChange(exchange: Exchange, done: object): (failure: KvErro
 }
 
 /**
- * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body would be dangerous: `member`
- * defaults to this node, so a leave request that names another member in its body would make this node leave instead.
+ * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body
+ * would be dangerous: `member` defaults to this node, so a leave request that names another member in its body would
+ * make this node leave instead.
  */
 export function readFields(
   exchange: Exchange,

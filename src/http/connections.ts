@@ -5,7 +5,10 @@ import type { Caller } from '../access/index.js'
 import { writeDirectly } from '../sockets/index.js'
 import { RequestOrder } from './request-order.js'
 
-/** Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one is answered. */
+/**
+ * Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one
+ * is answered.
+ */
 export const PIPELINED_REQUESTS_MAX = 128
 
 /** A request whose body may still arrive. */
@@ -34,49 +37,56 @@ export interface Connection {
   /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
   /**
-   * Whether no request or answer is in progress, judging by the input read so far. The HTTP parser in `fast/` reads each connection first and sets
-   * this function. The function is replaced if the connection is handed over to node:http.
+   * Whether no request or answer is in progress, judging by the input read so far. The HTTP parser in `fast/` reads
+   * each connection first and sets this function. The function is replaced if the connection is handed over to
+   * node:http.
    */
   isIdle: () => boolean
   /**
-   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` can raise this field later. If `bytesRead` exceeds this field,
-   * another request has begun to arrive.
+   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` can raise this field later. If
+   * `bytesRead` exceeds this field, another request has begun to arrive.
    */
   bytesAnswered: number
   /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
   bytesSeen: number
-  /** When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is waiting for its answer. */
+  /**
+   * When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is
+   * waiting for its answer.
+   */
   quietSinceMs: number
   /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
   activeAtMs: number
   /**
-   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last changed. A slow reader of a
-   * stream with equal pages has the same number of unread bytes at each check.
+   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last
+   * changed. A slow reader of a stream with equal pages has the same number of unread bytes at each check.
    */
   unreadAnswers: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
   /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
   /**
-   * Listeners that are called once when the connection closes. They are needed because a response that is queued behind another one gets no 'close'
-   * event from node:http.
+   * Listeners that are called once when the connection closes. They are needed because a response that is queued behind
+   * another one gets no 'close' event from node:http.
    */
   readonly onClose: Set<() => void>
   /** Called once when the client closes its sending side. */
   readonly onEnd: Set<() => void>
 }
 
-/** Milliseconds after which a new connection without a request counts as idle. Before that, its first request may be on its way. */
+/**
+ * Milliseconds after which a new connection without a request counts as idle. Before that, its first request may be on
+ * its way.
+ */
 const FIRST_REQUEST_MS = 1000
 /**
- * How long a connection must be silent before the kernel sends a keepalive probe, in ms. Cloud load balancers and routers drop connections that are
- * silent for four to six minutes.
+ * How long a connection must be silent before the kernel sends a keepalive probe, in ms. Cloud load balancers and
+ * routers drop connections that are silent for four to six minutes.
  */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 
 /**
- * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on every new connection, because
- * they cost five system calls, and some clients open a connection for each request.
+ * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on
+ * every new connection, because they cost five system calls, and some clients open a connection for each request.
  */
 export function keepOpen(connection: Connection): void {
   if (connection.isKept) return
@@ -90,16 +100,25 @@ export class Connections {
   readonly #limits: Limits
   readonly #bySocket = new Map<Duplex, Connection>()
   #hasGivenUp = false
-  /** Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by then. */
+  /**
+   * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
+   * then.
+   */
   readonly #ending = new Set<Connection>()
-  /** The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been idle longest is at the end. */
+  /**
+   * The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been
+   * idle longest is at the end.
+   */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
   constructor(limits = new Limits()) {
     this.#limits = limits
   }
 
-  /** Registers a new connection until it closes. @param lastWords what its client is sent if it has to make room while it is anonymous */
+  /**
+   * Registers a new connection until it closes.
+   * @param lastWords what its client is sent if it has to make room while it is anonymous
+   */
   open(socket: Socket, lastWords?: string): Connection {
     const caller = callerOf(socket)
     const slot = new Slot(this.#limits, caller, () => {
@@ -141,7 +160,10 @@ export class Connections {
     return connection
   }
 
-  /** Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its handshake is overdue. */
+  /**
+   * Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its
+   * handshake is overdue.
+   */
   openAtGate(socket: Socket): Connection {
     const connection = this.open(socket)
     connection.isIdle = () =>
@@ -166,7 +188,10 @@ export class Connections {
     return this.#bySocket.get(socket)
   }
 
-  /** Closes the connections that have been idle longest, until fewer than `count` are left or none is idle. Returns how many were closed. */
+  /**
+   * Closes the connections that have been idle longest, until fewer than `count` are left or none is idle. Returns how
+   * many were closed.
+   */
   makeRoom(count: number): number {
     let ended = 0
     for (; this.count >= count; ended++) {
@@ -224,9 +249,9 @@ export class Connections {
   }
 
   /**
-   * Makes a node:http connection count as idle again if the bytes that arrived after its last answer were not the start of a request. Such stray
-   * bytes can be a line break, or the body of a refused request. Bytes count as stray after `limitMs` of silence, because the headers of a real
-   * request would have timed out by then.
+   * Makes a node:http connection count as idle again if the bytes that arrived after its last answer were not the start
+   * of a request. Such stray bytes can be a line break, or the body of a refused request. Bytes count as stray after
+   * `limitMs` of silence, because the headers of a real request would have timed out by then.
    */
   forgetStrayBytes(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {

@@ -70,7 +70,9 @@ export function deleteByQuery(exchange: Exchange, query: string): void {
   deleteValue(exchange, key, timeoutMs)
 }
 
-/** Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte. */
+/**
+ * Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte.
+ */
 export function parseQuery(query: string, known: FormFields): Array<Buffer | undefined> | Refusal {
   return parseForm(queryBytes(query), known)
 }

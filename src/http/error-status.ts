@@ -62,7 +62,10 @@ const keyMissingText = text({ code: 'key_missing' })
 /** A flood of requests is refused with the same error again and again. */
 let last: { readonly detail: KvErrorDetail; readonly text: string } | undefined
 
-/** The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is unknown). */
+/**
+ * The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is
+ * unknown).
+ */
 export function errorText(detail: KvErrorDetail): string {
   if (detail.code === 'key_missing') return keyMissingText
   if (detail !== last?.detail) last = { detail, text: text(detail) }

@@ -36,7 +36,10 @@ export class Exchange extends BaseExchange {
   /** The part of the path for which `path` has `{key}` or `{db}`, still escaped. */
   readonly pathParameter: string
   readonly #number: number
-  /** Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send its body. */
+  /**
+   * Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send
+   * its body.
+   */
   #isContinued = false
   #isBodyRefused = false
   #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
@@ -52,8 +55,9 @@ export class Exchange extends BaseExchange {
     this.request = request
     this.response = response
     this.#number = ++connection.requestCount
-    // Only the body of a POST or PUT is used, and `readBody` decides whether the client should send it. With other methods the client is always told
-    // to continue. Otherwise node:http would close the connection of a client that expects `100 Continue`.
+    // Only the body of a POST or PUT is used, and `readBody` decides whether the client should send it. With other
+    // methods the client is always told to continue. Otherwise node:http would close the connection of a client that
+    // expects `100 Continue`.
     if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
     connection.newestRequest = this
     if (++connection.unansweredCount >= PIPELINED_REQUESTS_MAX) request.socket.pause()
@@ -75,7 +79,10 @@ export class Exchange extends BaseExchange {
     return this.request.complete
   }
 
-  /** Whether no request has followed this one. Only then may its answer close the connection; otherwise later answers would be lost. */
+  /**
+   * Whether no request has followed this one. Only then may its answer close the connection; otherwise later answers
+   * would be lost.
+   */
   get isNewest(): boolean {
     return this.#number === this.connection.requestCount
   }
@@ -182,7 +189,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the head of an answer whose body follows piece by piece. The caller ends the response, and settles the exchange with `abandon(200)`.
+   * Sends the head of an answer whose body follows piece by piece. The caller ends the response, and settles the
+   * exchange with `abandon(200)`.
    * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
    */
   beginStream(common: CommonHeaders, onFail: (detail: KvErrorDetail) => void): void {
@@ -211,8 +219,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Whether to close the connection instead of reading the rest of the request. A client that was not told to continue may or may not send its body,
-   * so the server could not tell where the next request on this connection starts.
+   * Whether to close the connection instead of reading the rest of the request. A client that was not told to continue
+   * may or may not send its body, so the server could not tell where the next request on this connection starts.
    */
   #hasUnread(): boolean {
     const { complete, headers } = this.request
@@ -224,8 +232,9 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the answer immediately, but delays `response.end` until the client has been silent for `lingerMs` or `requestTimeoutMs` has passed. Many
-   * clients start to read only after they have sent the whole request. They would get a connection error if the answer ended earlier.
+   * Sends the answer immediately, but delays `response.end` until the client has been silent for `lingerMs` or
+   * `requestTimeoutMs` has passed. Many clients start to read only after they have sent the whole request. They would
+   * get a connection error if the answer ended earlier.
    */
   #linger(body: string | Uint8Array): void {
     const {
@@ -250,8 +259,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Calls `response.end` only after the whole body was handed to the kernel. After that call node:http treats the connection as idle, so the
-   * connection could be closed with part of the body still unsent.
+   * Calls `response.end` only after the whole body was handed to the kernel. After that call node:http treats the
+   * connection as idle, so the connection could be closed with part of the body still unsent.
    */
   #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeAnswer): void {
     const {
@@ -267,7 +276,10 @@ export class Exchange extends BaseExchange {
   }
 }
 
-/** Removes the origin from a target in absolute form (`http://host/path`), which RFC 9112 section 3.2.2 obliges servers to accept. */
+/**
+ * Removes the origin from a target in absolute form (`http://host/path`), which RFC 9112 section 3.2.2 obliges servers
+ * to accept.
+ */
 function withoutOrigin(path: string): string {
   return path.startsWith('/') ? path : path.replace(/^https?:\/\/[^/]*/i, '')
 }

@@ -75,7 +75,9 @@ export function checkWhole(field: string, given: unknown, least: number, most: n
 export const checkDatabase = (given: unknown): number | Refusal =>
   given === undefined ? 0 : checkWhole('db', given, 0, DATABASE_MAX)
 
-/** Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`. */
+/**
+ * Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`.
+ */
 export function checkSeconds(field: string, given: unknown, msMax: number): number | Refusal {
   const seconds =
     typeof given === 'number'

@@ -2,9 +2,10 @@ import { viewOf } from '../base/index.js'
 import { Refusal, badRequest } from './refusal.js'
 
 /**
- * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to bytes. `+` is a space, `%XX` a
- * byte, and any other byte is itself. Unlike the standard, this parser returns bytes instead of text, and it is strict: a malformed escape, an
- * unknown name, a name that comes twice and a pair without `=` are refused. Empty pairs (`a=1&&b=2&`) are skipped.
+ * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to
+ * bytes. `+` is a space, `%XX` a byte, and any other byte is itself. Unlike the standard, this parser returns bytes
+ * instead of text, and it is strict: a malformed escape, an unknown name, a name that comes twice and a pair without
+ * `=` are refused. Empty pairs (`a=1&&b=2&`) are skipped.
  */
 
 const AMPERSAND = 0x26
@@ -39,16 +40,18 @@ export function formFields(...names: string[]): FormFields {
 }
 
 /**
- * Returns the value of each of `fields`, by position. A value is undefined if the field is absent. Values without escapes are views of `form`. The
- * time is linear in the size of `form`.
- * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come again
+ * Returns the value of each of `fields`, by position. A value is undefined if the field is absent. Values without
+ * escapes are views of `form`. The time is linear in the size of `form`.
+ * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come
+ * again
  */
 export function parseForm(
   form: Buffer,
   fields: FormFields,
   takeRepeatable?: (name: string, value: Buffer) => boolean
 ): Array<Buffer | undefined> | Refusal {
-  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid form.
+  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid
+  // form.
   if (form[0] === OPENING_BRACE)
     return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
   const values: Array<Buffer | undefined> = []

@@ -8,8 +8,9 @@ import { Refusal, badRequest } from './refusal.js'
 import { readKey, setOperation, writeKey } from './store/one-key.js'
 
 /**
- * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the faster parser in `fast/`. A plain
- * request takes the node's short way (`NodeApi.get` and `write`), any other is a transaction.
+ * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the
+ * faster parser in `fast/`. A plain request takes the node's short way (`NodeApi.get` and `write`), any other is a
+ * transaction.
  */
 
 export function getValue(exchange: BaseExchange, query: Buffer): void {

@@ -27,7 +27,10 @@ export function listInvites(exchange: Exchange): void {
   exchange.succeedJson(toJson({ required: closedEpoch !== undefined, invites: current, revoked }))
 }
 
-/** `POST /v1/invites?ttl=SECONDS`: makes an invite. Only this answer has it. From then on, the cluster admits only invited nodes. */
+/**
+ * `POST /v1/invites?ttl=SECONDS`: makes an invite. Only this answer has it. From then on, the cluster admits only
+ * invited nodes.
+ */
 export function createInvite(exchange: Exchange, query: string): void {
   readFields(exchange, query, createFields, ([ttl, timeout]) => {
     const {
@@ -79,7 +82,10 @@ export function cancelInvites(exchange: Exchange, query: string): void {
   })
 }
 
-/** `POST /v1/cluster/revoke?member=NAME`: shuts a node out for good, and places its copies elsewhere. A peer id may stand for the name. */
+/**
+ * `POST /v1/cluster/revoke?member=NAME`: shuts a node out for good, and places its copies elsewhere. A peer id may
+ * stand for the name.
+ */
 export function revokeNode(exchange: Exchange, query: string): void {
   readFields(exchange, query, revokeFields, ([member, forced, timeout]) => {
     const node =

@@ -11,8 +11,9 @@ const OPENING_BRACE = 0x7b
 const CLOSING_BRACE = 0x7d
 
 /**
- * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. Without this limit, `JSON.parse` could block the whole
- * node: it needs three seconds for six megabytes of brackets (measured). Opening quotes are counted too, so the number of strings is also limited.
+ * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. Without this limit,
+ * `JSON.parse` could block the whole node: it needs three seconds for six megabytes of brackets (measured). Opening
+ * quotes are counted too, so the number of strings is also limited.
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 1024
 
@@ -44,7 +45,10 @@ export function parseJsonDelete(body: Buffer): Buffer | Refusal {
   return fields instanceof Refusal ? fields : jsonKey(fields)
 }
 
-/** Returns the value of each field in `known`, in the order of `known`, as bytes (like `parseForm`). A value is undefined if the field is absent. */
+/**
+ * Returns the value of each field in `known`, in the order of `known`, as bytes (like `parseForm`). A value is
+ * undefined if the field is absent.
+ */
 export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
   const fields = parseObject(body, known.names)
   if (fields instanceof Refusal) return fields
@@ -128,7 +132,10 @@ export function isMostlyStrings(body: Buffer, outsideBytesMax: number): boolean 
   return true
 }
 
-/** Returns valid JSON with the integers of 16 or more digits in its members called `name` put in quotes, because `JSON.parse` would round them. */
+/**
+ * Returns valid JSON with the integers of 16 or more digits in its members called `name` put in quotes, because
+ * `JSON.parse` would round them.
+ */
 export function quoteLongIntegers(body: Buffer, name: string): Buffer {
   const pieces: Buffer[] = []
   let stringStart = 0
@@ -187,7 +194,9 @@ function endOfString(body: Buffer, start: number): number {
   }
 }
 
-/** Encodes a field as UTF-8. Refuses lone surrogates, which have no encoding: `Buffer.from` would silently replace them. */
+/**
+ * Encodes a field as UTF-8. Refuses lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
+ */
 function textBytes(field: string, text: unknown): Buffer | undefined | Refusal {
   if (text === undefined) return undefined
   if (typeof text !== 'string') return badRequest(field, 'must be a string')

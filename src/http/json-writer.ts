@@ -6,25 +6,35 @@ const BACKSLASH = 0x5c
 const ZERO = 0x30
 const NOT_ASCII = 0xff
 
-/** For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape. */
+/**
+ * For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape.
+ */
 const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
   escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
 
-/** Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker than the call that copies. */
+/**
+ * Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker
+ * than the call that copies.
+ */
 const LOOPED_BYTES_MAX = 32
-/** A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one. */
+/**
+ * A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one.
+ */
 const VIEWED_BYTES_MIN = 1024
 const LITERAL_BYTES_MAX = 16
 
 /**
- * Sets the high bit of each byte that needs care. The first term finds control characters and quotes, because flipping bit 1 moves the quote below
- * 0x21 and the space above it. The second finds backslashes. Every byte that is not ASCII keeps its high bit in one of them. A borrow only follows a
- * byte that was found.
+ * Sets the high bit of each byte that needs care. The first term finds control characters and quotes, because flipping
+ * bit 1 moves the quote below 0x21 and the space above it. The second finds backslashes. Every byte that is not ASCII
+ * keeps its high bit in one of them. A borrow only follows a byte that was found.
  */
 const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
 
-/** Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last words may overlap. */
+/**
+ * Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last
+ * words may overlap.
+ */
 function isPlain(view: DataView, start: number, size: number): boolean {
   const last = start + size - 8
   let found = specialsOf(view.getInt32(last, true)) | specialsOf(view.getInt32(last + 4, true))
@@ -33,7 +43,10 @@ function isPlain(view: DataView, start: number, size: number): boolean {
   return (found & 0x80808080) === 0
 }
 
-/** ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than a loop over the characters. */
+/**
+ * ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than
+ * a loop over the characters.
+ */
 export class Literal {
   readonly length: number
   readonly first: number
@@ -53,8 +66,8 @@ export class Literal {
 }
 
 /**
- * Writes JSON with keys and values straight into a buffer. Making a string of each for `JSON.stringify`, and bytes of the result, would cost three
- * calls into C++ for each of the 20,000 keys and values of a page.
+ * Writes JSON with keys and values straight into a buffer. Making a string of each for `JSON.stringify`, and bytes of
+ * the result, would cost three calls into C++ for each of the 20,000 keys and values of a page.
  */
 export class JsonWriter {
   #buffer: Buffer
@@ -147,7 +160,10 @@ export class JsonWriter {
     return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').whole(expiresAtMs)
   }
 
-  /** Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field `encodingField`. */
+  /**
+   * Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field
+   * `encodingField`.
+   */
   string(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
     const buffer = this.#room(length + 2)
@@ -201,7 +217,9 @@ export class JsonWriter {
     )
   }
 
-  /** Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents. */
+  /**
+   * Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents.
+   */
   #room(sizeBytes: number): Buffer {
     return this.#size + sizeBytes <= this.#buffer.length ? this.#buffer : this.#grow(sizeBytes)
   }

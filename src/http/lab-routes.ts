@@ -23,7 +23,10 @@ const scenarioHeaders = new CommonHeaders(
   'no-store'
 )
 
-/** `GET /v1/lab`: the nodes, the faults and the check. Other clients than administrators only learn whether there is a lab. */
+/**
+ * `GET /v1/lab`: the nodes, the faults and the check. Other clients than administrators only learn whether there is a
+ * lab.
+ */
 export function labReport(exchange: Exchange): void {
   const reason =
     exchange.shared.options.lab?.isAvailable !== true

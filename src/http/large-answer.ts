@@ -3,9 +3,10 @@ import type { Connection } from './connections.js'
 import type { HttpShared } from './shared.js'
 
 /**
- * Answers (HTTP responses) of this size or larger count against the server's memory limit for large answers. `response.end` is called only when the
- * kernel has all bytes of such an answer. If it were called earlier, node:http would treat the connection as idle, and a server shutdown would close
- * the connection in mid-answer. Smaller answers fit into the socket's buffers.
+ * Answers (HTTP responses) of this size or larger count against the server's memory limit for large answers.
+ * `response.end` is called only when the kernel has all bytes of such an answer. If it were called earlier, node:http
+ * would treat the connection as idle, and a server shutdown would close the connection in mid-answer. Smaller answers
+ * fit into the socket's buffers.
  */
 export const LARGE_ANSWER_BYTES_MIN = 16 * 1024
 
@@ -18,9 +19,10 @@ export interface LargeAnswer {
 }
 
 /**
- * Tracks a large answer whose size the caller has reserved in `answers` for `client`. The reservation is released when the answer is sent or its connection
- * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This timeout restarts whenever the client
- * finishes reading an earlier large answer on the same connection.
+ * Tracks a large answer whose size the caller has reserved in `answers` for `client`. The reservation is released when
+ * the answer is sent or its connection closes. The connection is closed if the client does not read the answer within
+ * `answerTimeoutMs`. This timeout restarts whenever the client finishes reading an earlier large answer on the same
+ * connection.
  */
 export function awaitLargeAnswer(
   { largeAnswers, onClose, socket }: Connection,

@@ -2,7 +2,9 @@ import type { Client, Gate, Principal } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { type Budget, RESOURCES } from '../ports/index.js'
 
-/** The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks. */
+/**
+ * The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks.
+ */
 const CONNECTIONS_SHARE_MAX = 0.75
 
 /** The part of an exchange that `LastingRequests` needs. */
@@ -15,7 +17,10 @@ interface LastingRequest {
   whenSettled(cleanUp: () => void): void
 }
 
-/** The requests that keep their connection busy for long: watches, scans as streams, and waits for a key or the map. They end if their token lapses. */
+/**
+ * The requests that keep their connection busy for long: watches, scans as streams, and waits for a key or the map.
+ * They end if their token lapses.
+ */
 export class LastingRequests {
   readonly #budget: Budget
   readonly #gate: Gate

@@ -9,8 +9,8 @@ import { readJsonHeaders } from './reply.js'
 import { jsonBytes } from './to-json.js'
 
 /**
- * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection, in ms. Such a client might
- * still be reading, or might be gone.
+ * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection,
+ * in ms. Such a client might still be reading, or might be gone.
  */
 const HALF_CLOSED_MS_MAX = 1000
 
@@ -25,9 +25,10 @@ const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed
 )
 
 /**
- * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch (version of the map), and then
- * answers with all of them: `{"epoch","changes","map"}`. The client should send `epoch` as the next `after`. `changes` is empty after a timeout. If
- * the node no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
+ * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch
+ * (version of the map), and then answers with all of them: `{"epoch","changes","map"}`. The client should send `epoch`
+ * as the next `after`. `changes` is empty after a timeout. If the node no longer has the changes, `changes` is null and
+ * `map` is the whole map; otherwise `map` is null.
  */
 export function map(exchange: Exchange, query: string): void {
   const fields = parseQuery(query, mapFields)

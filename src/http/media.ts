@@ -12,8 +12,8 @@ const EXPECTED = `the header "Content-Type: ${FORM}", or ${JSON_TYPE}, in UTF-8`
 const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*', 'text/plain']
 
 /**
- * The format that the headers announce. Without a `Content-Type` it is a form, which is what `curl -d` sends. Charsets are checked together with
- * the body, by `charsetProblem`.
+ * The format that the headers announce. Without a `Content-Type` it is a form, which is what `curl -d` sends. Charsets
+ * are checked together with the body, by `charsetProblem`.
  */
 export function bodyFormat(contentType: string | undefined, contentEncoding: string | undefined): BodyFormat | Refusal {
   const problem = encodingProblem(contentEncoding)
@@ -33,7 +33,9 @@ export function bodyFormat(contentType: string | undefined, contentEncoding: str
   }
 }
 
-/** Types that say nothing about a body, because clients send them by default: `curl -d` a form, and `fetch` plain text. */
+/**
+ * Types that say nothing about a body, because clients send them by default: `curl -d` a form, and `fetch` plain text.
+ */
 const DEFAULT_TYPES = ['', FORM, 'text/plain']
 
 /** Checks the headers for a route whose body has only one format. */
@@ -61,13 +63,14 @@ export function encodingProblem(contentEncoding: string | undefined): Refusal | 
 const ESCAPED_BYTE = /%[89a-f]/i
 
 /**
- * Refuses a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8. Returns undefined if the body
- * is accepted. A pure ASCII body is accepted with any charset, because it means the same in UTF-8. The client library REST-assured needs this: it
- * declares ISO-8859-1 for every form.
+ * Refuses a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8.
+ * Returns undefined if the body is accepted. A pure ASCII body is accepted with any charset, because it means the same
+ * in UTF-8. The client library REST-assured needs this: it declares ISO-8859-1 for every form.
  */
 export function charsetProblem(contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
   if (contentType === undefined || contentType === FORM || contentType === JSON_TYPE) return undefined
-  if (format === 'multipart') return undefined // the charset has no meaning there (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1
+  // The charset has no meaning there (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1.
+  if (format === 'multipart') return undefined
   if (!hasOtherCharset(contentType.split(';').slice(1))) return undefined
   const same = isAscii(body) && !(format === 'form' && ESCAPED_BYTE.test(body.toString('latin1')))
   return same ? undefined : unsupported(contentType, EXPECTED)
@@ -90,8 +93,8 @@ function unsupported(mediaType: string, expected: string): Refusal {
 }
 
 /**
- * Whether an `Accept` header gives `application/json` a higher weight than every range in `RAW_RANGES` (RFC 9110 section 12.5.1). The
- * order within the header is ignored: axios lists JSON first, but expects the raw value.
+ * Whether an `Accept` header gives `application/json` a higher weight than every range in `RAW_RANGES` (RFC 9110
+ * section 12.5.1). The order within the header is ignored: axios lists JSON first, but expects the raw value.
  */
 export function wantsJson(accept: string | undefined): boolean {
   if (accept === undefined || accept === '*/*') return false
@@ -116,8 +119,8 @@ function weight(parameters: readonly string[]): number {
 }
 
 /**
- * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's `HttpURLConnection` also begins so, and is told
- * apart by its `image/gif`, because health checks are made with it.
+ * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's
+ * `HttpURLConnection` also begins so, and is told apart by its `image/gif`, because health checks are made with it.
  */
 export const wantsPage = (request: { header: (name: 'accept') => string | undefined }): boolean =>
   /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

@@ -7,21 +7,25 @@ import { type Refusal, badRequest } from './refusal.js'
 /** Maximum bytes of the headers of one part. Browsers send a field name, a file name and a type. */
 const HEAD_BYTES_MAX = 8192
 /**
- * Maximum number of parts. In practice this limit is never reached, because no route has that many fields. A body with too many parts is refused
- * earlier, at its first unknown or repeated field.
+ * Maximum number of parts. In practice this limit is never reached, because no route has that many fields. A body with
+ * too many parts is refused earlier, at its first unknown or repeated field.
  */
 const PARTS_MAX = 8
 /**
- * Encodings that some mail libraries use for parts. RFC 7578 section 4.7 deprecates them. They are refused, because otherwise the encoded text would
- * be stored instead of the value.
+ * Encodings that some mail libraries use for parts. RFC 7578 section 4.7 deprecates them. They are refused, because
+ * otherwise the encoded text would be stored instead of the value.
  */
 const ENCODED = /^\s*(?:base64|quoted-printable)\s*$/i
-/** The library's `filename` is not used, because it prints a stack trace for each name in a charset that it does not know. */
+/**
+ * The library's `filename` is not used, because it prints a stack trace for each name in a charset that it does not
+ * know.
+ */
 const FILE_NAME = /;\s*filename\*?\s*=/i
 
 /**
- * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged. Browsers send such bodies for
- * forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at once, so any parse error is caught here, as a `Refusal`.
+ * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged.
+ * Browsers send such bodies for forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at
+ * once, so any parse error is caught here, as a `Refusal`.
  */
 export function readMultipart(
   contentType: string,
@@ -32,8 +36,9 @@ export function readMultipart(
     return readParts(contentType, body, known, (bytes) => bytes)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error
-    // The library reads the headers of a part only as UTF-8, but clients send file names in other charsets too (RFC 7578 section 4.2). Any bytes are
-    // valid Latin-1, so it gets the body converted from that, and the values are converted back.
+    // The library reads the headers of a part only as UTF-8, but clients send file names in other charsets too (RFC
+    // 7578 section 4.2). Any bytes are valid Latin-1, so it gets the body converted from that, and the values are
+    // converted back.
     return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) =>
       Buffer.from(bytes.toString(), 'latin1')
     )
@@ -68,7 +73,8 @@ function readParts(
         return badRequest(part.name, 'has a Content-Transfer-Encoding; send its bytes as they are')
       const value = asSent(Buffer.from(part.arrayBuffer))
       const isFile = FILE_NAME.test(part.headers['content-disposition'] ?? '')
-      // The charset only matters for fields that are text, not for files. Apache's HttpClient sends text in ISO-8859-1 by default.
+      // The charset only matters for fields that are text, not for files. Apache's HttpClient sends text in ISO-8859-1
+      // by default.
       if (!isFile && !isAscii(value) && hasOtherCharset((part.headers['content-type'] ?? '').split(';'))) {
         return badRequest(part.name, 'is text in another charset; send it in UTF-8')
       }

@@ -11,10 +11,16 @@ import {
 import type { ClusterState, NodeApi } from '../ports/index.js'
 import { toJson } from './to-json.js'
 
-/** The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost does not. */
+/**
+ * The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost
+ * does not.
+ */
 const POLL_MS = 100
 const POLL_MS_PER_PARTITION = 0.1
-/** The judgement is renewed this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
+/**
+ * The judgement is renewed this often, in ms, for what is not part of the state: readiness, certificates, the age of
+ * elections.
+ */
 const JUDGE_EVERY_MS = 1000
 const JUDGE_MS_PER_PARTITION = 3
 /** The members are asked about themselves this often, in ms. */
@@ -37,8 +43,10 @@ export interface Edition {
 }
 
 /**
- * Called after each judgement, at least every few seconds. The edition is the same object until something changes, and undefined while the node starts.
- * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome decides the judgement
+ * Called after each judgement, at least every few seconds. The edition is the same object until something changes, and
+ * undefined while the node starts.
+ * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome
+ * decides the judgement
  */
 export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
 
@@ -56,7 +64,10 @@ export class OverviewFeed {
     this.#log = log
   }
 
-  /** The reader is first called within one poll, and never before this method returns. @returns a function that ends the subscription */
+  /**
+   * The reader is first called within one poll, and never before this method returns.
+   * @returns a function that ends the subscription
+   */
   subscribe(reader: OverviewReader): () => void {
     this.#readers.add(reader)
     this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => {
@@ -110,7 +121,9 @@ class Observer {
   #state: ClusterState | undefined
   #newsJson = ''
   #isElecting = false
-  /** The facts other than the state from which the edition was made. Empty if the state or the news have changed since. */
+  /**
+   * The facts other than the state from which the edition was made. Empty if the state or the news have changed since.
+   */
   #factsJson = ''
   #edition: Edition | undefined
   #judgeAtMs = 0
@@ -210,7 +223,10 @@ class Observer {
     })
   }
 
-  /** Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits for a timer. */
+  /**
+   * Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits
+   * for a timer.
+   */
   #answered(done: () => void): void {
     done()
     this.judgeSoon()

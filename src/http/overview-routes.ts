@@ -9,14 +9,23 @@ import { eventHeaders } from './store/watch-route.js'
 import { toJson } from './to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
-/** A single answer waits at most this many ms for a settled judgement. During a plan, one election may follow the other for longer. */
+/**
+ * A single answer waits at most this many ms for a settled judgement. During a plan, one election may follow the other
+ * for longer.
+ */
 const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
-/** The first event waits at most this many ms for it, so that a stream rarely begins with a judgement that lacks the members' answers. */
+/**
+ * The first event waits at most this many ms for it, so that a stream rarely begins with a judgement that lacks the
+ * members' answers.
+ */
 const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
 const KEEP_ALIVE = ': alive\n\n'
 
-/** `GET /v1/health`: 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of another. */
+/**
+ * `GET /v1/health`: 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of
+ * another.
+ */
 export function health(exchange: Exchange): void {
   answerOnce(exchange, ({ overview }) => toJson(overview.health))
 }

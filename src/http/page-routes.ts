@@ -10,7 +10,10 @@ import { CommonHeaders } from './reply.js'
 const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.css': 'text/css' } as const
 type FileName = keyof typeof TYPES
 
-/** The page shows keys and values that others have written, and holds a token. So no text can become code or markup, and nothing can be sent elsewhere. */
+/**
+ * The page shows keys and values that others have written, and holds a token. So no text can become code or markup, and
+ * nothing can be sent elsewhere.
+ */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -32,7 +35,10 @@ interface PageFile {
   readonly headers: CommonHeaders
 }
 
-/** Read together at the first request, so that they fit each other even if the package is replaced under the running node. */
+/**
+ * Read together at the first request, so that they fit each other even if the package is replaced under the running
+ * node.
+ */
 let files: Readonly<Record<FileName, PageFile>> | undefined
 
 function read(name: FileName): PageFile {
@@ -57,7 +63,10 @@ function read(name: FileName): PageFile {
   }
 }
 
-/** Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade shows with the next reload. */
+/**
+ * Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade
+ * shows with the next reload.
+ */
 export function servePage(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }

@@ -4,13 +4,14 @@ import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 
 /**
- * node:http gets at most this many bytes at a time, except for the body of an admitted client's request. It parses all that it is given, and one read
- * can hold 3000 requests, which take some KiB of memory each.
+ * node:http gets at most this many bytes at a time, except for the body of an admitted client's request. It parses all
+ * that it is given, and one read can hold 3000 requests, which take some KiB of memory each.
  */
 const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
 
 /**
- * Gives a connection to node:http, but goes on reading it, and passes the input on only while the connection has room for requests and clients have time.
+ * Gives a connection to node:http, but goes on reading it, and passes the input on only while the connection has room
+ * for requests and clients have time.
  * @param toNodeHttp gives node:http the socket as if it had just been accepted
  */
 export function feedNodeHttp(connection: Connection, unread: Buffer, { slice }: Limits, toNodeHttp: () => void): void {

@@ -6,7 +6,10 @@ export const WATCH_PATH = '/v1/watch'
 
 const withParameter = [KEY_PATH, DATABASE_PATH].map((path) => ({ path, start: path.slice(0, path.indexOf('{')) }))
 
-/** Divides a request's path into the path of its route and the parameter, which may contain slashes. It is empty if there is none. */
+/**
+ * Divides a request's path into the path of its route and the parameter, which may contain slashes. It is empty if
+ * there is none.
+ */
 export function splitPath(requested: string): readonly [path: string, parameter: string] {
   for (const { path, start } of withParameter)
     if (requested.startsWith(start)) return [path, requested.slice(start.length)]

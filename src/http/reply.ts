@@ -3,7 +3,9 @@ import type { KvErrorDetail, Logger } from '../base/index.js'
 import { retryAfterSeconds } from './error-status.js'
 import { quote } from './refusal.js'
 
-/** An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list. */
+/**
+ * An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list.
+ */
 export type Header = string | number
 
 /** The header lines of HTTP/1.1. */
@@ -14,8 +16,8 @@ export function headerLines(headers: readonly Header[]): string {
 }
 
 /**
- * Makes a flat string. V8 keeps concatenated strings as a tree and flattens it each time the string is sent, which is half of the cost of sending the
- * headers.
+ * Makes a flat string. V8 keeps concatenated strings as a tree and flattens it each time the string is sent, which is
+ * half of the cost of sending the headers.
  */
 export const flatten = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('latin1')
 
@@ -33,8 +35,8 @@ export class CommonHeaders {
 export const noHeaders = new CommonHeaders()
 export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
 /**
- * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, a caching proxy may store the answer:
- * Varnish, for example, caches every answer to a GET for two minutes.
+ * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, a caching
+ * proxy may store the answer: Varnish, for example, caches every answer to a GET for two minutes.
  */
 export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
 
@@ -45,7 +47,10 @@ export interface FailOptions {
   readonly more?: readonly Header[]
 }
 
-/** Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later calls do nothing. */
+/**
+ * Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later
+ * calls do nothing.
+ */
 export interface Reply {
   /** Answers with a body, by default with status 200. `common` has the content type. */
   succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
@@ -107,7 +112,9 @@ export const answersOverloaded: KvErrorDetail = {
   retryAfterSeconds: 1
 }
 
-/** Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault. */
+/**
+ * Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault.
+ */
 export function logUnexpected(log: Logger, thrown: unknown, method: string, url: string): void {
   const error = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown)
   log.error('an http request failed', { method, url: quote(withoutSecrets(url)), error })

@@ -10,8 +10,8 @@ import { CommonHeaders } from './reply.js'
 import { jsonBytes, toJson } from './to-json.js'
 
 /**
- * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX` times, every
- * `RECHECK_EVERY_MS`.
+ * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX`
+ * times, every `RECHECK_EVERY_MS`.
  */
 const RECHECKS_MAX = 5
 const RECHECK_EVERY_MS = 100
@@ -19,8 +19,8 @@ const RECHECK_EVERY_MS = 100
 export { toJson }
 
 /**
- * `GET /status`: the state of this node. In a large cluster the node may first have to ask the coordinator (the node that manages the cluster map)
- * for the failure tolerance, which takes a moment.
+ * `GET /status`: the state of this node. In a large cluster the node may first have to ask the coordinator (the node
+ * that manages the cluster map) for the failure tolerance, which takes a moment.
  */
 export function status(exchange: Exchange): void {
   const {
@@ -72,8 +72,8 @@ const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(que
 const asksCaughtUp = (query: string): boolean => /(?:^|&)caught-up(?:=|&|$)/.test(query)
 
 /**
- * `GET /v1/members`: the membership as this node sees it. With `?verbose`, the node also asks the members about themselves, which takes a second if
- * a member does not answer.
+ * `GET /v1/members`: the membership as this node sees it. With `?verbose`, the node also asks the members about
+ * themselves, which takes a second if a member does not answer.
  */
 export function members(exchange: Exchange, query: string): void {
   const { api } = exchange
@@ -86,7 +86,10 @@ export function members(exchange: Exchange, query: string): void {
   else exchange.report('members', () => membersJson(api.members()))
 }
 
-/** `GET /v1/partitions`: the partitions and their masters (Raft leaders). The node asks the other members which partitions they lead. */
+/**
+ * `GET /v1/partitions`: the partitions and their masters (Raft leaders). The node asks the other members which
+ * partitions they lead.
+ */
 export function partitions(exchange: Exchange): void {
   exchange.report('partitions', () =>
     new Promise<readonly object[]>((resolve) => {
@@ -101,10 +104,12 @@ export function livez(exchange: Exchange): void {
 }
 
 /**
- * `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. Outsiders learn only which checks
- * fail, because the details have names and addresses of members, and paths on the disk.
+ * `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks.
+ * Outsiders learn only which checks fail, because the details have names and addresses of members, and paths on the
+ * disk.
  *
- * With `?caught-up`, the node's replicas must also have caught up since its start. A rolling restart waits for that before it stops the next node.
+ * With `?caught-up`, the node's replicas must also have caught up since its start. A rolling restart waits for that
+ * before it stops the next node.
  */
 export function readyz(exchange: Exchange, query: string): void {
   const report = exchange.api.readiness()

@@ -1,14 +1,18 @@
 import type { KvErrorDetail } from '../base/index.js'
 
 /**
- * An HTTP request, possibly pipelined with others on the same connection. Pipelined requests are allowed to run concurrently only if the client
- * cannot tell (RFC 9112 section 9.3.2). That means that a read must see the writes before it, and that the later of two writes must win. Requests for
- * different keys never wait for each other, so a burst of writes still shares one Raft log entry and one fsync.
+ * An HTTP request, possibly pipelined with others on the same connection. Pipelined requests are allowed to run
+ * concurrently only if the client cannot tell (RFC 9112 section 9.3.2). That means that a read must see the writes
+ * before it, and that the later of two writes must win. Requests for different keys never wait for each other, so a
+ * burst of writes still shares one Raft log entry and one fsync.
  */
 export interface OrderedRequest {
   /** Whether the request changes nothing. */
   readonly isSafe: boolean
-  /** The key that the request reads or writes. Undefined if the key is not known yet, or if there is none. `MANY_KEYS` for several. */
+  /**
+   * The key that the request reads or writes. Undefined if the key is not known yet, or if there is none. `MANY_KEYS`
+   * for several.
+   */
   key: Uint8Array | undefined
   /** The request's deferred work. Set only while the request waits for earlier requests. */
   waiting: (() => void) | undefined
@@ -18,14 +22,17 @@ export interface OrderedRequest {
   isBegun: boolean
   /** Whether the request is answered, or its client has disconnected. */
   readonly settled: boolean
-  /** Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not affected. */
+  /**
+   * Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not
+   * affected.
+   */
   run(step: () => void): void
   fail(detail: KvErrorDetail): void
 }
 
 /**
- * Maximum number of requests of one connection that run concurrently. This also bounds the search for runnable requests after each answer. A bound is
- * needed because node:http accepts any number of pipelined requests.
+ * Maximum number of requests of one connection that run concurrently. This also bounds the search for runnable requests
+ * after each answer. A bound is needed because node:http accepts any number of pipelined requests.
  */
 const CONCURRENT_MAX = 128
 
@@ -42,7 +49,9 @@ export class RequestOrder {
     this.#unanswered.push(request)
   }
 
-  /** Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately. */
+  /**
+   * Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately.
+   */
   begin(request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
     request.key = key
     if (this.#mayBegin(request)) {
@@ -52,7 +61,8 @@ export class RequestOrder {
       request.waiting = step
       this.#waitingCount++
     }
-    // While this request's body was being read, its key was unknown, so later requests had to wait. Some of them may now be able to begin.
+    // While this request's body was being read, its key was unknown, so later requests had to wait. Some of them may
+    // now be able to begin.
     if (this.#waitingCount > 0 && this.#unanswered.at(-1) !== request) this.#beginOthers()
   }
 
@@ -71,8 +81,8 @@ export class RequestOrder {
   }
 
   /**
-   * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest, because failing an older request
-   * first would let the requests that wait for it begin.
+   * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest,
+   * because failing an older request first would let the requests that wait for it begin.
    */
   giveUp(): void {
     for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
@@ -96,8 +106,8 @@ export class RequestOrder {
     request.blocker = undefined
     const place = this.#unanswered.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
-    // The search begins with the newest earlier request, which is probably answered last. With that request as the blocker, the search rarely has to
-    // be repeated.
+    // The search begins with the newest earlier request, which is probably answered last. With that request as the
+    // blocker, the search rarely has to be repeated.
     for (let index = place - 1; index >= 0; index--) {
       const earlier = this.#unanswered[index]
       if (earlier === undefined || !mustWait(request, earlier)) continue
@@ -130,7 +140,10 @@ function mustWait({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boo
   )
 }
 
-/** Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper than `Buffer.compare`. */
+/**
+ * Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper
+ * than `Buffer.compare`.
+ */
 const END_BYTES = 16
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {

@@ -138,7 +138,10 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
 /** The paths of all routes. */
 export const paths = (): Iterable<string> => routes.keys()
 
-/** `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown route needs a token. */
+/**
+ * `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown
+ * route needs a token.
+ */
 export const needOf = (method: string, path: string): Need =>
   method === 'OPTIONS' ? 'nothing' : (routes.get(path)?.get(method)?.[0] ?? 'read')
 
@@ -152,8 +155,8 @@ export function route(exchange: Exchange): void {
   if (problem !== undefined) {
     exchange.fail(problem)
   } else if (isPreflight(request)) {
-    // A preflight succeeds even if the path or method is wrong. Browsers hide a preflight's error from the web page, so the error is left to the
-    // real request that follows.
+    // A preflight succeeds even if the path or method is wrong. Browsers hide a preflight's error from the web page, so
+    // the error is left to the real request that follows.
     exchange.succeedEmpty([])
   } else if (path === '/set' && method === 'POST') {
     set(exchange, query)
@@ -164,17 +167,23 @@ export function route(exchange: Exchange): void {
   }
 }
 
-/** Whether this is a CORS preflight. The `WebPages` middleware has already refused preflights from pages that are not allowed to use this node. */
+/**
+ * Whether this is a CORS preflight. The `WebPages` middleware has already refused preflights from pages that are not
+ * allowed to use this node.
+ */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
   method === 'OPTIONS' && headers.origin !== undefined && headers['access-control-request-method'] !== undefined
 
 /**
- * A valid `Host` header: a name, an IPv4 address or an IPv6 address in brackets, with or without a port. An IPv6 zone (`%eth0`) is allowed, because
- * the HTTP clients of Node.js and of older Python versions send it.
+ * A valid `Host` header: a name, an IPv4 address or an IPv6 address in brackets, with or without a port. An IPv6 zone
+ * (`%eth0`) is allowed, because the HTTP clients of Node.js and of older Python versions send it.
  */
 const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$/i
 
-/** Why the `Host` header is refused (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the header is valid. */
+/**
+ * Why the `Host` header is refused (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the
+ * header is valid.
+ */
 function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
   if (host === undefined) return httpVersion === '1.1' ? badHost('HTTP/1.1 requires this header') : undefined
   if (!HOST.test(host)) return badHost('must be a host name or an IP address, optionally followed by a port')
@@ -187,9 +196,9 @@ function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMes
 const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field: 'Host', reason })
 
 /**
- * Refuses a write with a header that changes its meaning, and that its route does not know. If `Content-Range` were ignored, the last piece of a file
- * sent in pieces would replace the whole value (RFC 9110 section 14.5). If a condition were ignored, the write would succeed whatever it says
- * (section 13.1).
+ * Refuses a write with a header that changes its meaning, and that its route does not know. If `Content-Range` were
+ * ignored, the last piece of a file sent in pieces would replace the whole value (RFC 9110 section 14.5). If a
+ * condition were ignored, the write would succeed whatever it says (section 13.1).
  */
 function writeProblem({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
   if (isSafe) return undefined
@@ -219,7 +228,10 @@ function routeOther(exchange: Exchange): void {
   found[1](exchange, query)
 }
 
-/** A health check by `OPTIONS` gets the same result as `/readyz`, because the load balancer sends requests to this node if the check succeeds. */
+/**
+ * A health check by `OPTIONS` gets the same result as `/readyz`, because the load balancer sends requests to this node
+ * if the check succeeds.
+ */
 function answerHealthCheck(exchange: Exchange): void {
   if (exchange.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
   else readyz(exchange, '')
@@ -232,7 +244,10 @@ function openApi(exchange: Exchange): void {
   exchange.succeedForAnyone((openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument()))), readJsonHeaders)
 }
 
-/** `GET /`: the page for browsers, and JSON for all others, such as cloud load balancers, which send their health checks here by default. */
+/**
+ * `GET /`: the page for browsers, and JSON for all others, such as cloud load balancers, which send their health checks
+ * here by default.
+ */
 function home(exchange: Exchange): void {
   exchange.addHeaders('Vary', 'Accept')
   if (wantsPage(exchange)) servePage(exchange, 'index.html')

@@ -21,11 +21,14 @@ import { WebPages } from './middleware/web-pages.js'
 import { PageWriter } from './store/key-list.js'
 
 /**
- * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were not a request, such as the
- * line break that old clients send after a body.
+ * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were
+ * not a request, such as the line break that old clients send after a body.
  */
 const STRAY_BYTES_MS = 500
-/** When its grace period ends, a stopping server answers all pending requests with an error. It allows this many ms for sending those errors. */
+/**
+ * When its grace period ends, a stopping server answers all pending requests with an error. It allows this many ms for
+ * sending those errors.
+ */
 const LAST_ANSWERS_MS = 50
 /** How often a stopping server looks for idle connections, in ms. */
 const IDLE_CHECK_INTERVAL_MS = 50
@@ -36,7 +39,10 @@ export class HttpServer {
   readonly #server: Server
   readonly #shared: HttpShared
   readonly #front: FastFront
-  /** Closes the connections that node:http considers idle, even those on which a request has arrived but has not been read yet. */
+  /**
+   * Closes the connections that node:http considers idle, even those on which a request has arrived but has not been
+   * read yet.
+   */
   readonly #closeIdle: () => void
   #stopped: Promise<void> | undefined
   #drainTimer: NodeJS.Timeout | undefined
@@ -80,11 +86,14 @@ export class HttpServer {
       requireHostHeader: false // the router answers a missing header with a JSON error
     })
     this.#server = server
-    Reflect.set(server, 'httpAllowHalfOpen', true) // so that a client that closes its sending side, as `nc -N` does, still gets its answer
+    // So that a client that closes its sending side, as `nc -N` does, still gets its answer.
+    Reflect.set(server, 'httpAllowHalfOpen', true)
     this.#closeIdle = server.closeIdleConnections.bind(server)
-    // `server.close()` calls this method. It is disabled because it would also close connections whose request has not been read yet.
+    // `server.close()` calls this method. It is disabled because it would also close connections whose request has not
+    // been read yet.
     server.closeIdleConnections = () => {}
-    server.maxHeadersCount = 0 // no limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size
+    // No limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size.
+    server.maxHeadersCount = 0
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       const connection = shared.connections.of(request.socket)
       if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
@@ -93,7 +102,8 @@ export class HttpServer {
         route(exchange)
       })
     }
-    // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when `FastFront` hands it over.
+    // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when
+    // `FastFront` hands it over.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
     this.#front = new FastFront(shared, other, (socket) => {
@@ -119,7 +129,8 @@ export class HttpServer {
     server.on('clientError', (error, socket) => {
       answerSocketError(error, socket, shared)
     })
-    // A connection has been idle for too long. Without this listener, node:http would close it even if a request has arrived but is not read yet.
+    // A connection has been idle for too long. Without this listener, node:http would close it even if a request has
+    // arrived but is not read yet.
     server.on('timeout', (socket: Socket) => {
       const { bytesRead } = socket
       setImmediate(() => {
@@ -134,9 +145,10 @@ export class HttpServer {
   }
 
   /**
-   * From now on, each connection is closed after the answer to its last pending request. All requests are still answered. Clients with persistent
-   * connections thus move to other nodes before this server stops, and do not send requests on closing connections. Watches end with their
-   * position, and requests that wait for a change of a key are answered.
+   * From now on, each connection is closed after the answer to its last pending request. All requests are still
+   * answered. Clients with persistent connections thus move to other nodes before this server stops, and do not send
+   * requests on closing connections. Watches end with their position, and requests that wait for a change of a key are
+   * answered.
    */
   drain(): void {
     clearTimeout(this.#drainTimer)
@@ -145,8 +157,9 @@ export class HttpServer {
   }
 
   /**
-   * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs` has no other node to switch
-   * to. If draining went on, that client would reconnect for each request, and could fail to connect just as the port closes.
+   * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs`
+   * has no other node to switch to. If draining went on, that client would reconnect for each request, and could fail
+   * to connect just as the port closes.
    */
   drainFor(forMs: number): void {
     this.drain()
@@ -156,8 +169,9 @@ export class HttpServer {
   }
 
   /**
-   * Accepts no new connections, and answers the requests that have arrived. Closes idle connections after `idleMs`, and all others after `graceMs`,
-   * with an error for each unanswered request. Resolves when no connection is left. A second call returns the same promise.
+   * Accepts no new connections, and answers the requests that have arrived. Closes idle connections after `idleMs`, and
+   * all others after `graceMs`, with an error for each unanswered request. Resolves when no connection is left. A
+   * second call returns the same promise.
    */
   stop(graceMs: number, idleMs = IDLE_CHECK_INTERVAL_MS): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
@@ -177,7 +191,8 @@ export class HttpServer {
         if (idledMs >= 0) connections.endAllIdle()
         if (idledMs >= STRAY_BYTES_MS) this.#closeIdle()
       }, IDLE_CHECK_INTERVAL_MS)
-      // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the kernel's queue.
+      // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the
+      // kernel's queue.
       setImmediate(() => {
         server.close(() => {
           for (const log of [this.#shared.log, this.#shared.gate.log]) log.endPeriod()
@@ -192,8 +207,9 @@ export class HttpServer {
   }
 
   /**
-   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a TLS handshake it counts as
-   * one of this server's connections, so it is closed like them to make room, or when the server stops.
+   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a
+   * TLS handshake it counts as one of this server's connections, so it is closed like them to make room, or when the
+   * server stops.
    */
   admit(socket: Socket, destination: Destination): void {
     const {
@@ -213,7 +229,8 @@ export class HttpServer {
   }
 
   /**
-   * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of the reserve any anonymous one.
+   * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of
+   * the reserve any anonymous one.
    * @returns false if the new one has to be closed instead
    */
   #makeRoom(): boolean {

@@ -11,7 +11,9 @@ import type { PageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
-  /** The node as a client without any rights may use it. A request that is admitted gets another (`BaseExchange.api`). */
+  /**
+   * The node as a client without any rights may use it. A request that is admitted gets another (`BaseExchange.api`).
+   */
   readonly publicApi: NodeApi
   readonly gate: Gate
   readonly options: HttpOptions
@@ -28,6 +30,9 @@ export interface HttpShared {
   readonly overviews: OverviewFeed
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounts
-  /** Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last pending request. */
+  /**
+   * Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last
+   * pending request.
+   */
   stopping: boolean
 }

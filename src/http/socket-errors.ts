@@ -30,7 +30,10 @@ export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'di
 /** The client closed its sending side before the request was complete. */
 export const cutShort: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
 
-/** The answers to errors that node:http reports before there is a request object, by error code. All other codes mean that the input is not HTTP. */
+/**
+ * The answers to errors that node:http reports before there is a request object, by error code. All other codes mean
+ * that the input is not HTTP.
+ */
 const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
   ['HPE_HEADER_OVERFLOW', { status: 431, field: 'headers', reason: 'are larger than this node allows' }],
   [
@@ -64,16 +67,17 @@ export function answerSocketError(
     reason: `is not HTTP: ${error.message}`
   }
   const connection = shared.connections.of(socket)
-  if (connection?.closing === true) return // already handled: node:http also reports a timeout for a malformed request whose answer has to wait
+  // Already handled: node:http also reports a timeout for a malformed request whose answer has to wait.
+  if (connection?.closing === true) return
   if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection))
     restartTimeout(connection, shared)
   else endWithError(socket, known, shared)
 }
 
 /**
- * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The request was not executed,
- * so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the error is in the body of a request that was already
- * answered, the connection ends without a second answer.
+ * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The
+ * request was not executed, so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the
+ * error is in the body of a request that was already answered, the connection ends without a second answer.
  */
 export function endWithError(socket: Duplex, { status, field, reason }: SocketError, shared: HttpShared): void {
   const connection = shared.connections.of(socket)
@@ -106,7 +110,8 @@ export function endWithError(socket: Duplex, { status, field, reason }: SocketEr
     })
     const body = errorText({ code: 'bad_request', field, reason })
     const sizeBytes = Buffer.byteLength(body)
-    // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise it is reported here.
+    // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise
+    // it is reported here.
     if (unfinished === undefined)
       shared.middleware.answered({
         ...MALFORMED,
@@ -127,7 +132,10 @@ const lastAnswer = (status: number, json: string, moreLines = ''): string =>
 /** The last answer on an anonymous connection that has to make room. */
 export const EVICTED = lastAnswer(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
-/** The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell yet. */
+/**
+ * The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell
+ * yet.
+ */
 export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
   const isOther = other === undefined ? false : other.claims(bytes)
   if (isOther === undefined) return undefined
@@ -137,9 +145,9 @@ export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): s
 }
 
 /**
- * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The client might not be to blame,
- * because the server may have paused reading while the earlier requests were waiting. This function needs its own timer, because node:http reports
- * each request's timeout only once.
+ * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The client
+ * might not be to blame, because the server may have paused reading while the earlier requests were waiting. This
+ * function needs its own timer, because node:http reports each request's timeout only once.
  */
 function restartTimeout(connection: Connection, shared: HttpShared): void {
   const { socket, requestCount, newestRequest } = connection
@@ -166,8 +174,8 @@ function afterEarlierAnswers(connection: Connection, step: () => void): void {
 }
 
 /**
- * Whether requests before the faulty one wait for their answers. If the error is in the body of the faulty request, `unansweredCount` includes that
- * request too.
+ * Whether requests before the faulty one wait for their answers. If the error is in the body of the faulty request,
+ * `unansweredCount` includes that request too.
  */
 function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
   return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)

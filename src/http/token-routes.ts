@@ -43,7 +43,10 @@ const described = (token: MapToken, nowMs: number): object => ({
 /** The cluster's time, in ms since 1970. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
-/** `GET /v1/rights`: who the asking client is, and what it may do. No listing is filtered, so a client with a limited token needs this to find its keys. */
+/**
+ * `GET /v1/rights`: who the asking client is, and what it may do. No listing is filtered, so a client with a limited
+ * token needs this to find its keys.
+ */
 export function ownRights(exchange: Exchange): void {
   const { name, rights } = exchange.principal
   exchange.succeedJson(toJson({ name, ...rightsOf(rights) }))

@@ -16,8 +16,8 @@ const idOf = (bucket: Bucket, database: number): number => (database === 0 ? buc
 export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
 
 /**
- * What a partition knows about its records without reading them: its buckets, how many keys and bytes each database has in them, the databases'
- * generations, and the logged time. All of it is replicated state.
+ * What a partition knows about its records without reading them: its buckets, how many keys and bytes each database has
+ * in them, the databases' generations, and the logged time. All of it is replicated state.
  */
 export class Counts {
   /** The logged time, in ms since 1970. It never falls. */
@@ -29,7 +29,9 @@ export class Counts {
   #sizeBytes: number
   readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
   readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
-  /** The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted. */
+  /**
+   * The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted.
+   */
   #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
   /** Sums over all buckets. */
   #expiryBytes = 0
@@ -108,7 +110,10 @@ export class Counts {
     return bucket >= this.first && bucket < this.first + this.#keyCounts.length
   }
 
-  /** The keys of all databases in a bucket, also those that have ended or were cleared. 0 for a bucket of another partition. */
+  /**
+   * The keys of all databases in a bucket, also those that have ended or were cleared. 0 for a bucket of another
+   * partition.
+   */
   keyCountIn(bucket: Bucket): number {
     return this.#keyCounts[bucket - this.first] ?? 0
   }
@@ -118,7 +123,11 @@ export class Counts {
     return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
   }
 
-  /** Counts a change of a client's key. @param keys 1 if the key is new, -1 if it is gone @throws {DecodeError} if the counts contradict the data */
+  /**
+   * Counts a change of a client's key.
+   * @param keys 1 if the key is new, -1 if it is gone
+   * @throws {DecodeError} if the counts contradict the data
+   */
   count(bucket: Bucket, database: number, generation: number, keys: number, bytes: number): void {
     const at = bucket - this.first
     const count = (this.#keyCounts[at] as number) + keys
@@ -128,7 +137,8 @@ export class Counts {
       )
     this.#keyCounts[at] = count
     this.#keyCount += keys
-    // A split only estimates the bytes of plain keys in each half, so more bytes may be deleted later than were counted.
+    // A split only estimates the bytes of plain keys in each half, so more bytes may be deleted later than were
+    // counted.
     this.#sizeBytes = Math.max(0, this.#sizeBytes + bytes)
     if (database !== 0 || (this.#databases.size > 0 && this.#databases.has(bucket)))
       this.#countInDatabase(this.#entry(bucket, database), generation, keys, bytes)
@@ -180,8 +190,8 @@ export class Counts {
   }
 
   /**
-   * Generation 0 of database 0, which has no entries so that plain writes need none: the keys in each bucket, and their average size. The bytes in all
-   * are exact until the partition's first split.
+   * Generation 0 of database 0, which has no entries so that plain writes need none: the keys in each bucket, and their
+   * average size. The bytes in all are exact until the partition's first split.
    */
   #plain(): { readonly keyCounts: readonly number[]; readonly bytesPerKey: number } {
     const keyCounts = [...this.#keyCounts]
@@ -196,7 +206,10 @@ export class Counts {
     return { keyCounts, bytesPerKey: keyCount <= 0 ? 0 : Math.max(0, sizeBytes) / keyCount }
   }
 
-  /** The keys of a database in those of these buckets that the partition has. Keys that have ended are counted until they are removed. */
+  /**
+   * The keys of a database in those of these buckets that the partition has. Keys that have ended are counted until
+   * they are removed.
+   */
   amountOf(database: number, { first, last }: BucketRange): Amount {
     if (database !== 0) {
       const entry = this.#databases.get(BUCKET_COUNT + database)
@@ -250,7 +263,8 @@ export class Counts {
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Without databases the bytes are divided exactly as by versions that know none, which may hold other replicas of this partition.
+    // Without databases the bytes are divided exactly as by versions that know none, which may hold other replicas of
+    // this partition.
     let sizeBytes =
       this.#databases.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)
@@ -269,7 +283,10 @@ export class Counts {
     return new Counts({ range, keyCounts, sizeBytes, catalog: { timeMs: this.timeMs, databases, buckets } }).slice
   }
 
-  /** Takes over the buckets that follow this partition's. The greater logged time goes on, so that no key that has ended comes back. */
+  /**
+   * Takes over the buckets that follow this partition's. The greater logged time goes on, so that no key that has ended
+   * comes back.
+   */
   absorb(right: Counts): void {
     assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')
     this.#keyCounts.push(...right.#keyCounts)

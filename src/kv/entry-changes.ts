@@ -11,7 +11,10 @@ import type { Place } from './records.js'
 import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 const NO_KEY = new Uint8Array(0)
-/** The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise hold a GiB of them. */
+/**
+ * The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise
+ * hold a GiB of them.
+ */
 const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 
 export interface EntryOptions {
@@ -23,7 +26,10 @@ export interface EntryOptions {
   readonly sizeOf: SizeReader
 }
 
-/** Carries out the commands and removals of one log entry. Whether a command may take effect at all is decided before, by `KvState`. */
+/**
+ * Carries out the commands and removals of one log entry. Whether a command may take effect at all is decided before,
+ * by `KvState`.
+ */
 export class EntryChanges {
   /** The partition's newest revision. */
   revision: Revision
@@ -62,10 +68,14 @@ export class EntryChanges {
     }
   }
 
-  /** This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that several operations need. */
+  /**
+   * This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that
+   * several operations need.
+   */
   #set(place: Place, value: Uint8Array): CommandResult & { readonly kind: 'set' } {
     const after = { value, revision: this.#nextRevision() }
-    const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf) // watchers get the previous value
+    // Watchers get the previous value.
+    const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf)
     if (!isDone) this.#change(place, this.#records.read(place.bucket, place.record, place.text), after)
     return { kind: 'set', revision: after.revision }
   }
@@ -78,7 +88,10 @@ export class EntryChanges {
     return { kind: 'delete', deleted: !hasEnded(stored, this.#counts.timeMs), revision }
   }
 
-  /** Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the changes. */
+  /**
+   * Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the
+   * changes.
+   */
   #runOnce(transaction: Transaction, bucket: Bucket): StoreResult {
     const { idempotencyKey, database } = transaction
     if (idempotencyKey === undefined) return this.#transact(transaction, bucket)
@@ -181,8 +194,8 @@ export class EntryChanges {
   }
 
   /**
-   * Removes a record if it has ended or belongs to an old generation. The master's word is not enough: the key may have been written again since the
-   * master found it. Each key that ends is a change with a revision of its own.
+   * Removes a record if it has ended or belongs to an old generation. The master's word is not enough: the key may have
+   * been written again since the master found it. Each key that ends is a change with a revision of its own.
    */
   remove({ bucket, record }: Removal): void {
     const text = recordText(bucket, record)

@@ -99,7 +99,8 @@ export class Evaluation {
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {
       let stored = read(bucket, place.record, place.text)
-      // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of every replica at once.
+      // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of
+      // every replica at once.
       this.#touchedBytes += valueBytesOf(stored)
       if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX)
         stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
@@ -173,7 +174,10 @@ export class Evaluation {
     touched.written = 'value'
   }
 
-  /** A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the order by expiry. */
+  /**
+   * A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the
+   * order by expiry.
+   */
   #endOf(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
     const { timeMs, aheadMs } = this.#situation
@@ -181,7 +185,10 @@ export class Evaluation {
   }
 }
 
-/** Whether the key needs a new revision. It does not if it had no record before the transaction, and has none afterwards. */
+/**
+ * Whether the key needs a new revision. It does not if it had no record before the transaction, and has none
+ * afterwards.
+ */
 export const isChanged = ({ written, stored, now }: TouchedKey): boolean =>
   written === 'value' && (stored !== undefined || now !== undefined)
 

@@ -1,4 +1,7 @@
-/** The value of an idempotency key's record: a fingerprint of the transaction (8 bytes), and its first result. The record ends like any key. */
+/**
+ * The value of an idempotency key's record: a fingerprint of the transaction (8 bytes), and its first result. The
+ * record ends like any key.
+ */
 import { crc32 } from 'node:zlib'
 import { DecodeError } from '../base/index.js'
 import { decodeStoreResult, encodeStoreResult, encodeTransaction, resultValueBytes } from '../../protocols/kv/index.js'
@@ -10,7 +13,10 @@ export const IDEMPOTENCY_MS = 10 * 60_000
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
 const FINGERPRINT_BYTES = 8
 
-/** Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights share keys (`src/access`). */
+/**
+ * Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights
+ * share keys (`src/access`).
+ */
 export function fingerprintOf(transaction: Transaction): Buffer {
   const encoded = encodeTransaction(transaction)
   const fingerprint = Buffer.allocUnsafe(FINGERPRINT_BYTES)

@@ -1,6 +1,6 @@
 /**
- * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values that are applied but not in the
- * database yet are kept in memory, in the `ValueOverlay`.
+ * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values
+ * that are applied but not in the database yet are kept in memory, in the `ValueOverlay`.
  */
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'

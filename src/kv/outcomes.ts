@@ -3,16 +3,25 @@ import { decodeStoreResult, encodeStoreResult, resultValueBytes } from '../../pr
 import type { CommandResult } from '../../protocols/kv/index.js'
 import { withoutResults } from './idempotency.js'
 
-/** A session keeps this many bytes of its newest committed transactions' results. Of older ones it only keeps that they were committed. */
+/**
+ * A session keeps this many bytes of its newest committed transactions' results. Of older ones it only keeps that they
+ * were committed.
+ */
 const RESULT_BYTES_MAX = 64 * 1024
 
-/** The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. Other commands have an `Answer`. */
+/**
+ * The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. Other commands
+ * have an `Answer`.
+ */
 export type OutcomeKind = 0 | 1 | 2
 
 /** The encoded result of a command other than a plain set or delete. */
 export interface Answer {
   readonly bytes: Uint8Array
-  /** Whether it has the results of a committed transaction's operations. Only those can be dropped: all other answers take a few bytes. */
+  /**
+   * Whether it has the results of a committed transaction's operations. Only those can be dropped: all other answers
+   * take a few bytes.
+   */
   readonly hasResults: boolean
 }
 
@@ -24,9 +33,10 @@ export const answerOf = (bytes: Uint8Array, result = decodeStoreResult(bytes)): 
 export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
 
 /**
- * The results of the commands that came from one node (its session), sorted by sequence number. They are kept so that a retried command is not
- * applied twice. There may be thousands, and all are read each time the session is written to disk. So they are stored as three arrays instead of
- * objects. Commands mostly arrive in order, so a new result is usually added at the end.
+ * The results of the commands that came from one node (its session), sorted by sequence number. They are kept so that a
+ * retried command is not applied twice. There may be thousands, and all are read each time the session is written to
+ * disk. So they are stored as three arrays instead of objects. Commands mostly arrive in order, so a new result is
+ * usually added at the end.
  */
 export class Outcomes {
   readonly #sequences: number[] = []
@@ -50,7 +60,10 @@ export class Outcomes {
     return this.#sequences.length
   }
 
-  /** This method and the next two read the result at a position from 0 to count - 1. They are used to encode the session. */
+  /**
+   * This method and the next two read the result at a position from 0 to count - 1. They are used to encode the
+   * session.
+   */
   sequenceAt(position: number): number {
     return this.#sequences[position] as number
   }

@@ -7,7 +7,10 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
-/** This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too, the rest moves at once. */
+/**
+ * This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too,
+ * the rest moves at once.
+ */
 const RELEASE_STEP_COUNT = 128
 
 interface StoredWrites {
@@ -23,9 +26,10 @@ export interface OverlayObserver {
 }
 
 /**
- * Values that are applied but not in the database yet (`../node/DESIGN.md`, "Applied means readable"), and a cache of values that are in the
- * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must flush
- * the unwritten values to the database before `sizeBytes` grows too large.
+ * Values that are applied but not in the database yet (`../node/DESIGN.md`, "Applied means readable"), and a cache of
+ * values that are in the database. The state machines look here before they read the database. This class limits only
+ * the size of the cache. The state machines must flush the unwritten values to the database before `sizeBytes` grows
+ * too large.
  */
 export class ValueOverlay {
   readonly #writes = new Map<string, UnflushedWrite>()
@@ -63,7 +67,8 @@ export class ValueOverlay {
 
   /**
    * Adds a write.
-   * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is still waiting for a batch
+   * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is
+   * still waiting for a batch
    */
   put(given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
@@ -98,38 +103,53 @@ export class ValueOverlay {
   }
 
   /**
-   * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call `forget` before these keys are
-   * read again, because the cache may have older values of them.
+   * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call
+   * `forget` before these keys are read again, because the cache may have older values of them.
    */
   drop(writes: readonly UnflushedWrite[]): void {
     for (const write of writes) this.#remove(write)
     this.#sizes.clear()
   }
 
-  /** Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the database has been replaced. */
+  /**
+   * Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the
+   * database has been replaced.
+   */
   replaceBuckets({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
     this.forget()
   }
 
-  /** Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such key. */
+  /**
+   * Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such
+   * key.
+   */
   get(key: Uint8Array, text = keyText(key)): CachedValue | undefined {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
-  /** All writes that are not in the database yet, and some that just arrived there, in no order. A later write of a key changes its object. */
+  /**
+   * All writes that are not in the database yet, and some that just arrived there, in no order. A later write of a key
+   * changes its object.
+   */
   get unflushed(): Iterable<KvWrite> {
     return this.#writes.values()
   }
 
-  /** Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer write. */
+  /**
+   * Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer
+   * write.
+   */
   found(key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
     this.#cache.put(text, value)
   }
 
-  /** Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
+  /**
+   * Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former
+   * replica's data was deleted.
+   */
   forget(): void {
     this.releaseMore(Infinity)
     this.#cache.clear()
@@ -137,7 +157,10 @@ export class ValueOverlay {
     this.#observer?.forget()
   }
 
-  /** To be called when every write up to `batch` is in the database. Begins to move these writes to the cache; `releaseMore` continues. */
+  /**
+   * To be called when every write up to `batch` is in the database. Begins to move these writes to the cache;
+   * `releaseMore` continues.
+   */
   release(batch: BatchNumber): void {
     while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
       this.releaseMore(Infinity) // so that no backlog can grow

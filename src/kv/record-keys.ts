@@ -1,6 +1,7 @@
 /**
- * The keys of the records in one bucket. Everything that belongs to a bucket lies under the bucket's prefix on the disk, so snapshots, splits, merges
- * and moves carry it without knowing what it is. Numbers are big-endian, with their bytes in parentheses.
+ * The keys of the records in one bucket. Everything that belongs to a bucket lies under the bucket's prefix on the
+ * disk, so snapshots, splits, merges and moves carry it without knowing what it is. Numbers are big-endian, with their
+ * bytes in parentheses.
  *
  *     key                                      generation 0 of database 0, as all versions have stored it
  *     FF 00 ‖ key without its first byte       the same, if the key begins with FF. UTF-8 never does
@@ -35,7 +36,10 @@ function withHead(kind: number, headBytes: number, rest: Uint8Array): Buffer {
   return record
 }
 
-/** The record key of a client's key. Within one generation of a database, record keys are in the order of the clients' keys. */
+/**
+ * The record key of a client's key. Within one generation of a database, record keys are in the order of the clients'
+ * keys.
+ */
 export function valueRecordKey(database: number, generation: number, key: Uint8Array): Uint8Array {
   if (database === 0 && generation === 0) return key[0] === ESCAPE ? withHead(KIND.escaped, 2, key.subarray(1)) : key
   const record = withHead(KIND.database, DATABASE_HEAD_BYTES, key)
@@ -52,7 +56,10 @@ export const generationRange = (database: number, first: number, last = first): 
   to: valueRecordKey(database, last + 1, NO_KEY)
 })
 
-/** The records of the clients' keys from `from` (included) to `to` (excluded, or undefined for no end) in one generation of a database. */
+/**
+ * The records of the clients' keys from `from` (included) to `to` (excluded, or undefined for no end) in one generation
+ * of a database.
+ */
 export const valueRecordRange = (database: number, generation: number, { from, to }: KeySpan): RecordRange => ({
   from: valueRecordKey(database, generation, from),
   to: to === undefined ? valueRecordKey(database, generation + 1, NO_KEY) : valueRecordKey(database, generation, to)
@@ -83,7 +90,10 @@ export const isValueRecord = (record: Uint8Array): boolean =>
 /** Whether the record belongs to the order by expiry. Such records are only ever read in ranges. */
 export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
 
-/** The parts of the result are views of `record` where possible. @throws {DecodeError} if this version writes no such key */
+/**
+ * The parts of the result are views of `record` where possible.
+ * @throws {DecodeError} if this version writes no such key
+ */
 export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
   if (record[0] !== ESCAPE) return { kind: 'value', database: 0, generation: 0, key: record }
   const kind = record[1]
@@ -114,7 +124,10 @@ function numberAt(bytes: Uint8Array, start: number, count: number): number {
   return number
 }
 
-/** A string that stands for a record in the Maps of a whole node. A plain key determines its bucket. Other record keys may occur in every bucket. */
+/**
+ * A string that stands for a record in the Maps of a whole node. A plain key determines its bucket. Other record keys
+ * may occur in every bucket.
+ */
 export const recordText = (bucket: Bucket, record: Uint8Array): string =>
   record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
 

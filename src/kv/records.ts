@@ -25,7 +25,10 @@ export function placeOf(counts: Counts, bucket: Bucket, database: number, key: U
   return { bucket, database, generation, key, record, text: recordText(bucket, record) }
 }
 
-/** Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record must not have been written since. */
+/**
+ * Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record
+ * must not have been written since.
+ */
 export class UnloadedValue implements StoredValue {
   readonly revision: Revision
   declare readonly expiresAtMs?: number
@@ -61,8 +64,8 @@ export const hasEnded = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, time
   expiresAtMs !== undefined && expiresAtMs <= timeMs
 
 /**
- * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes through this class, which keeps
- * the counts and the order by expiry in step with it.
+ * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes
+ * through this class, which keeps the counts and the order by expiry in step with it.
  */
 export class Records {
   readonly writes: KvWrite[] = []

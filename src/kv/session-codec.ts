@@ -5,8 +5,9 @@ import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisions: 6, answers: 7 } as const
 
 /**
- * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is in the record's key. Under
- * load, sessions are written all the time, so the format is compact: each result takes about two bytes. The results are stored in three columns:
+ * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is
+ * in the record's key. Under load, sessions are written all the time, so the format is compact: each result takes about
+ * two bytes. The results are stored in three columns:
  * - the differences between successive sequence numbers;
  * - the absolute differences between successive revisions (a revision is the partition's change counter);
  * - the kind of each result and the sign of its revision difference, run-length encoded.
@@ -52,8 +53,8 @@ function readAnswers(reader: Reader, outcomes: Outcomes): void {
 }
 
 /**
- * The run-length encoded column uses symbols 0 to 2 for the three kinds of result. It uses 3 to 5 for the same kinds if the result's revision is
- * lower than that of the previous result.
+ * The run-length encoded column uses symbols 0 to 2 for the three kinds of result. It uses 3 to 5 for the same kinds if
+ * the result's revision is lower than that of the previous result.
  */
 const SYMBOL_COUNT = 6
 

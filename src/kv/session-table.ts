@@ -2,12 +2,16 @@ import { DecodeError, assert, type Generation, type PeerId } from '../base/index
 import { Session } from './session.js'
 import type { SessionLimits } from './types.js'
 
-/** If too many sessions hold results, about 1/8 of the sessions lose theirs. Evicting many sessions at a time keeps evictions rare. */
+/**
+ * If too many sessions hold results, about 1/8 of the sessions lose theirs. Evicting many sessions at a time keeps
+ * evictions rare.
+ */
 const EVICTED_FRACTION = 8
 
 /**
- * All sessions of a partition. A session holds the results of the commands that came from one node, so that a repeated command is applied only once.
- * When a limit is exceeded, results are dropped. The choice depends only on the sessions and the order of the log, so all replicas drop the same.
+ * All sessions of a partition. A session holds the results of the commands that came from one node, so that a repeated
+ * command is applied only once. When a limit is exceeded, results are dropped. The choice depends only on the sessions
+ * and the order of the log, so all replicas drop the same.
  */
 export class SessionTable {
   readonly #limits: SessionLimits
@@ -40,8 +44,9 @@ export class SessionTable {
   }
 
   /**
-   * Calls `run` with the session of the node whose commands are to be applied, so that `run` can add their results. `run` gets undefined instead if
-   * the commands come from an earlier process (generation) of the node, or if the table is full. In that case, none of the commands may take effect.
+   * Calls `run` with the session of the node whose commands are to be applied, so that `run` can add their results.
+   * `run` gets undefined instead if the commands come from an earlier process (generation) of the node, or if the table
+   * is full. In that case, none of the commands may take effect.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   enter(
@@ -76,8 +81,8 @@ export class SessionTable {
   }
 
   /**
-   * Adds the sessions of another partition. `other` must not be used afterwards. The table may then exceed `sessionsMax`, because no session may ever
-   * be removed.
+   * Adds the sessions of another partition. `other` must not be used afterwards. The table may then exceed
+   * `sessionsMax`, because no session may ever be removed.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   absorb(other: SessionTable, changedSessions: Set<PeerId>): void {
@@ -89,8 +94,8 @@ export class SessionTable {
       this.#sessions.get(session.peer)?.keepHighest(this.#limits.resultsPerSessionMax)
       changedSessions.add(session.peer)
     }
-    // Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest stamp may have been replaced.
-    // A replica that loads the sessions from a snapshot computes the same value.
+    // Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest
+    // stamp may have been replaced. A replica that loads the sessions from a snapshot computes the same value.
     this.#stamp = this.#activeCount = 0
     for (const session of this.#sessions.values()) {
       this.#stamp = Math.max(this.#stamp, session.stamp)
@@ -100,8 +105,8 @@ export class SessionTable {
   }
 
   /**
-   * Drops the results of the sessions that changed longest ago. Also raises their floors (lowest valid sequence numbers), so that no command whose
-   * result was dropped is applied again.
+   * Drops the results of the sessions that changed longest ago. Also raises their floors (lowest valid sequence
+   * numbers), so that no command whose result was dropped is applied again.
    */
   #evict(changedSessions: Set<PeerId>): void {
     const kept = this.#limits.activeSessionsMax - Math.floor(this.#limits.activeSessionsMax / EVICTED_FRACTION)

@@ -1,23 +1,33 @@
 import { assert, type Generation, type PeerId } from '../base/index.js'
 import { Outcomes, type KeptResult } from './outcomes.js'
 
-/** The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor (`Session.floor`). */
+/**
+ * The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor
+ * (`Session.floor`).
+ */
 export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
 
-/** The highest valid stamp (`Session.stamp`). At a million session changes per second, it would be reached after 142 years. */
+/**
+ * The highest valid stamp (`Session.stamp`). At a million session changes per second, it would be reached after 142
+ * years.
+ */
 export const STAMP_MAX = 2 ** 52
 
 /**
- * A partition's record of the commands that came from one node, called their origin. It ensures that each command is applied at most once, no matter
- * how often it appears in the log. A session is never removed. Even after its stored command results have been dropped, it prevents old commands from
- * being applied again: those of earlier processes (generations) of the origin, and those with sequence numbers below the floor.
+ * A partition's record of the commands that came from one node, called their origin. It ensures that each command is
+ * applied at most once, no matter how often it appears in the log. A session is never removed. Even after its stored
+ * command results have been dropped, it prevents old commands from being applied again: those of earlier processes
+ * (generations) of the origin, and those with sequence numbers below the floor.
  */
 export class Session {
   readonly peer: PeerId
   #generation: Generation
   #floor: number
   #outcomes: Outcomes
-  /** The logical time of this session's last change, from a counter in the session table. Results of sessions with low stamps are evicted first. */
+  /**
+   * The logical time of this session's last change, from a counter in the session table. Results of sessions with low
+   * stamps are evicted first.
+   */
   stamp: number
 
   constructor(init: {
@@ -39,7 +49,10 @@ export class Session {
     return this.#generation
   }
 
-  /** From this sequence number upwards, the session knows which commands were applied. The floor never decreases within a generation. */
+  /**
+   * From this sequence number upwards, the session knows which commands were applied. The floor never decreases within
+   * a generation.
+   */
   get floor(): number {
     return this.#floor
   }
@@ -74,8 +87,9 @@ export class Session {
   }
 
   /**
-   * Merges another partition's session, which has the same origin and generation, into this one. The merged session applies a command only if both
-   * sessions would have applied it. If both have a result for a command, it is the same result, from before the partitions were split.
+   * Merges another partition's session, which has the same origin and generation, into this one. The merged session
+   * applies a command only if both sessions would have applied it. If both have a result for a command, it is the same
+   * result, from before the partitions were split.
    */
   unite(other: Session): void {
     assert(
@@ -93,7 +107,10 @@ export class Session {
     if (other.stamp > this.stamp) this.stamp = other.stamp
   }
 
-  /** Called when the origin has restarted. The new process never repeats commands of earlier ones, so their results are dropped. */
+  /**
+   * Called when the origin has restarted. The new process never repeats commands of earlier ones, so their results are
+   * dropped.
+   */
   startGeneration(generation: Generation, floor: number): void {
     assert(generation > this.#generation, `generation ${generation} does not follow ${this.#generation}`)
     this.#generation = generation
@@ -115,7 +132,10 @@ export class Session {
     this.#outcomes.record(sequence, result)
   }
 
-  /** Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits their bytes. */
+  /**
+   * Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits
+   * their bytes.
+   */
   keepHighest(count: number): void {
     this.#outcomes.trimAnswers()
     const excess = this.#outcomes.count - count

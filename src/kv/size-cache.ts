@@ -14,8 +14,9 @@ const SLOT_COUNT_MIN = 64
 const PROBE_COUNT_MAX = 32
 
 /**
- * The sizes of recently written values. That is all that a plain set needs of the value that it replaces, so it need not be read from the database.
- * Unlike in `ValueCache`, an entry is small whatever the value, and is changed in place. A full cache doubles, or at its limit begins again empty.
+ * The sizes of recently written values. That is all that a plain set needs of the value that it replaces, so it need
+ * not be read from the database. Unlike in `ValueCache`, an entry is small whatever the value, and is changed in place.
+ * A full cache doubles, or at its limit begins again empty.
  *
  * No slot is ever freed by itself, so `put` finds every entry that `get` could find.
  */
@@ -35,7 +36,10 @@ export class SizeCache {
     return this.#index.byteLength + this.#entries.byteLength
   }
 
-  /** The size that was last given to `put`, or undefined if it is not known. @param text the key, with one character for each byte */
+  /**
+   * The size that was last given to `put`, or undefined if it is not known.
+   * @param text the key, with one character for each byte
+   */
   get(text: string): number | undefined {
     const address = this.#addressAt(this.#slotOf(textHash(text), text))
     const size = address === 0 ? UNKNOWN : this.#entries.getInt32(address, true)

@@ -25,7 +25,10 @@ import {
 } from './types.js'
 import { writeBucket, type BucketOf } from './write-bucket.js'
 
-/** Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until some records have ended. */
+/**
+ * Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until
+ * some records have ended.
+ */
 export const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
 
 const EXPIRED: AppliedResult = { kind: 'expired' }
@@ -48,16 +51,21 @@ export interface KvBoot {
 type SplitState = Pick<KvBoot, 'revision' | 'slice'> & { readonly sessions: readonly Session[] }
 
 /**
- * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the counts and the logged time
- * (`Counts`), and one session for each node that has sent commands. A session holds the results of these commands.
+ * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the
+ * counts and the logged time (`Counts`), and one session for each node that has sent commands. A session holds the
+ * results of these commands.
  *
- * The same log entries produce the same states, results and session records on every replica. It does not matter how the entries are grouped into
- * calls, or whether a replica has restarted in between.
+ * The same log entries produce the same states, results and session records on every replica. It does not matter how
+ * the entries are grouped into calls, or whether a replica has restarted in between.
  *
- * This class decides whether a command takes effect. What the command then does is in `entry-changes.ts` and `evaluation.ts`.
+ * This class decides whether a command takes effect. What the command then does is in `entry-changes.ts` and
+ * `evaluation.ts`.
  */
 export class KvState {
-  /** The partition's buckets, its keys and bytes, and its logged time. Only this class and the entries that it applies change them. */
+  /**
+   * The partition's buckets, its keys and bytes, and its logged time. Only this class and the entries that it applies
+   * change them.
+   */
   readonly counts: Counts
   readonly #bucketOf: BucketOf
   readonly #sessions: SessionTable
@@ -93,7 +101,10 @@ export class KvState {
     return catalog === undefined ? slice : { ...slice, catalog }
   }
 
-  /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. Undefined if the partition is not sealed. */
+  /**
+   * The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. Undefined if the
+   * partition is not sealed.
+   */
   get sealed(): Epoch | undefined {
     return this.#sealed
   }
@@ -117,14 +128,18 @@ export class KvState {
   }
 
   /**
-   * Applies a committed entry: its time, its removals, and then its commands in order. A command takes effect, except in these cases:
-   * - The session of the node that sent the command already has a result for it: the command gets the same result again.
+   * Applies a committed entry: its time, its removals, and then its commands in order. A command takes effect, except
+   * in these cases:
+   * - The session of the node that sent the command already has a result for it: the command gets the same result
+   *   again.
    * - The session no longer knows whether the command was applied: `expired`.
-   * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not recorded in the session.
+   * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not
+   *   recorded in the session.
    * @param read reads values as they were before this call
    * @param listsChanges whether the result lists the changes for watchers
    * @param sizeOf spares calls of `read`. What it knows makes no difference to the outcome
-   * @throws what `read` throws, and {DecodeError} if the counters contradict the data; the state is then inconsistent and must be discarded
+   * @throws what `read` throws, and {DecodeError} if the counters contradict the data; the state is then inconsistent
+   * and must be discarded
    */
   apply(
     { origins, timeMs, aheadMs = 0, removals }: CommandEntry,
@@ -147,9 +162,10 @@ export class KvState {
     for (const origin of origins) {
       const { peer, generation } = origin
       if (this.#sealed !== undefined) {
-        // When the left neighbour absorbs this partition, some replicas of this partition will have applied entries that follow the seal, and others
-        // will not. Yet the absorbed state must be the same on every node. So those entries must not change anything, not even a session's floor
-        // (the lowest sequence number for which the session knows whether the command was applied).
+        // When the left neighbour absorbs this partition, some replicas of this partition will have applied entries
+        // that follow the seal, and others will not. Yet the absorbed state must be the same on every node. So those
+        // entries must not change anything, not even a session's floor (the lowest sequence number for which the
+        // session knows whether the command was applied).
         for (const { sequence } of origin.commands)
           results.push({ peer, generation, sequence, result: this.lookup(peer, generation, sequence) ?? MISROUTED })
         continue
@@ -188,7 +204,10 @@ export class KvState {
     })
   }
 
-  /** The answer to a repeated command: its earlier result, or `expired`. Returns undefined if the command has not been applied yet. */
+  /**
+   * The answer to a repeated command: its earlier result, or `expired`. Returns undefined if the command has not been
+   * applied yet.
+   */
   lookup(peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
     const session = this.#sessions.get(peer)
     if (session === undefined) return undefined
@@ -209,7 +228,8 @@ export class KvState {
 
   /**
    * To be called before the partition is split, sealed or merged according to a map of this epoch.
-   * @returns false if the partition has already been changed according to a newer map. The caller must then skip its change
+   * @returns false if the partition has already been changed according to a newer map. The caller must then skip its
+   * change
    */
   follow(mapEpoch: Epoch): boolean {
     if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false
@@ -217,7 +237,10 @@ export class KvState {
     return true
   }
 
-  /** Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions, revision and logged time. */
+  /**
+   * Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions, revision and
+   * logged time.
+   */
   split(at: Bucket): SplitState {
     const { range, sealed } = this.slice
     assert(
@@ -237,8 +260,8 @@ export class KvState {
   }
 
   /**
-   * Takes over the buckets of the right neighbour. `right` must not be used afterwards. The higher of the two revisions is kept, so that the next
-   * change of each key gets a higher revision than its last one.
+   * Takes over the buckets of the right neighbour. `right` must not be used afterwards. The higher of the two revisions
+   * is kept, so that the next change of each key gets a higher revision than its last one.
    * @returns the peers whose sessions changed
    */
   absorb(right: KvState): readonly PeerId[] {
@@ -254,9 +277,10 @@ export class KvState {
   }
 
   /**
-   * Extends the partition to the right, up to the bucket `last`. Called when an operator recovers the cluster, and this partition replaces lost ones.
-   * `pieces` are old states of the lost partitions, from left to right, and must not be used afterwards. This partition takes over their buckets
-   * and keys. Any new bucket that no piece covers starts empty.
+   * Extends the partition to the right, up to the bucket `last`. Called when an operator recovers the cluster, and this
+   * partition replaces lost ones. `pieces` are old states of the lost partitions, from left to right, and must not be
+   * used afterwards. This partition takes over their buckets and keys. Any new bucket that no piece covers starts
+   * empty.
    * @returns the peers whose sessions changed
    */
   extend(pieces: readonly KvState[], last: Bucket): readonly PeerId[] {

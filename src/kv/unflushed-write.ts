@@ -2,8 +2,9 @@ import { toRevision, viewOf, type BatchNumber, type Bucket, type Revision } from
 import type { KvWrite, StoredValue } from './types.js'
 
 /**
- * The newest write of a key, if it is not in the database yet. It lives for seconds, so the garbage collector copies it twice and marks it. Therefore
- * it keeps only the places of its key and value, not their two `Buffer` objects, which take about 100 bytes each. Every access makes a new view.
+ * The newest write of a key, if it is not in the database yet. It lives for seconds, so the garbage collector copies it
+ * twice and marks it. Therefore it keeps only the places of its key and value, not their two `Buffer` objects, which
+ * take about 100 bytes each. Every access makes a new view.
  */
 export class UnflushedWrite implements KvWrite {
   readonly bucket: Bucket

@@ -9,20 +9,29 @@ const LOOPED_BYTES_MAX = 32
 const SLAB_BYTES_MAX = 64 * 1024
 const SLAB_COUNT_MIN = 4
 
-/** An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ is replaced(1) ‖ key ‖ value. These are the offsets. */
+/**
+ * An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ is replaced(1) ‖ key ‖ value. These are the
+ * offsets.
+ */
 const [VALUE_LENGTH, REVISION, EXPIRY, IS_REPLACED, KEY] = [2, 4, 12, 20, 21]
 /** The value length of a key that does not exist, and the expiry of one that does not end. */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
 
-/** A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's address. */
+/**
+ * A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's
+ * address.
+ */
 const WAYS = 4
 const SET_LENGTH = 2 * WAYS
 const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
 /** The index takes at most this share of the memory. */
 const INDEX_SHARE = 1 / 3
 const RENEWAL_COUNT_MAX = 1024
-/** The oldest slab is emptied early while more than this share of the log is replaced entries. A lower share saves memory and copies more. */
+/**
+ * The oldest slab is emptied early while more than this share of the log is replaced entries. A lower share saves
+ * memory and copies more.
+ */
 const REPLACED_SHARE_MAX = 2 / 3
 
 /** A cached key; an undefined `value` means that there is no such key. */
@@ -42,14 +51,17 @@ interface Slab {
 }
 
 /**
- * Caches recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the previous value.
+ * Caches recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the
+ * previous value.
  *
- * The entries are bytes, not objects: objects would take several times the memory of a small value, and the garbage collector would have to copy and
- * mark each one. They form a log, whose oldest slab is dropped when it is full. An entry's address is its position in that log, so it is never used
- * again. A hit in the oldest quarter may append the entry anew. A value's bytes never change, so one that was handed out stays as it is.
- * Keys that are written again and again do not fill the memory: see `REPLACED_SHARE_MAX`.
+ * The entries are bytes, not objects: objects would take several times the memory of a small value, and the garbage
+ * collector would have to copy and mark each one. They form a log, whose oldest slab is dropped when it is full. An
+ * entry's address is its position in that log, so it is never used again. A hit in the oldest quarter may append the
+ * entry anew. A value's bytes never change, so one that was handed out stays as it is. Keys that are written again and
+ * again do not fill the memory: see `REPLACED_SHARE_MAX`.
  *
- * A hash has at most one slot in the index, and `put` always replaces or empties it. So an older value of a key cannot be found.
+ * A hash has at most one slot in the index, and `put` always replaces or empties it. So an older value of a key cannot
+ * be found.
  */
 export class ValueCache {
   readonly #bytesMax: number
@@ -62,7 +74,10 @@ export class ValueCache {
   #index = new Float64Array(SET_LENGTH)
   /** How many keys have got a slot since the index last grew. */
   #addedCount = 0
-  /** How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything out. */
+  /**
+   * How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything
+   * out.
+   */
   #renewalCount = 0
   /** The sum over all slabs. */
   #replacedBytes = 0
@@ -167,7 +182,10 @@ export class ValueCache {
     return -1
   }
 
-  /** The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter full. */
+  /**
+   * The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter
+   * full.
+   */
   #newSlot(hash: number): number {
     const index = this.#index
     let oldest = this.#setOf(hash)

@@ -10,7 +10,10 @@ const TICK_MS = 25
 export const TTL_MS = 600_000
 /** A key that is this old is no longer judged, because it may expire before a read is answered. */
 const JUDGED_MS_MAX = TTL_MS - 60_000
-/** A write is read again when it is this old, and its node has had no fault for as long: a refused write might appear when the node is back. */
+/**
+ * A write is read again when it is this old, and its node has had no fault for as long: a refused write might appear
+ * when the node is back.
+ */
 export const SETTLE_MS = 5000
 const AUDIT_EVERY_MS = 500
 /** The limit of a batch. */
@@ -34,7 +37,10 @@ interface Entry extends Write {
   isRetired: boolean
 }
 
-/** A workload through all nodes, also the frozen and the cut off ones, whose answers a `Ledger` judges (`DESIGN.md`, "The check"). */
+/**
+ * A workload through all nodes, also the frozen and the cut off ones, whose answers a `Ledger` judges (`DESIGN.md`,
+ * "The check").
+ */
 export class Check {
   readonly #world: CheckWorld
   readonly #prefix: string
@@ -97,7 +103,10 @@ export class Check {
     if (reader !== undefined) void this.#readLatest(reader.name)
   }
 
-  /** Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same partition. */
+  /**
+   * Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same
+   * partition.
+   */
   async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
     const wasSound = this.#soundNodes().includes(node)
@@ -144,7 +153,8 @@ export class Check {
       const judgedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
       if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
-        // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was read.
+        // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was
+        // read.
         await this.#world.client.deletePrefix(this.#nextSoundNode(), this.#prefix)
         return this.abort()
       }
@@ -153,7 +163,10 @@ export class Check {
     }
   }
 
-  /** The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not hold up the others. */
+  /**
+   * The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not
+   * hold up the others.
+   */
   #takeDue(): Entry[] {
     const nowMs = this.#world.nowMs()
     const due: Entry[] = []
@@ -201,7 +214,10 @@ export class Check {
     return this.#world.nowMs() - sentAtMs > JUDGED_MS_MAX
   }
 
-  /** The nodes that have had no fault for a while, or else the best that there are. One that is just back may need seconds to find the others. */
+  /**
+   * The nodes that have had no fault for a while, or else the best that there are. One that is just back may need
+   * seconds to find the others.
+   */
   #soundNodes(): string[] {
     const nodes = this.#world.nodes()
     const running = nodes.filter(({ state }) => state === 'running')

@@ -6,10 +6,16 @@ import type { WriteOutcome } from './ledger.js'
 
 /** The deadline that a node is given. It is short, so that a node without a quorum is seen to refuse. */
 const DEADLINE_MS = 2000
-/** A node that is silent for this long is given up. A frozen one therefore has the requests of the last seconds waiting when it thaws. */
+/**
+ * A node that is silent for this long is given up. A frozen one therefore has the requests of the last seconds waiting
+ * when it thaws.
+ */
 const SILENCE_MS = 3000
 
-/** What a key was found to hold; `value` is undefined if there is no such key. Undefined stands for a read without an answer. */
+/**
+ * What a key was found to hold; `value` is undefined if there is no such key. Undefined stands for a read without an
+ * answer.
+ */
 export type Found = { readonly value: string | undefined } | undefined
 
 /** The requests of the check. Each goes to one node, once, and never rejects. */

@@ -5,8 +5,8 @@ import type { ChildProcess } from 'node:child_process'
 const GUARD = 'process.stdin.on("close", () => { process.kill(Number(process.argv[1]), "SIGCONT") }).resume()'
 
 /**
- * Freezes and thaws one child process. A frozen node cannot notice that its supervisor was killed, and would hold its ports for ever. So for as
- * long as it is frozen, a small process stands by to thaw it.
+ * Freezes and thaws one child process. A frozen node cannot notice that its supervisor was killed, and would hold its
+ * ports for ever. So for as long as it is frozen, a small process stands by to thaw it.
  */
 export class Freezer {
   readonly #child: ChildProcess

@@ -10,7 +10,10 @@ import type { Fault, FaultKind, LabNodeState, LabReport } from './report.js'
 import { scenarioProblem, scenarioYaml } from './scenario.js'
 import type { Layout } from './scenario.js'
 
-/** How long the node that a client talks to is killed or frozen by default. The client could not ask that node for the repair. */
+/**
+ * How long the node that a client talks to is killed or frozen by default. The client could not ask that node for the
+ * repair.
+ */
 export const OWN_FAULT_MS = 5000
 /** How long such a fault waits for the node to pass the answer on. */
 export const DELIVERY_MS_MAX = 1000
@@ -57,7 +60,10 @@ interface Lasting {
 
 const refused = (reason: string): KvErrorDetail => ({ code: 'change_refused', reason })
 
-/** The supervisor's side of the fault lab: it answers the calls that nodes relay, and remembers what was done (`DESIGN.md`). */
+/**
+ * The supervisor's side of the fault lab: it answers the calls that nodes relay, and remembers what was done
+ * (`DESIGN.md`).
+ */
 export class Lab {
   readonly #world: LabWorld
   readonly #startMs: number
@@ -253,7 +259,10 @@ export class Lab {
     return undefined
   }
 
-  /** A pause counts for the fault that began or ended last before it, among those that last, or that the check has seen and have just ended. */
+  /**
+   * A pause counts for the fault that began or ended last before it, among those that last, or that the check has seen
+   * and have just ended.
+   */
   #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs
     let cause: Entry | undefined

@@ -14,8 +14,9 @@ export interface Write {
 }
 
 /**
- * Judges the answers of the check. Each key is written once, so no later write can hide a lost one, and no order of writes has to be searched. A read
- * must begin after its write has ended, and end before the key is deleted. `found` is the value that it got, or undefined for "no such key".
+ * Judges the answers of the check. Each key is written once, so no later write can hide a lost one, and no order of
+ * writes has to be searched. A read must begin after its write has ended, and end before the key is deleted. `found` is
+ * the value that it got, or undefined for "no such key".
  */
 export class Ledger {
   readonly #counts = {
@@ -44,7 +45,10 @@ export class Ledger {
       )
   }
 
-  /** The last read of a key, when the faults around its write are over. A write with an unknown outcome may or may not be there. */
+  /**
+   * The last read of a key, when the faults around its write are over. A write with an unknown outcome may or may not
+   * be there.
+   */
   audited({ key, value, node, outcome }: Write, found: string | undefined): void {
     if (outcome === 'acknowledged') {
       if (found === value) this.#counts.foundAgain++

@@ -20,7 +20,10 @@ export interface Channel {
   onMessage(listener: (message: unknown) => void): void
 }
 
-/** A node's side of the lab. It sends nothing until the supervisor has said hello, because other process managers open such a channel too. */
+/**
+ * A node's side of the lab. It sends nothing until the supervisor has said hello, because other process managers open
+ * such a channel too.
+ */
 export class LabRelay {
   /** Called when the lab cuts this node off, and when it reconnects it. */
   onCut: (isCut: boolean) => void = () => {}

@@ -12,14 +12,20 @@ export interface Fault {
   readonly endedAtMs: number | null
   /** When it ends by itself, or null if it lasts until it is repaired. */
   readonly dueAtMs: number | null
-  /** The longest that a write through the other nodes took, with its retries, in ms. Null if the check has measured none. */
+  /**
+   * The longest that a write through the other nodes took, with its retries, in ms. Null if the check has measured
+   * none.
+   */
   readonly pauseMs: number | null
 }
 
 /** `stopped`: the process has ended, but not by the lab. */
 export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped'
 
-/** `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was refused has taken effect. */
+/**
+ * `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was refused
+ * has taken effect.
+ */
 export type ViolationKind = 'lost' | 'stale' | 'phantom'
 
 export interface CheckCounts {

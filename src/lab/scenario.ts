@@ -30,7 +30,10 @@ interface Event {
   atMs: number
 }
 
-/** The faults as a file for `gokeydb sim --scenario`. Those that still last end after the last step. Only if there is no `scenarioProblem`. */
+/**
+ * The faults as a file for `gokeydb sim --scenario`. Those that still last end after the last step. Only if there is no
+ * `scenarioProblem`.
+ */
 export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: number): string {
   const { names, partitions, groups, replicas } = layout
   const simulated = (name: string): string => `node${names.indexOf(name) + 1}`

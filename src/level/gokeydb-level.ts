@@ -10,8 +10,9 @@ export interface GoKeyDbLevelOptions<K, V> extends AbstractDatabaseOptions<K, V>
   /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
   /**
-   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `refuse`. With `split` it is written in parts,
-   * in order, and is not atomic: others may see a part, and after a failure the first parts stay.
+   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `refuse`. With
+   * `split` it is written in parts, in order, and is not atomic: others may see a part, and after a failure the first
+   * parts stay.
    */
   readonly largeBatches?: 'refuse' | 'split' | undefined
 }
@@ -36,9 +37,9 @@ const MANIFEST = {
 }
 
 /**
- * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to 1,024 bytes and values up to
- * 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no snapshots. A failure of the cluster is a
- * `ClientError`, whose `outcome` says whether a write may have taken effect.
+ * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to
+ * 1,024 bytes and values up to 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no
+ * snapshots. A failure of the cluster is a `ClientError`, whose `outcome` says whether a write may have taken effect.
  */
 export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {
   readonly database: number

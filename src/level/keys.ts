@@ -1,6 +1,7 @@
 /**
- * abstract-level has an empty key, and the store has none. So a key that consists only of zero bytes, the empty one included, is stored with one
- * more. These are the smallest keys, so the order stays, and all other keys are stored as they are.
+ * abstract-level has an empty key, and the store has none. So a key that consists only of zero bytes, the empty one
+ * included, is stored with one more. These are the smallest keys, so the order stays, and all other keys are stored as
+ * they are.
  */
 const isAllZero = (key: Buffer): boolean => key.every((byte) => byte === 0)
 

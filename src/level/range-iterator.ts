@@ -29,7 +29,8 @@ export function scanOf(
     return key === undefined ? undefined : { key: storedKeyOf(key), isIncluded: included !== undefined }
   }
   const [lower, upper] = [bound(gte, gt), bound(lte, lt)]
-  const isEmpty = lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0 // the store would refuse this range
+  // The store would refuse this range.
+  const isEmpty = lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0
   return { database, lower, upper, reverse, withValues: values, limit: isEmpty ? 0 : limit < 0 ? undefined : limit }
 }
 

@@ -2,14 +2,18 @@ import type { PeerId } from '../base/index.js'
 import type { MemberRecord } from '../../protocols/membership/index.js'
 import { withHealth } from './precedence.js'
 
-/** The record as it is kept on disk and in the address book. A `suspect` member is stored as `alive`, because the suspicion may be wrong. */
+/**
+ * The record as it is kept on disk and in the address book. A `suspect` member is stored as `alive`, because the
+ * suspicion may be wrong.
+ */
 export const asRemembered = (record: MemberRecord): MemberRecord =>
   record.health === 'suspect' ? withHealth(record, 'alive') : record
 
 /**
- * Former members whose current state this node does not know. A member is here because its record was read from disk, because all reports about it
- * said `dead` or `left`, or because it was removed from the member list after a long absence. This node tries to reconnect to these members, but does
- * not gossip about them. The remembered record also keeps older gossip from putting the member back into the list (chitchat #155).
+ * Former members whose current state this node does not know. A member is here because its record was read from disk,
+ * because all reports about it said `dead` or `left`, or because it was removed from the member list after a long
+ * absence. This node tries to reconnect to these members, but does not gossip about them. The remembered record also
+ * keeps older gossip from putting the member back into the list (chitchat #155).
  */
 export class AddressBook {
   readonly #records = new Map<PeerId, MemberRecord>()

@@ -6,8 +6,8 @@ import type { LocalView } from './local-view.js'
 import { compareStatements, deadAsSuspect, isLeap, isPresent } from './precedence.js'
 
 /**
- * A summary of the member records that a node has: only the version of each. A version consists of the member's generation (how often its process has
- * started), its incarnation and its health.
+ * A summary of the member records that a node has: only the version of each. A version consists of the member's
+ * generation (how often its process has started), its incarnation and its health.
  */
 export type Digest = Omit<MembershipMessage & { readonly kind: 'digest' }, 'kind'>
 
@@ -26,10 +26,10 @@ const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): Mem
 })
 
 /**
- * A digest of all records that this node has. It names the members in the member list, whose records the receiver may request. It also names the
- * former members that this node still remembers, in its address book. The receiver cannot request the records of former members. They are named so
- * that other nodes do not keep sending this node the records of members that died long ago. If the address book is too large for a digest, only its
- * newest records are named.
+ * A digest of all records that this node has. It names the members in the member list, whose records the receiver may
+ * request. It also names the former members that this node still remembers, in its address book. The receiver cannot
+ * request the records of former members. They are named so that other nodes do not keep sending this node the records
+ * of members that died long ago. If the address book is too large for a digest, only its newest records are named.
  */
 export function digestOf(view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
@@ -38,8 +38,8 @@ export function digestOf(view: LocalView): Digest {
 }
 
 /**
- * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, the result also has the records of
- * members that the digest does not name.
+ * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, the result
+ * also has the records of members that the digest does not name.
  */
 export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[] {
   const namedVersions = new Map<PeerId, { readonly version: MemberVersion; readonly isListed: boolean }>()
@@ -55,7 +55,8 @@ export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[
       return
     }
     const order = compareStatements(record, known.version)
-    // An equal version is sent too if the peer has the member only in its address book. The peer then puts the member back into its list.
+    // An equal version is sent too if the peer has the member only in its address book. The peer then puts the member
+    // back into its list.
     if (order > 0 || (order === 0 && !known.isListed && isPresent(record.health))) records.push(record)
   }
   consider(view.own.record)
@@ -64,9 +65,10 @@ export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[
 }
 
 /**
- * A request for the records that are newer on a peer than on this node, according to the peer's digest. The request names this node's versions, so
- * that the peer sends everything newer. If this node has a member only in its address book, and the peer lists that member with the same version, the
- * request names the member under `remembered`. The peer then sends the record again, and this node puts the member back into its list.
+ * A request for the records that are newer on a peer than on this node, according to the peer's digest. The request
+ * names this node's versions, so that the peer sends everything newer. If this node has a member only in its address
+ * book, and the peer lists that member with the same version, the request names the member under `remembered`. The peer
+ * then sends the record again, and this node puts the member back into its list.
  */
 export function requestForNewer(digest: Digest, view: LocalView): Digest {
   const listed: MemberVersion[] = []

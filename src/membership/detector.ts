@@ -6,20 +6,27 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * A hint that a member has failed, such as a closed connection, causes an extra probe. That probe is postponed until the number of probes under way
- * is below this limit. If many connections break at once, the fault is probably this node's own. Failed probes lengthen this node's timeouts
- * (Lifeguard's local health), but without the limit, a burst of probes would make every member a suspect before the longer timeouts took effect.
+ * A hint that a member has failed, such as a closed connection, causes an extra probe. That probe is postponed until
+ * the number of probes under way is below this limit. If many connections break at once, the fault is probably this
+ * node's own. Failed probes lengthen this node's timeouts (Lifeguard's local health), but without the limit, a burst of
+ * probes would make every member a suspect before the longer timeouts took effect.
  */
 const PROBES_BESIDE_HINT_MAX = 3
 
-/** Maximum number of times that the ping of one probe is sent again because the connection closed. Further closures during that probe are ignored. */
+/**
+ * Maximum number of times that the ping of one probe is sent again because the connection closed. Further closures
+ * during that probe are ignored.
+ */
 const REPEATS_MAX = 3
 
 /** One probe of a member, from the first ping to the end of its interval. */
 interface Probe {
   readonly sequence: number
   readonly target: PeerId
-  /** The target's generation (number of process starts) when the probe began. The result of the probe says nothing about a later process. */
+  /**
+   * The target's generation (number of process starts) when the probe began. The result of the probe says nothing about
+   * a later process.
+   */
   readonly generation: Generation
   /** The time at which the ping was last sent. */
   sentMs: number
@@ -43,8 +50,8 @@ export interface DetectorParts {
 }
 
 /**
- * SWIM's failure detector (section 3.1) with Lifeguard's local health: one probe per interval, and additional probes after hints such as a closed
- * connection.
+ * SWIM's failure detector (section 3.1) with Lifeguard's local health: one probe per interval, and additional probes
+ * after hints such as a closed connection.
  */
 export class Detector {
   readonly #view: LocalView
@@ -53,9 +60,14 @@ export class Detector {
   readonly #health: LocalHealth
   readonly #options: MembershipOptions
   readonly #probes = new Map<number, Probe>()
-  /** The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old. */
+  /**
+   * The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old.
+   */
   readonly #hintedMs = new Map<PeerId, number>()
-  /** Peers for which a hint arrived while too many probes were under way. They are probed once fewer probes are under way. */
+  /**
+   * Peers for which a hint arrived while too many probes were under way. They are probed once fewer probes are under
+   * way.
+   */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
@@ -68,7 +80,10 @@ export class Detector {
     this.#nextProbeMs = parts.nowMs + parts.random.below(parts.options.probeIntervalMs) + 1
   }
 
-  /** Asks helpers to ping targets that have not answered, and ends failed probes. Then probes the next member if its time has come. */
+  /**
+   * Asks helpers to ping targets that have not answered, and ends failed probes. Then probes the next member if its
+   * time has come.
+   */
   tick(nowMs: number): void {
     for (const probe of this.#probes.values()) {
       if (probe.deadlineMs <= nowMs) this.#fail(probe, nowMs)
@@ -101,10 +116,11 @@ export class Detector {
   }
 
   /**
-   * To be called when the connection to a member closed. If a probe of the member is under way, its ping or the answer may have been lost with the
-   * connection. The ping is then sent again, so that the loss does not make the member a suspect. If no probe is under way, the member is probed out
-   * of turn, at most once per probe interval.
-   * @returns false if the member is not probed again, because it already answered an out-of-turn probe that began less than a probe interval ago
+   * To be called when the connection to a member closed. If a probe of the member is under way, its ping or the answer
+   * may have been lost with the connection. The ping is then sent again, so that the loss does not make the member a
+   * suspect. If no probe is under way, the member is probed out of turn, at most once per probe interval.
+   * @returns false if the member is not probed again, because it already answered an out-of-turn probe that began less
+   * than a probe interval ago
    */
   hint(peer: PeerId, nowMs: number): boolean {
     if (!this.#view.list.isPresent(peer)) return true
@@ -134,7 +150,10 @@ export class Detector {
     return false
   }
 
-  /** Handles an ack from a probe's target, or from a helper that got an ack from the target. An ack that answers no probe of this node is ignored. */
+  /**
+   * Handles an ack from a probe's target, or from a helper that got an ack from the target. An ack that answers no
+   * probe of this node is ignored.
+   */
   ack(from: PeerId, sequence: number, nowMs: number): void {
     const probe = this.#probes.get(sequence)
     if (probe === undefined || (from !== probe.target && !probe.helpers.includes(from))) return
@@ -148,13 +167,19 @@ export class Detector {
     if (isDirect && probe.repeats === REPEATS_MAX) list.measured(from, nowMs - probe.sentMs)
   }
 
-  /** Handles a nack: a helper got no answer from the target either. This shows that at least the path to the helper and back works. */
+  /**
+   * Handles a nack: a helper got no answer from the target either. This shows that at least the path to the helper and
+   * back works.
+   */
   nack(from: PeerId, target: PeerId, sequence: number): void {
     const probe = this.#probes.get(sequence)
     if (probe?.target === target && probe.helpers.includes(from)) probe.nacks.add(from)
   }
 
-  /** Drops all probes and ignores their results. To be called when this node was stalled and might have missed the answers, or when it leaves. */
+  /**
+   * Drops all probes and ignores their results. To be called when this node was stalled and might have missed the
+   * answers, or when it leaves.
+   */
   discard(): void {
     this.#probes.clear()
     this.#waitingHints.clear()

@@ -10,17 +10,21 @@ interface Update {
 }
 
 /**
- * Updates are grouped into tiers by how often they were sent. Replaced updates are removed lazily: a tier is purged of them once its length exceeds
- * `2 * current updates + REPLACED_MAX`.
+ * Updates are grouped into tiers by how often they were sent. Replaced updates are removed lazily: a tier is purged of
+ * them once its length exceeds `2 * current updates + REPLACED_MAX`.
  */
 const REPLACED_MAX = 64
 
 /**
- * Updates that are piggybacked on messages (SWIM section 4.1): only the newest one of each member. Updates that were sent least often are sent first.
- * Among updates that were sent equally often, the newest is first. Each update is dropped once it was sent `limit` times.
+ * Updates that are piggybacked on messages (SWIM section 4.1): only the newest one of each member. Updates that were
+ * sent least often are sent first. Among updates that were sent equally often, the newest is first. Each update is
+ * dropped once it was sent `limit` times.
  */
 export class Dissemination {
-  /** Tier n contains the updates that were sent n times, oldest first. It may also contain replaced updates, which are skipped. */
+  /**
+   * Tier n contains the updates that were sent n times, oldest first. It may also contain replaced updates, which are
+   * skipped.
+   */
   readonly #tiers: Update[][] = []
   readonly #bySubject = new Map<PeerId, Update>()
 

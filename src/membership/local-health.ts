@@ -1,6 +1,7 @@
 /**
- * Lifeguard's Local Health Multiplier (section IV-A). A score of 0 means healthy. A higher score suggests that this node itself is slow, so it gives
- * others more time to answer. The score changes by the paper's rules, not memberlist's (`docs/measured.md`, "Lifeguard's rules for local health").
+ * Lifeguard's Local Health Multiplier (section IV-A). A score of 0 means healthy. A higher score suggests that this
+ * node itself is slow, so it gives others more time to answer. The score changes by the paper's rules, not memberlist's
+ * (`docs/measured.md`, "Lifeguard's rules for local health").
  */
 export class LocalHealth {
   readonly #max: number
@@ -22,8 +23,8 @@ export class LocalHealth {
   }
 
   /**
-   * Raises the score by 1. To be called for each failed probe, missing nack, refuted accusation against this node, and stall (a pause of this
-   * process).
+   * Raises the score by 1. To be called for each failed probe, missing nack, refuted accusation against this node, and
+   * stall (a pause of this process).
    */
   worsen(): void {
     this.#score = Math.min(this.#max, this.#score + 1)

@@ -25,8 +25,9 @@ import { isSigned, isSameSignature } from './signatures.js'
 import { Suspicion, suspicionLimits } from './suspicion.js'
 
 /**
- * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record means that another node has just declared the member dead.
- * In a `sync` (two nodes reconcile their member lists), a `dead` record only shows what the sender has in its list.
+ * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record means that another node has
+ * just declared the member dead. In a `sync` (two nodes reconcile their member lists), a `dead` record only shows what
+ * the sender has in its list.
  */
 export type Channel = 'gossip' | 'sync'
 
@@ -54,8 +55,8 @@ export class LocalView {
   /** The time at which the next suspicion ends, or undefined if it must be computed again. */
   #nextExpiryMs: number | undefined = Infinity
   /**
-   * Peers that have shown that they hold an outdated record of this node or of themselves. They are sent the current record in the next rounds of
-   * gossip.
+   * Peers that have shown that they hold an outdated record of this node or of themselves. They are sent the current
+   * record in the next rounds of gossip.
    */
   readonly #stalePeers = new Set<PeerId>()
 
@@ -69,7 +70,10 @@ export class LocalView {
     this.#signatures = parts.signatures
   }
 
-  /** Number of received statements without a valid signature of the member that they are about. At most 4 are counted per message. */
+  /**
+   * Number of received statements without a valid signature of the member that they are about. At most 4 are counted
+   * per message.
+   */
   get unsignedCount(): number {
     return this.#unsignedCount
   }
@@ -160,13 +164,19 @@ export class LocalView {
     return deadlineMs
   }
 
-  /** Extends all suspicions by `lostMs`, because this node was not running for that time and could not receive refutations. */
+  /**
+   * Extends all suspicions by `lostMs`, because this node was not running for that time and could not receive
+   * refutations.
+   */
   postpone(lostMs: number): void {
     this.#nextExpiryMs = undefined
     for (const { suspicion } of this.list.suspects()) suspicion.postpone(lostMs)
   }
 
-  /** Moves a member from the list to the address book once it has been `dead` for `deadRememberedMs`, or `left` for `leftRememberedMs`. */
+  /**
+   * Moves a member from the list to the address book once it has been `dead` for `deadRememberedMs`, or `left` for
+   * `leftRememberedMs`.
+   */
   forgetLongAbsent(nowMs: number): void {
     for (const { record, sinceMs } of this.list.absent()) {
       const rememberedMs = record.health === 'left' ? this.#options.leftRememberedMs : this.#options.deadRememberedMs
@@ -181,8 +191,8 @@ export class LocalView {
   }
 
   /**
-   * Handles the report that `confirmer`'s own probe of a suspect failed too. Merely forwarding a `suspect` record does not count as a
-   * confirmation. If the confirmation counts, this node spreads it (Lifeguard section IV-B).
+   * Handles the report that `confirmer`'s own probe of a suspect failed too. Merely forwarding a `suspect` record does
+   * not count as a confirmation. If the confirmation counts, this node spreads it (Lifeguard section IV-B).
    */
   #confirm(member: Member, confirmer: PeerId): void {
     if (confirmer === member.record.peer || member.suspicion?.confirm(confirmer) !== true) return
@@ -191,7 +201,8 @@ export class LocalView {
   }
 
   /**
-   * Shortens this node's suspicion, because another node has declared the suspect dead. The suspect now only gets enough time to refute its death.
+   * Shortens this node's suspicion, because another node has declared the suspect dead. The suspect now only gets
+   * enough time to refute its death.
    */
   #shorten(peer: PeerId): void {
     this.list.get(peer)?.suspicion?.shorten()
@@ -242,9 +253,10 @@ export class LocalView {
   }
 
   /**
-   * Whether to accept a statement that is newer than the known record. Such a statement must stay within the limits of the wire format. It must also
-   * be signed by the member that it is about, or be another node's opinion (suspect, dead) about a record that the member signed. No signature is
-   * verified twice: the check is skipped for an opinion about the known record, and for a record in the address book, which was verified on arrival.
+   * Whether to accept a statement that is newer than the known record. Such a statement must stay within the limits of
+   * the wire format. It must also be signed by the member that it is about, or be another node's opinion (suspect,
+   * dead) about a record that the member signed. No signature is verified twice: the check is skipped for an opinion
+   * about the known record, and for a record in the address book, which was verified on arrival.
    */
   #isAcceptable(record: MemberRecord, known: MemberRecord | undefined): boolean {
     if (!isPlausible(record)) return false

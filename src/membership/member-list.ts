@@ -9,11 +9,17 @@ import type { Suspicion } from './suspicion.js'
 /** A member other than this node, with what this node has observed of it. */
 export interface Member {
   readonly record: MemberRecord
-  /** The time at which this node last saw a change in the member's health or generation (how many times its process has started). */
+  /**
+   * The time at which this node last saw a change in the member's health or generation (how many times its process has
+   * started).
+   */
   readonly sinceMs: number
   /** Defined only while the member is suspect. */
   readonly suspicion: Suspicion | undefined
-  /** Smoothed round-trip time from a ping to its ack. Undefined until the member's current process has answered a ping of this node. */
+  /**
+   * Smoothed round-trip time from a ping to its ack. Undefined until the member's current process has answered a ping
+   * of this node.
+   */
   readonly rttMs: number | undefined
 }
 
@@ -21,8 +27,9 @@ export interface Member {
 const RTT_GAIN = 1 / 8
 
 /**
- * All other members that were reported as alive or suspect since this process started. Members that have died or left stay listed for 24 hours by
- * default, or until a new member needs their place. Alive and suspect members are called present, and are also in `ring`.
+ * All other members that were reported as alive or suspect since this process started. Members that have died or left
+ * stay listed for 24 hours by default, or until a new member needs their place. Alive and suspect members are called
+ * present, and are also in `ring`.
  */
 export class MemberList {
   readonly #members = new Map<PeerId, Member>()
@@ -46,8 +53,8 @@ export class MemberList {
   }
 
   /**
-   * The members that this node probes, gossips to and asks for indirect probes: all present members or, when there are too many to watch them all,
-   * only the neighbours that `overlay` selects.
+   * The members that this node probes, gossips to and asks for indirect probes: all present members or, when there are
+   * too many to watch them all, only the neighbours that `overlay` selects.
    */
   get watched(): ProbeRing {
     return this.overlay.watched

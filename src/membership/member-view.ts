@@ -4,16 +4,20 @@ import type { Member } from './member-list.js'
 /** A member as this node sees it now. */
 export interface MemberView {
   readonly record: MemberRecord
-  /** The time at which this node last saw a change in the member's health or generation (how many times its process has started). */
+  /**
+   * The time at which this node last saw a change in the member's health or generation (how many times its process has
+   * started).
+   */
   readonly sinceMs: number
   /**
-   * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself answered. Undefined before the first such answer, and
-   * for this node.
+   * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself answered. Undefined
+   * before the first such answer, and for this node.
    */
   readonly rttMs: number | undefined
   /**
-   * This node's estimate of its own health, as in the Lifeguard extension of the SWIM membership protocol. 0 is healthy, and a higher score suggests
-   * that the node is slow. Undefined for other members, which do not report their scores.
+   * This node's estimate of its own health, as in the Lifeguard extension of the SWIM membership protocol. 0 is
+   * healthy, and a higher score suggests that the node is slow. Undefined for other members, which do not report their
+   * scores.
    */
   readonly localHealth: number | undefined
 }

@@ -18,10 +18,10 @@ import { ViewExchange } from './view-exchange.js'
 import { GOSSIP_SEQUENCE, MessageSender } from './message-sender.js'
 
 /**
- * Membership and failure detection: SWIM with Lifeguard's extensions, over reliable streams instead of UDP. This class does no I/O itself: its
- * methods are inputs, and `takeEffects` returns the messages to send and the other work for the caller. The caller must call `tick` at
- * `nextDeadlineMs`, but first pass in all messages that have already arrived. The member list is only this node's opinion, and must never decide what
- * a quorum is.
+ * Membership and failure detection: SWIM with Lifeguard's extensions, over reliable streams instead of UDP. This class
+ * does no I/O itself: its methods are inputs, and `takeEffects` returns the messages to send and the other work for the
+ * caller. The caller must call `tick` at `nextDeadlineMs`, but first pass in all messages that have already arrived.
+ * The member list is only this node's opinion, and must never decide what a quorum is.
  */
 export class Membership {
   readonly #own: OwnMemberRecord
@@ -66,8 +66,8 @@ export class Membership {
   }
 
   /**
-   * Adds records that were read from disk. This node tries to reconnect to these peers, but does not list them as members until a message reports
-   * them as alive or suspect. Malformed records are ignored.
+   * Adds records that were read from disk. This node tries to reconnect to these peers, but does not list them as
+   * members until a message reports them as alive or suspect. Malformed records are ignored.
    */
   remember(records: readonly MemberRecord[], nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -127,7 +127,8 @@ export class Membership {
     this.#relays.tick(nowMs)
     if (!this.#own.leaving) {
       this.#detector.tick(nowMs)
-      this.#view.expireSuspicions(nowMs) // after the probes, because a failed probe may confirm a suspicion, which may then end at once
+      // After the probes, because a failed probe may confirm a suspicion, which may then end at once.
+      this.#view.expireSuspicions(nowMs)
       this.#exchange.tick(nowMs)
     }
     if (this.#gossipDueMs <= nowMs) this.#gossip(nowMs)
@@ -141,16 +142,17 @@ export class Membership {
   }
 
   /**
-   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`, because that deadline is a little later than the time at which
-   * the next probe is due. A node that is awake anyway can use this method to start the probe on time.
+   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`, because that deadline is a little
+   * later than the time at which the next probe is due. A node that is awake anyway can use this method to start the
+   * probe on time.
    */
   isDue(nowMs: number): boolean {
     return nowMs >= this.nextDeadlineMs || (!this.#own.leaving && nowMs >= this.#detector.probeMs)
   }
 
   /**
-   * To be called when the last connection to a peer closed. If this node monitors the peer (`isNeighbour`), it probes the peer now. A closed
-   * connection alone never makes a member dead.
+   * To be called when the last connection to a peer closed. If this node monitors the peer (`isNeighbour`), it probes
+   * the peer now. A closed connection alone never makes a member dead.
    */
   connectionClosed(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -159,10 +161,11 @@ export class Membership {
   }
 
   /**
-   * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short time. If this node does not
-   * monitor the peer (`isNeighbour`), or too many other probes are under way, the peer only gets a plain ping, which has no timeout. Either way, the
-   * peer gets a chance to show that it is alive.
-   * @returns false if the peer is not probed again, because it has answered an out-of-turn probe that began less than a probe interval ago
+   * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short
+   * time. If this node does not monitor the peer (`isNeighbour`), or too many other probes are under way, the peer only
+   * gets a plain ping, which has no timeout. Either way, the peer gets a chance to show that it is alive.
+   * @returns false if the peer is not probed again, because it has answered an out-of-turn probe that began less than a
+   * probe interval ago
    */
   probeNow(peer: PeerId, nowMs: number): boolean {
     this.#advanceTime(nowMs)
@@ -171,23 +174,28 @@ export class Membership {
     return true
   }
 
-  /** To be called when a peer's host refused a connection. The peer's process must have exited or moved, so the peer is suspected immediately. */
+  /**
+   * To be called when a peer's host refused a connection. The peer's process must have exited or moved, so the peer is
+   * suspected immediately.
+   */
   connectionRefused(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
     this.#exchange.endExchange(peer)
     if (!this.#own.leaving) this.#view.suspect(peer, nowMs)
   }
 
-  /** Announces new addresses of this node by raising its incarnation. Does nothing if the addresses have not changed. */
+  /**
+   * Announces new addresses of this node by raising its incarnation. Does nothing if the addresses have not changed.
+   */
   updateSelf(change: { readonly multiaddrs?: readonly Multiaddr[]; readonly http?: string }, nowMs: number): void {
     this.#advanceTime(nowMs)
     if (this.#own.change(change)) this.#view.broadcasts.add(this.#own.record)
   }
 
   /**
-   * Gives this process a later generation, after another process has used this node's identity. Members that accepted the other process's record then
-   * accept this node's record again. The caller must be certain that this node is the original, not the copy. The new generation must already be
-   * durable.
+   * Gives this process a later generation, after another process has used this node's identity. Members that accepted
+   * the other process's record then accept this node's record again. The caller must be certain that this node is the
+   * original, not the copy. The new generation must already be durable.
    */
   supersede(generation: Generation, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -195,14 +203,18 @@ export class Membership {
     this.#view.broadcasts.add(this.#own.record)
   }
 
-  /** Sets the version of the cluster map (epoch) and the newest durable disk batch that this node reports in its probes and answers. */
+  /**
+   * Sets the version of the cluster map (epoch) and the newest durable disk batch that this node reports in its probes
+   * and answers.
+   */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
     this.#sender.setReportedState(state)
   }
 
   /**
-   * Announces that this node leaves. The announcement is sent at once to `retransmitLimit` members, and then spreads by gossip until the process
-   * exits. The node still answers messages, but no longer suspects members. Only its next process, which has a new generation, can join again.
+   * Announces that this node leaves. The announcement is sent at once to `retransmitLimit` members, and then spreads by
+   * gossip until the process exits. The node still answers messages, but no longer suspects members. Only its next
+   * process, which has a new generation, can join again.
    */
   leave(nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -221,8 +233,8 @@ export class Membership {
   }
 
   /**
-   * This node first, then all listed members: alive, suspect, dead or left. Former members that are only remembered for their addresses are not
-   * included.
+   * This node first, then all listed members: alive, suspect, dead or left. Former members that are only remembered for
+   * their addresses are not included.
    */
   members(): readonly MemberView[] {
     const views = [this.#ownView]
@@ -244,7 +256,10 @@ export class Membership {
     ]
   }
 
-  /** For each kind of temporary per-peer state, such as a pending exchange of member lists, the number of peers that have it. */
+  /**
+   * For each kind of temporary per-peer state, such as a pending exchange of member lists, the number of peers that
+   * have it.
+   */
   get perPeer(): Readonly<Record<string, number>> {
     return {
       pendingExchanges: this.#exchange.pendingCount,
@@ -253,7 +268,10 @@ export class Membership {
     }
   }
 
-  /** Returns a member, or undefined if the peer was not reported as alive or suspect since this process started, or was removed from the list. */
+  /**
+   * Returns a member, or undefined if the peer was not reported as alive or suspect since this process started, or was
+   * removed from the list.
+   */
   get(peer: PeerId): MemberView | undefined {
     if (peer === this.#own.record.peer) return this.#ownView
     const member = this.#view.list.get(peer)
@@ -270,14 +288,17 @@ export class Membership {
   }
 
   /**
-   * Whether the cluster is too large for a mesh, in which each member probes all others. It then uses an overlay, in which each member only probes
-   * and gossips to some of the others, its neighbours.
+   * Whether the cluster is too large for a mesh, in which each member probes all others. It then uses an overlay, in
+   * which each member only probes and gossips to some of the others, its neighbours.
    */
   get usesOverlay(): boolean {
     return this.#view.list.overlay.isOn
   }
 
-  /** Whether this node itself probes the peer. In a mesh, it probes all alive and suspect members; in the overlay, only its neighbours. */
+  /**
+   * Whether this node itself probes the peer. In a mesh, it probes all alive and suspect members; in the overlay, only
+   * its neighbours.
+   */
   isNeighbour(peer: PeerId): boolean {
     const { list } = this.#view
     return list.overlay.isOn ? list.overlay.isNeighbour(peer) : list.isPresent(peer)
@@ -300,16 +321,17 @@ export class Membership {
   }
 
   /**
-   * How many received records were ignored because they were not validly signed by the member that they describe. If there are any, some member is
-   * forging records or is faulty.
+   * How many received records were ignored because they were not validly signed by the member that they describe. If
+   * there are any, some member is forging records or is faulty.
    */
   get unsignedCount(): number {
     return this.#view.unsignedCount
   }
 
   /**
-   * To be called first by every input. If deadlines were missed, this node was not running for some time (a paused process, a busy event loop), and
-   * cannot blame others for their silence. So probes under way are dropped, and suspicions are extended by that time.
+   * To be called first by every input. If deadlines were missed, this node was not running for some time (a paused
+   * process, a busy event loop), and cannot blame others for their silence. So probes under way are dropped, and
+   * suspicions are extended by that time.
    */
   #advanceTime(nowMs: number): void {
     const stallMsMax = this.#health.scale(this.#options.stallMsMax)
@@ -324,7 +346,10 @@ export class Membership {
     this.#lastMs = Math.max(this.#lastMs, nowMs)
   }
 
-  /** To be called when a peer shows that it is alive. If this node does not list it as alive or suspect, the two exchange their member lists. */
+  /**
+   * To be called when a peer shows that it is alive. If this node does not list it as alive or suspect, the two
+   * exchange their member lists.
+   */
   #peerSeen(peer: PeerId, nowMs: number): void {
     if (peer !== this.#own.record.peer && !this.#own.leaving) this.#exchange.peerSeen(peer, nowMs)
   }

@@ -26,7 +26,10 @@ export class MessageSender {
     this.#effects = effects
   }
 
-  /** Sets what this node reports in its probes and answers: its version of the cluster map (epoch), and the number of its last fsynced disk batch. */
+  /**
+   * Sets what this node reports in its probes and answers: its version of the cluster map (epoch), and the number of
+   * its last fsynced disk batch.
+   */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
     this.#epoch = state.epoch
     this.#durableBatch = state.durableBatch
@@ -42,7 +45,10 @@ export class MessageSender {
     return sequence
   }
 
-  /** Asks `to` to ping `target` for this node. The answer will have the number `sequence`, which is that of the direct probe. */
+  /**
+   * Asks `to` to ping `target` for this node. The answer will have the number `sequence`, which is that of the direct
+   * probe.
+   */
   pingRequest(to: PeerId, target: PeerId, sequence: number): void {
     this.#effects.send(to, { kind: 'ping-request', target, ...this.#header(to, sequence, target) })
   }
@@ -65,7 +71,10 @@ export class MessageSender {
     this.#effects.send(to, { kind: 'digest', ...digestOf(this.#view) })
   }
 
-  /** Answers a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this node lacks. */
+  /**
+   * Answers a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this node
+   * lacks.
+   */
   answerDigest(to: PeerId, digest: Digest, asks: boolean): void {
     this.sync(to, recordsNewerThan(digest, this.#view))
     if (digest.reply)
@@ -85,9 +94,10 @@ export class MessageSender {
   }
 
   /**
-   * The updates to piggyback on one message. This node's own record comes first, if the receiver might lack it. Next comes any suspicion against the
-   * receiver, or against the member that the receiver is asked to ping, so that the suspect can refute it. This is Lifeguard's buddy system (section
-   * IV-C), except that it applies to every message, and also to members that this node considers dead.
+   * The updates to piggyback on one message. This node's own record comes first, if the receiver might lack it. Next
+   * comes any suspicion against the receiver, or against the member that the receiver is asked to ping, so that the
+   * suspect can refute it. This is Lifeguard's buddy system (section IV-C), except that it applies to every message,
+   * and also to members that this node considers dead.
    */
   #updates(to: PeerId, about: PeerId | undefined): MemberRecord[] {
     const { own, list, broadcasts } = this.#view
@@ -95,7 +105,8 @@ export class MessageSender {
     this.#view.clearStale(to)
     const updates = new Map<PeerId, MemberRecord>()
     const add = (record: MemberRecord): void => {
-      // A record without a signature was stored by an earlier version of this software, and other members would not accept it.
+      // A record without a signature was stored by an earlier version of this software, and other members would not
+      // accept it.
       if (record.signature.length > 0) updates.set(record.peer, record)
     }
     if (isStale || !list.isPresent(to)) add(own.record)

@@ -1,108 +1,123 @@
 import { MEMBERS_MAX, UPDATES_PER_MESSAGE_MAX } from './limits.js'
 
-/** Settings of membership. Defaults are those of memberlist's LAN profile (commit 1b4c746) unless another source is named. */
+/**
+ * Settings of membership. Defaults are those of memberlist's LAN profile (commit 1b4c746) unless another source is
+ * named.
+ */
 export interface MembershipOptions {
   /**
-   * Time in ms between two probes (SWIM's protocol period T'). A higher value means less traffic; with a lower one, failures are suspected earlier.
-   * Default 1000.
+   * Time in ms between two probes (SWIM's protocol period T'). A higher value means less traffic; with a lower one,
+   * failures are suspected earlier. Default 1000.
    */
   readonly probeIntervalMs: number
   /**
-   * How long a due probe may be delayed, in ms. This lets the probe be sent when this node wakes up anyway, for an input or another deadline. The
-   * delay does not postpone the following probe. A higher value wakes an idle node less often; a lower one makes probes more regular. Default 0.
+   * How long a due probe may be delayed, in ms. This lets the probe be sent when this node wakes up anyway, for an
+   * input or another deadline. The delay does not postpone the following probe. A higher value wakes an idle node less
+   * often; a lower one makes probes more regular. Default 0.
    */
   readonly probeDelayMsMax: number
   /**
-   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the target. With a higher value,
-   * a ping that TCP must retransmit (which takes 200 ms or more) is less likely to need helpers. A lower value leaves the helpers more time.
-   * Default 500.
+   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the
+   * target. With a higher value, a ping that TCP must retransmit (which takes 200 ms or more) is less likely to need
+   * helpers. A lower value leaves the helpers more time. Default 500.
    */
   readonly probeTimeoutMs: number
   /**
-   * The longest one-way delay of a message in a healthy network, in ms. Used only to check that `probeIntervalMs` exceeds `probeTimeoutMs` by
-   * enough. A higher value requires a greater difference. Default 30.
+   * The longest one-way delay of a message in a healthy network, in ms. Used only to check that `probeIntervalMs`
+   * exceeds `probeTimeoutMs` by enough. A higher value requires a greater difference. Default 30.
    */
   readonly networkDelayMsMax: number
   /**
-   * Number of helpers to ask when a direct probe is unanswered (SWIM's k). A higher value means fewer false suspicions; a lower one means less
-   * traffic. Default 3.
+   * Number of helpers to ask when a direct probe is unanswered (SWIM's k). A higher value means fewer false suspicions;
+   * a lower one means less traffic. Default 3.
    */
   readonly indirectProbes: number
   /**
-   * Lifeguard's α: with N members, a suspected member has at least α · max(1, log10 N) probe intervals before it is declared dead. This is the
-   * shortest suspicion. With a higher value, fewer living members are declared dead; with a lower one, failed members are declared dead earlier.
-   * Default 4.
+   * Lifeguard's α: with N members, a suspected member has at least α · max(1, log10 N) probe intervals before it is
+   * declared dead. This is the shortest suspicion. With a higher value, fewer living members are declared dead; with a
+   * lower one, failed members are declared dead earlier. Default 4.
    */
   readonly suspicionMultiplier: number
   /**
-   * Lifeguard's β: a suspicion that no other node confirms lasts this many times as long as the shortest suspicion. 1 is plain SWIM. With a higher
-   * value, a member that only one node suspects is declared dead later. Default 6.
+   * Lifeguard's β: a suspicion that no other node confirms lasts this many times as long as the shortest suspicion. 1
+   * is plain SWIM. With a higher value, a member that only one node suspects is declared dead later. Default 6.
    */
   readonly suspicionMaxMultiplier: number
   /**
-   * λ: each update is sent λ · ceil(log10(N + 1)) times among N members. With a higher value, updates reach all members more reliably; a lower one
-   * means less traffic. Default 4.
+   * λ: each update is sent λ · ceil(log10(N + 1)) times among N members. With a higher value, updates reach all members
+   * more reliably; a lower one means less traffic. Default 4.
    */
   readonly retransmitMultiplier: number
   /**
-   * Time in ms between two rounds of gossip while updates are waiting to be sent. With a higher value, more updates share a message; with a lower
-   * one, they spread faster. Default 200.
+   * Time in ms between two rounds of gossip while updates are waiting to be sent. With a higher value, more updates
+   * share a message; with a lower one, they spread faster. Default 200.
    */
   readonly gossipIntervalMs: number
   /**
-   * Number of members to which one round of gossip is sent. With a higher value, updates spread faster; a lower one means less traffic. Default 3.
+   * Number of members to which one round of gossip is sent. With a higher value, updates spread faster; a lower one
+   * means less traffic. Default 3.
    */
   readonly gossipFanout: number
   /**
-   * Maximum number of updates per message, 1–32 (the wire format allows no more). With a higher value, waiting updates are sent sooner; with a lower
-   * one, the receiver has less to read before it answers a probe. Default 32.
+   * Maximum number of updates per message, 1–32 (the wire format allows no more). With a higher value, waiting updates
+   * are sent sooner; with a lower one, the receiver has less to read before it answers a probe. Default 32.
    */
   readonly updatesPerMessageMax: number
   /**
-   * Time in ms between two comparisons of this node's member list with that of a random member. With more than 32 members, the interval is longer
-   * (`syncIntervalMsOf`). A higher value means less traffic; with a lower one, a member that missed gossip catches up sooner. Default 30 000.
+   * Time in ms between two comparisons of this node's member list with that of a random member. With more than 32
+   * members, the interval is longer (`syncIntervalMsOf`). A higher value means less traffic; with a lower one, a member
+   * that missed gossip catches up sooner. Default 30 000.
    */
   readonly syncIntervalMs: number
   /**
-   * Time in ms between two attempts to reconnect to members that are dead, have left, or are no longer listed (serf's ReconnectInterval is 30 s).
-   * With a higher value, dead hosts are dialled less often; with a lower one, the sides of a healed network partition merge sooner. Default 10 000.
+   * Time in ms between two attempts to reconnect to members that are dead, have left, or are no longer listed (serf's
+   * ReconnectInterval is 30 s). With a higher value, dead hosts are dialled less often; with a lower one, the sides of
+   * a healed network partition merge sooner. Default 10 000.
    */
   readonly reconnectIntervalMs: number
   /**
-   * How long a dead member stays listed, in ms. After that, only its address is remembered, for attempts to reconnect. With a higher value,
-   * operators see dead members for longer; with a lower one, syncs (comparisons of member lists) are smaller. Default 24 h, as in the serf library.
-   * Issue #19 of foca, another SWIM library, shows what goes wrong if the time is too short.
+   * How long a dead member stays listed, in ms. After that, only its address is remembered, for attempts to reconnect.
+   * With a higher value, operators see dead members for longer; with a lower one, syncs (comparisons of member lists)
+   * are smaller. Default 24 h, as in the serf library. Issue #19 of foca, another SWIM library, shows what goes wrong
+   * if the time is too short.
    */
   readonly deadRememberedMs: number
-  /** How long a member that left stays listed, in ms. The trade-off is that of `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
+  /**
+   * How long a member that left stays listed, in ms. The trade-off is that of `deadRememberedMs`. Default 24 h (serf's
+   * TombstoneTimeout).
+   */
   readonly leftRememberedMs: number
   /**
-   * Lifeguard's S: the upper limit of the local health score, which rises when this node itself seems to be slow. 0 turns the score off. With a
-   * higher value, a slow node gives other members more time before it suspects them. Default 8.
+   * Lifeguard's S: the upper limit of the local health score, which rises when this node itself seems to be slow. 0
+   * turns the score off. With a higher value, a slow node gives other members more time before it suspects them.
+   * Default 8.
    */
   readonly localHealthMax: number
   /**
-   * This node considers itself stalled if it misses a deadline by more than `stallMsMax` · (1 + local health score) ms. It then ignores
-   * the results of its current probes, and extends its suspicions by the lost time. Garbage collection, JSON and synchronous cryptography can stall
-   * Node.js's event loop. If the value is too high, a slow node suspects others; with a lower one, shorter pauses count as stalls. Default 100.
+   * This node considers itself stalled if it misses a deadline by more than `stallMsMax` · (1 + local health score) ms.
+   * It then ignores the results of its current probes, and extends its suspicions by the lost time. Garbage collection,
+   * JSON and synchronous cryptography can stall Node.js's event loop. If the value is too high, a slow node suspects
+   * others; with a lower one, shorter pauses count as stalls. Default 100.
    */
   readonly stallMsMax: number
   /**
-   * Maximum number of listed members besides this node, 1–1023, because one sync has room for 1024 records. A higher value allows larger clusters; a
-   * lower one means less memory and smaller syncs. Default 1023.
+   * Maximum number of listed members besides this node, 1–1023, because one sync has room for 1024 records. A higher
+   * value allows larger clusters; a lower one means less memory and smaller syncs. Default 1023.
    */
   readonly membersMax: number
   /**
-   * Up to this number of members, this node included, each member watches (probes) every other one; this is the mesh. With more members, a node only
-   * watches its neighbours in an overlay (20 at most), and needs few other connections. The nodes return to the mesh when the cluster shrinks below
-   * 90 % of this limit. The value must be the same on every node. Otherwise, some neighbours do not watch each other. A higher value means more
-   * connections (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request between two members
-   * must open a connection. Default 200.
+   * Up to this number of members, this node included, each member watches (probes) every other one; this is the mesh.
+   * With more members, a node only watches its neighbours in an overlay (20 at most), and needs few other connections.
+   * The nodes return to the mesh when the cluster shrinks below 90 % of this limit. The value must be the same on every
+   * node. Otherwise, some neighbours do not watch each other. A higher value means more connections
+   * (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request
+   * between two members must open a connection. Default 200.
    */
   readonly meshMembersMax: number
   /**
-   * Maximum number of former members that are remembered in addition to the listed members. Beyond that, the least recently updated one is evicted.
-   * With a higher value, more former members can be found again; a lower one takes less memory. Default 1024.
+   * Maximum number of former members that are remembered in addition to the listed members. Beyond that, the least
+   * recently updated one is evicted. With a higher value, more former members can be found again; a lower one takes
+   * less memory. Default 1024.
    */
   readonly rememberedMax: number
 }
@@ -154,7 +169,8 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
     }
   }
   // A helper sends a nack to report that the target has not answered its ping.
-  // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack and consider itself slow.
+  // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack
+  // and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
     problems.push(
@@ -168,8 +184,8 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
   if (options.syncIntervalMs < options.probeIntervalMs) problems.push('syncIntervalMs must be at least probeIntervalMs')
   if (options.reconnectIntervalMs < options.probeIntervalMs)
     problems.push('reconnectIntervalMs must be at least probeIntervalMs')
-  // If a member were removed from the list before syncs have told everyone of its death, the death would be spread as news again and again
-  // (foca's issue #19).
+  // If a member were removed from the list before syncs have told everyone of its death, the death would be spread as
+  // news again and again (foca's issue #19).
   const rememberedMsMin = 10 * options.syncIntervalMs
   if (options.deadRememberedMs < rememberedMsMin)
     problems.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
@@ -178,16 +194,25 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
   return problems
 }
 
-/** How long a helper waits for the target before it sends a nack, in ms: 80 % of the probe timeout (Lifeguard, section IV-A). */
+/**
+ * How long a helper waits for the target before it sends a nack, in ms: 80 % of the probe timeout (Lifeguard, section
+ * IV-A).
+ */
 export const nackDelayMs = (options: MembershipOptions): number => Math.floor(0.8 * options.probeTimeoutMs)
 
-/** Duration in ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist `suspicionTimeout`). */
+/**
+ * Duration in ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist
+ * `suspicionTimeout`).
+ */
 export function suspicionMsMin(options: MembershipOptions, memberCount: number): number {
   const scale = Math.max(1, Math.log10(Math.max(1, memberCount)))
   return Math.round(options.suspicionMultiplier * scale * options.probeIntervalMs)
 }
 
-/** The number of confirmations that shorten a suspicion to its minimum: K = α - 2, or 0 if there are too few other members to confirm it. */
+/**
+ * The number of confirmations that shorten a suspicion to its minimum: K = α - 2, or 0 if there are too few other
+ * members to confirm it.
+ */
 export function confirmationsWanted(options: MembershipOptions, memberCount: number): number {
   const wanted = Math.max(0, options.suspicionMultiplier - 2)
   return memberCount - 2 < wanted ? 0 : wanted
@@ -198,7 +223,10 @@ export function retransmitLimit(options: MembershipOptions, memberCount: number)
   return options.retransmitMultiplier * Math.ceil(Math.log10(memberCount + 1))
 }
 
-/** Time in ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N (memberlist `pushPullScale`). */
+/**
+ * Time in ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N
+ * (memberlist `pushPullScale`).
+ */
 export function syncIntervalMsOf(options: MembershipOptions, memberCount: number): number {
   return memberCount <= 32
     ? options.syncIntervalMs

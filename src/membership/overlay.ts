@@ -3,8 +3,8 @@ import { ProbeRing } from './probe-ring.js'
 import { Rings } from './rings.js'
 
 /**
- * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without this hysteresis, one member
- * that joins and leaves repeatedly would switch the overlay on and off.
+ * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without
+ * this hysteresis, one member that joins and leaves repeatedly would switch the overlay on and off.
  */
 const MESH_BELOW_PERCENT = 90
 
@@ -12,14 +12,18 @@ export interface OverlayParts {
   readonly own: PeerId
   readonly random: Prng
   readonly meshMembersMax: number
-  /** All present (alive or suspect) members except this node. The caller updates this list, and calls `inserted` or `removed` for each change. */
+  /**
+   * All present (alive or suspect) members except this node. The caller updates this list, and calls `inserted` or
+   * `removed` for each change.
+   */
   readonly members: ProbeRing
 }
 
 /**
- * Selects the members that this node watches, that is, probes and gossips to. With up to `meshMembersMax` members, a node watches all present ones
- * (the mesh). With more members, it only watches its neighbours on several pseudo-randomly ordered rings of all members (the overlay), which limits
- * its number of connections (DESIGN.md, "Overlay").
+ * Selects the members that this node watches, that is, probes and gossips to. With up to `meshMembersMax` members, a
+ * node watches all present ones (the mesh). With more members, it only watches its neighbours on several
+ * pseudo-randomly ordered rings of all members (the overlay), which limits its number of connections (DESIGN.md,
+ * "Overlay").
  */
 export class Overlay {
   readonly #members: ProbeRing
@@ -43,9 +47,10 @@ export class Overlay {
   }
 
   /**
-   * Whether connections to members that are not neighbours may be closed. These connections must stay open while the number of members is between 90
-   * and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this node's overlay is still on. But a node that started after the
-   * cluster shrank has its overlay off. That node watches all members, so it would reopen a closed connection at once.
+   * Whether connections to members that are not neighbours may be closed. These connections must stay open while the
+   * number of members is between 90 and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this
+   * node's overlay is still on. But a node that started after the cluster shrank has its overlay off. That node watches
+   * all members, so it would reopen a closed connection at once.
    */
   get isSparse(): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax

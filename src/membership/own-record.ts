@@ -10,8 +10,8 @@ export interface MembershipSelf {
   readonly peer: PeerId
   readonly name: NodeName
   /**
-   * The generation counts the starts of this node's process. It must be on disk before this object is created, and higher than the generation of any
-   * earlier process.
+   * The generation counts the starts of this node's process. It must be on disk before this object is created, and
+   * higher than the generation of any earlier process.
    */
   readonly generation: Generation
   /** Only the first 16 that fit the wire format are announced. */
@@ -20,8 +20,8 @@ export interface MembershipSelf {
 }
 
 /**
- * How this node classifies a statement about itself. A statement is a member record received by gossip. An announcement is a version of this node's
- * own record that it has signed and published.
+ * How this node classifies a statement about itself. A statement is a member record received by gossip. An announcement
+ * is a version of this node's own record that it has signed and published.
  * - `stale`: this node has made a newer announcement, which the sender lacks.
  * - `accused`: this node has to refute the statement with a higher incarnation.
  * - `later-generation` and `same-generation`: the statement is about an announcement that this process never made.
@@ -29,7 +29,10 @@ export interface MembershipSelf {
  */
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
 
-/** This node's own record. Only this node changes it, and signs each change. New addresses and refutations raise the incarnation. */
+/**
+ * This node's own record. Only this node changes it, and signs each change. New addresses and refutations raise the
+ * incarnation.
+ */
 export class OwnMemberRecord {
   readonly #signatures: Signatures
   #record: MemberRecord
@@ -74,15 +77,19 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) counts only if it is a record that this node has signed. Other
-   * members keep that signature when they mark the record `suspect` or `dead`. Returns false for `suspect` and `dead` statements about this node's
-   * current announcement, because any member may make those. Returns true for all other accusations.
+   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) counts only if it is a record
+   * that this node has signed. Other members keep that signature when they mark the record `suspect` or `dead`. Returns
+   * false for `suspect` and `dead` statements about this node's current announcement, because any member may make
+   * those. Returns true for all other accusations.
    */
   needsOwnSignature(statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)
   }
 
-  /** Refutes an accusation by raising the incarnation to max(this node's, the accusation's) + 1, like `refute` in HashiCorp's memberlist library. */
+  /**
+   * Refutes an accusation by raising the incarnation to max(this node's, the accusation's) + 1, like `refute` in
+   * HashiCorp's memberlist library.
+   */
   refute(accusation: MemberRecord): void {
     this.#raise(accusation.incarnation, {})
   }
@@ -96,7 +103,10 @@ export class OwnMemberRecord {
     return true
   }
 
-  /** Continues with a later generation, because other members have accepted the record of another process that has this node's key. */
+  /**
+   * Continues with a later generation, because other members have accepted the record of another process that has this
+   * node's key.
+   */
   supersede(generation: Generation): void {
     assert(generation > this.#record.generation, 'generations only rise')
     this.#record = signed({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)

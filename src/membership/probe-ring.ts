@@ -1,13 +1,20 @@
 import type { PeerId, Prng } from '../base/index.js'
 
-/** If the ring has more than this many members per peer requested from `pick`, random draws are cheaper than listing all eligible members. */
+/**
+ * If the ring has more than this many members per peer requested from `pick`, random draws are cheaper than listing all
+ * eligible members.
+ */
 const MEMBERS_PER_PICK_MIN = 8
-/** `pick` makes at most this many random draws per requested peer. After that, it falls back to listing all eligible members. */
+/**
+ * `pick` makes at most this many random draws per requested peer. After that, it falls back to listing all eligible
+ * members.
+ */
 const DRAWS_MAX = 8
 
 /**
- * The order of probing (SWIM section 4.3): round robin through a shuffled list, which is reshuffled after each pass. So with n members, two probes of
- * the same member are at most 2n - 1 probe intervals apart. A new member is inserted at a uniformly random position.
+ * The order of probing (SWIM section 4.3): round robin through a shuffled list, which is reshuffled after each pass. So
+ * with n members, two probes of the same member are at most 2n - 1 probe intervals apart. A new member is inserted at a
+ * uniformly random position.
  */
 export class ProbeRing {
   readonly #random: Prng
@@ -62,7 +69,10 @@ export class ProbeRing {
     return eligible.slice(0, picked)
   }
 
-  /** Draws peers at random until there are `count`. Returns undefined if that takes too many draws, because few are eligible. */
+  /**
+   * Draws peers at random until there are `count`. Returns undefined if that takes too many draws, because few are
+   * eligible.
+   */
   #pickFew(count: number, accept: (peer: PeerId) => boolean): PeerId[] | undefined {
     const picked: PeerId[] = []
     for (let draws = 0; draws < count * DRAWS_MAX; draws++) {

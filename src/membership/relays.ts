@@ -15,7 +15,10 @@ interface Relay {
   readonly expiresAtMs: number
 }
 
-/** SWIM's indirect probes: when another member gets no answer from a target, this node pings the target for it and relays the answer. */
+/**
+ * SWIM's indirect probes: when another member gets no answer from a target, this node pings the target for it and
+ * relays the answer.
+ */
 export class Relays {
   readonly #sender: MessageSender
   readonly #options: MembershipOptions

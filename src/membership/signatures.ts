@@ -8,7 +8,10 @@ export const signed = (record: Omit<MemberRecord, 'signature'>, signatures: Sign
   signature: signatures.sign(encodeSelfStatement(record))
 })
 
-/** Whether a record is validly signed by the member that it is about. A member signs its record when it announces itself and when it leaves. */
+/**
+ * Whether a record is validly signed by the member that it is about. A member signs its record when it announces itself
+ * and when it leaves.
+ */
 export function isSigned(record: MemberRecord, signatures: Signatures): boolean {
   return (
     record.signature.length === SIGNATURE_SIZE_BYTES &&

@@ -22,8 +22,8 @@ export function suspicionLimits(options: MembershipOptions, memberCount: number)
 }
 
 /**
- * The time in ms until a suspect is declared dead after C confirmations (`confirmed`): max - (max - min) · ln(C + 1) / ln(K + 1) (Lifeguard, section
- * IV-B).
+ * The time in ms until a suspect is declared dead after C confirmations (`confirmed`): max - (max - min) · ln(C + 1) /
+ * ln(K + 1) (Lifeguard, section IV-B).
  */
 export function suspicionTimeoutMs(limits: SuspicionLimits, confirmed: number): number {
   if (limits.confirmations === 0) return limits.minMs
@@ -39,7 +39,10 @@ export class Suspicion {
   #startMs: number
   #deadlineMs: number
 
-  /** @param originator the accuser in the first report of this suspicion; further reports from it do not count as confirmations */
+  /**
+   * @param originator the accuser in the first report of this suspicion; further reports from it do not count as
+   * confirmations
+   */
   constructor(limits: SuspicionLimits, originator: PeerId, nowMs: number) {
     this.#limits = limits
     this.#originator = originator
@@ -48,8 +51,8 @@ export class Suspicion {
   }
 
   /**
-   * Records that `confirmer` suspects the member too. Each confirmer counts once, and at most K of them count. Returns whether this confirmation
-   * counted.
+   * Records that `confirmer` suspects the member too. Each confirmer counts once, and at most K of them count. Returns
+   * whether this confirmation counted.
    */
   confirm(confirmer: PeerId): boolean {
     if (
@@ -67,8 +70,9 @@ export class Suspicion {
   }
 
   /**
-   * Shortens the suspicion, because another node has declared the member dead. The suspicion then lasts at most half of `minMs` from its start, so
-   * its deadline may already have passed. A live member needs much less than half of `minMs` to refute a suspicion.
+   * Shortens the suspicion, because another node has declared the member dead. The suspicion then lasts at most half of
+   * `minMs` from its start, so its deadline may already have passed. A live member needs much less than half of `minMs`
+   * to refute a suspicion.
    */
   shorten(): void {
     this.#deadlineMs = Math.min(this.#deadlineMs, this.#startMs + Math.ceil(this.#limits.minMs / 2))
@@ -80,7 +84,10 @@ export class Suspicion {
     this.#deadlineMs += lostMs
   }
 
-  /** The time at which the member is declared dead unless it refutes the suspicion. After a confirmation, this time may be in the past. */
+  /**
+   * The time at which the member is declared dead unless it refutes the suspicion. After a confirmation, this time may
+   * be in the past.
+   */
   get deadlineMs(): number {
     return this.#deadlineMs
   }

@@ -7,8 +7,9 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to dead or departed members in its list.
- * The same limit applies separately to its address book (former members that are not in the list).
+ * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to dead or
+ * departed members in its list. The same limit applies separately to its address book (former members that are not in
+ * the list).
  */
 const RECONNECTS_WHEN_ALONE = 3
 
@@ -26,8 +27,8 @@ export interface ViewExchangeParts {
 }
 
 /**
- * Keeps the members' views (member lists) in agreement. It exchanges views with new peers, compares views with a random member at intervals, and
- * tries to reconnect to absent members.
+ * Keeps the members' views (member lists) in agreement. It exchanges views with new peers, compares views with a random
+ * member at intervals, and tries to reconnect to absent members.
  */
 export class ViewExchange {
   readonly #view: LocalView
@@ -62,9 +63,10 @@ export class ViewExchange {
   }
 
   /**
-   * To be called when a connection or message from a peer shows that the peer is alive. If this node does not list the peer as present (alive or
-   * suspect), the two exchange views. A node that knows no other living member does this at once, and so joins the cluster. Other nodes wait for one
-   * probe interval, in which gossip may introduce the peer. Without this wait, every member would exchange views with every new member.
+   * To be called when a connection or message from a peer shows that the peer is alive. If this node does not list the
+   * peer as present (alive or suspect), the two exchange views. A node that knows no other living member does this at
+   * once, and so joins the cluster. Other nodes wait for one probe interval, in which gossip may introduce the peer.
+   * Without this wait, every member would exchange views with every new member.
    */
   peerSeen(peer: PeerId, nowMs: number): void {
     if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return
@@ -82,15 +84,19 @@ export class ViewExchange {
     this.#pending.delete(peer)
   }
 
-  /** Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks for records that it lacks. */
+  /**
+   * Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks
+   * for records that it lacks.
+   */
   digest(from: PeerId, digest: Digest, nowMs: number): void {
     this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
     if (!digest.reply) this.endExchange(from)
   }
 
   /**
-   * Whether to ask a peer for the newer records that its digest names. That is not necessary while this node's own digest is on its way to the peer,
-   * because the peer's answer will contain the same records. If this node's digest is lost, it is sent again after a probe interval.
+   * Whether to ask a peer for the newer records that its digest names. That is not necessary while this node's own
+   * digest is on its way to the peer, because the peer's answer will contain the same records. If this node's digest is
+   * lost, it is sent again after a probe interval.
    */
   #shouldAsk(peer: PeerId, nowMs: number): boolean {
     const pending = this.#pending.get(peer)
@@ -119,7 +125,9 @@ export class ViewExchange {
     }
   }
 
-  /** The time of the next attempt to reconnect. Attempts are more frequent while this node knows no other living member. */
+  /**
+   * The time of the next attempt to reconnect. Attempts are more frequent while this node knows no other living member.
+   */
   get #nextReconnectMs(): number {
     return Math.max(
       this.#startMs,
@@ -148,16 +156,20 @@ export class ViewExchange {
     this.#sendOwnView(peer)
   }
 
-  /** Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not know this node yet. */
+  /**
+   * Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not
+   * know this node yet.
+   */
   #sendOwnView(peer: PeerId): void {
     this.#sender.sync(peer, [this.#view.own.record])
     this.#sender.digest(peer)
   }
 
   /**
-   * In each round, pings one random dead or departed member from the list, and one random former member from the address book. If there are fewer
-   * candidates (A) than present members (P), the ping is only sent with probability A / P. As a result, the cluster as a whole pings each absent peer
-   * about once per round (as in Serf's `reconnect`), and nodes on the smaller side of a network partition ping in every round.
+   * In each round, pings one random dead or departed member from the list, and one random former member from the
+   * address book. If there are fewer candidates (A) than present members (P), the ping is only sent with probability A
+   * / P. As a result, the cluster as a whole pings each absent peer about once per round (as in Serf's `reconnect`),
+   * and nodes on the smaller side of a network partition ping in every round.
    */
   #reconnect(): void {
     const { list, addressBook } = this.#view

@@ -9,14 +9,18 @@ interface Line {
   readonly value: number
 }
 
-/** prom-client keeps the text of `sharedLabels` in a WeakMap. Without this object, it would make a new entry there for every line. */
+/**
+ * prom-client keeps the text of `sharedLabels` in a WeakMap. Without this object, it would make a new entry there for
+ * every line.
+ */
 const NO_LABELS: Labels = {}
 
 /**
- * A registry for one scrape. prom-client's global one is never used, since a process may have several nodes, and metrics of its own.
+ * A registry for one scrape. prom-client's global one is never used, since a process may have several nodes, and
+ * metrics of its own.
  *
- * Its `Histogram` takes only single observations, and not counts that were made elsewhere. So the registry is given what its classes would give it:
- * objects with a method `get`. That also saves hashing the labels of every series.
+ * Its `Histogram` takes only single observations, and not counts that were made elsewhere. So the registry is given
+ * what its classes would give it: objects with a method `get`. That also saves hashing the labels of every series.
  */
 export function registryOf(families: readonly Family[]): Registry {
   const registry = new Registry()

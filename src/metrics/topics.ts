@@ -1,4 +1,7 @@
-/** Every metric, by topic. A topic is also a section of Redis' `INFO`. Series that are still 0 are listed too: Prometheus misses the first increase of a new one. */
+/**
+ * Every metric, by topic. A topic is also a section of Redis' `INFO`. Series that are still 0 are listed too:
+ * Prometheus misses the first increase of a new one.
+ */
 import { performance } from 'node:perf_hooks'
 import { REQUEST_OUTCOMES } from '../ports/index.js'
 import type { QueueUse, ReplicaMeasurement } from '../ports/index.js'

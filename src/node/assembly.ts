@@ -66,8 +66,8 @@ export interface NodePorts {
   readonly scheduler: Scheduler
   readonly wallClock: WallClock
   /**
-   * The clock of the turns, read within and between them. It only times requests for reports, and no decision depends on it. Without it, a request that
-   * is answered in its first turn takes 0 ms.
+   * The clock of the turns, read within and between them. It only times requests for reports, and no decision depends
+   * on it. Without it, a request that is answered in its first turn takes 0 ms.
    */
   readonly stopwatch?: () => number
   readonly log: Logger
@@ -81,14 +81,17 @@ export interface NodePorts {
   departed(): void
 }
 
-/** The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further requests are refused. */
+/**
+ * The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further
+ * requests are refused.
+ */
 const REMOTE_REQUESTS_FACTOR = 4
 /** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
 const LOG_TIME_TIMEOUT_MS = 1000
 
 /**
- * Creates the parts of a node and connects them. `ReplicaSet` and `Cluster` are created first, so they cannot call the later parts. Instead, they
- * call this class, through the interfaces `ReplicaSetOwner` and `ClusterOwner`.
+ * Creates the parts of a node and connects them. `ReplicaSet` and `Cluster` are created first, so they cannot call the
+ * later parts. Instead, they call this class, through the interfaces `ReplicaSetOwner` and `ClusterOwner`.
  */
 export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly fitnessMonitor: FitnessMonitor
@@ -284,8 +287,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * Implements `ReplicaSetOwner.sendToMember`. Just after it starts, this node waits for other nodes to dial it. During that time, it sends nothing
-   * to members that are not connected, because each message would start a dial.
+   * Implements `ReplicaSetOwner.sendToMember`. Just after it starts, this node waits for other nodes to dial it. During
+   * that time, it sends nothing to members that are not connected, because each message would start a dial.
    */
   sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
     const { nowMs } = this.#given.turn
@@ -297,7 +300,9 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
 
-  /** A step of background work has finished. Tells the part that is responsible for that work, so that it can continue. */
+  /**
+   * A step of background work has finished. Tells the part that is responsible for that work, so that it can continue.
+   */
   completed(completion: Completion, nowMs: number): void {
     switch (completion.kind) {
       case 'retired-range-cleared':
@@ -373,8 +378,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it. If the client's request
-   * arrived at this node, the result goes to the gateway, which answers the client.
+   * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it.
+   * If the client's request arrived at this node, the result goes to the gateway, which answers the client.
    */
   applied(partition: PartitionId, result: AppliedCommand): void {
     const { options, boot } = this.#given
@@ -387,7 +392,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move or merge may now be possible.
+   * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move
+   * or merge may now be possible.
    */
   resliced(): void {
     this.changes.resliced()
@@ -402,7 +408,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     return 2 * members.filter((member) => this.peerManager.isPresent(member)).length > members.length
   }
 
-  /** Called when a replica was removed, or when its data was deleted from the disk. Starts the new replicas that were waiting for that. */
+  /**
+   * Called when a replica was removed, or when its data was deleted from the disk. Starts the new replicas that were
+   * waiting for that.
+   */
   replicasMayStart(): void {
     if (this.cluster.map !== undefined) this.#startReplicas(this.cluster.map)
   }
@@ -425,7 +434,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.peerManager.remember(peer)
   }
 
-  /** Called once `map` (the cluster map) is durable here. Starts the replicas that it assigns to this node, unless a newer map has replaced it. */
+  /**
+   * Called once `map` (the cluster map) is durable here. Starts the replicas that it assigns to this node, unless a
+   * newer map has replaced it.
+   */
   mapStored(map: ClusterMap): void {
     this.watches.changed(map, this.#given.turn.nowMs)
     if (map !== this.cluster.map) return

@@ -15,13 +15,15 @@ import type { NodeView } from './status/reports.js'
 
 /** How often waiting requests are checked for timeouts, in ms. */
 const EXPIRE_EVERY_MS = 100
-/** How often a disk that was too slow gets a test write, in ms. The writes show whether the disk is fast enough again. */
+/**
+ * How often a disk that was too slow gets a test write, in ms. The writes show whether the disk is fast enough again.
+ */
 const PROVE_DISK_EVERY_MS = 500
 
 /**
- * The main loop of a node. One pass of it is called a turn (`DESIGN.md`, "One turn"). A turn handles all waiting inputs, starts one disk write with
- * one fsync for all partitions, and sends one frame per peer and channel. It never waits: disk and network report back with new inputs. The same code
- * runs in production and in the simulator.
+ * The main loop of a node. One pass of it is called a turn (`DESIGN.md`, "One turn"). A turn handles all waiting
+ * inputs, starts one disk write with one fsync for all partitions, and sends one frame per peer and channel. It never
+ * waits: disk and network report back with new inputs. The same code runs in production and in the simulator.
  */
 export class NodeDriver extends LocalApi implements Turn {
   readonly #ports: NodePorts
@@ -87,7 +89,8 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.gateway.route(nowMs)
     this.parts.replicas.queues.submit(nowMs)
     this.parts.replicas.carryOut()
-    this.parts.commit.flush(nowMs) // Other nodes wait for this write, so it starts before `apply` and runs while entries are applied.
+    // Other nodes wait for this write, so it starts before `apply` and runs while entries are applied.
+    this.parts.commit.flush(nowMs)
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
@@ -238,7 +241,10 @@ export class NodeDriver extends LocalApi implements Turn {
     this.#isDraining = true
   }
 
-  /** Begins a graceful stop: where this node is the master (Raft leader), it transfers leadership to a follower that has caught up. */
+  /**
+   * Begins a graceful stop: where this node is the master (Raft leader), it transfers leadership to a follower that has
+   * caught up.
+   */
   handOver(): void {
     this.input({ kind: 'hand-over' })
   }

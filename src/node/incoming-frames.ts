@@ -42,8 +42,8 @@ export class IncomingFrames {
           if (requestLimits.allowsMessage(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
         return
       }
-      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier are stored until then.
-      // Replication messages that arrive earlier are dropped, because Raft resends them.
+      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
+      // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
         if (channel === 'membership' || channel === 'kv' || channel === 'values')
           this.#parts.early.keep(peer, { channel, payload })
@@ -88,7 +88,10 @@ export class IncomingFrames {
     }
   }
 
-  /** Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`, "When rights end"). */
+  /**
+   * Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`,
+   * "When rights end").
+   */
   #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
     const { cluster, ahead } = this.#parts
     const revokedEpoch = revokedEpochOf(frame.payload)

@@ -44,8 +44,8 @@ import { statusReport } from './status/status.js'
 import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
 /**
- * A node's API for clients. Reads, changes and surveys (reports that query the other members) are queued for the next turn, or iteration, of the
- * node's main loop. Other reports are returned at once.
+ * A node's API for clients. Reads, changes and surveys (reports that query the other members) are queued for the next
+ * turn, or iteration, of the node's main loop. Other reports are returned at once.
  */
 export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts

@@ -2,7 +2,10 @@
 export const SHUTDOWN_CHECK_MS = 10
 /** Maximum time in ms that a stopping node spends handing over its masterships (Raft leaderships). */
 const HAND_OVER_MS_MAX = 2000
-/** Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node announces its stop. */
+/**
+ * Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node
+ * announces its stop.
+ */
 const FINISH_MS_MAX = 2000
 /** Milliseconds to wait after announcing the stop, so that the messages reach the other members. */
 const ANNOUNCE_MS = 100
@@ -23,8 +26,9 @@ interface Step {
 }
 
 /**
- * A graceful stop: masterships are handed over first, while all requests are still served. Then client connections are closed, the last requests are
- * answered, the other members are informed, and the disk is flushed. Real nodes and the simulator's nodes stop in the same steps.
+ * A graceful stop: masterships are handed over first, while all requests are still served. Then client connections are
+ * closed, the last requests are answered, the other members are informed, and the disk is flushed. Real nodes and the
+ * simulator's nodes stop in the same steps.
  */
 export class Shutdown {
   readonly #steps: Step[]
@@ -32,8 +36,8 @@ export class Shutdown {
   #stepSinceMs: number
 
   /**
-   * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are closed. The caller must enforce
-   * its own time limit, because `Shutdown` waits indefinitely.
+   * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are
+   * closed. The caller must enforce its own time limit, because `Shutdown` waits indefinitely.
    * @param onStep is called with the name of each step when that step begins
    */
   constructor(
@@ -74,7 +78,10 @@ export class Shutdown {
     this.#beginStep()
   }
 
-  /** Starts the next step whenever the current one is over. Returns true once the last step is over and the process may exit. */
+  /**
+   * Starts the next step whenever the current one is over. Returns true once the last step is over and the process may
+   * exit.
+   */
   proceed(nowMs: number): boolean {
     for (let [step] = this.#steps; step !== undefined; [step] = this.#steps) {
       if (!step.isOver(nowMs - this.#stepSinceMs)) return false

@@ -1,10 +1,16 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import { Votes } from './votes.js'
 
-/** Elections, hand-overs and the first moments of a new partition take less than this many ms. Requests wait for them, and do not fail. */
+/**
+ * Elections, hand-overs and the first moments of a new partition take less than this many ms. Requests wait for them,
+ * and do not fail.
+ */
 export const ELECTION_MS_MAX = 3000
 
-/** Remembers since when partitions have had a quorum but no master, or a quorum that is in doubt, to tell a passing state from a fault. */
+/**
+ * Remembers since when partitions have had a quorum but no master, or a quorum that is in doubt, to tell a passing
+ * state from a fault.
+ */
 export class Elections {
   #sinceMs = new Map<number, number>()
 
@@ -29,7 +35,9 @@ function undecided(state: ClusterState): PartitionState[] {
   )
 }
 
-/** The state without the reports that put a quorum in doubt, until they have stood for as long as an election may take. */
+/**
+ * The state without the reports that put a quorum in doubt, until they have stood for as long as an election may take.
+ */
 export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new Votes(state)
   return {

@@ -42,7 +42,10 @@ export class HeardMasters {
   }
 }
 
-/** The running members that may know of masters which this node does not know. @param state as `HeardMasters.complete` returns it */
+/**
+ * The running members that may know of masters which this node does not know.
+ * @param state as `HeardMasters.complete` returns it
+ */
 export function informants(state: ClusterState): string[] {
   const votes = new Votes(state)
   const unknown = state.partitions.filter(

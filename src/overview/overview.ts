@@ -7,7 +7,10 @@ export type Json<Report> = Report extends undefined
     ? { readonly [Field in keyof Report]: Json<Report[Field]> }
     : Report
 
-/** `warning`: all keys can be read and written, but something needs attention. `critical`: some cannot, or it is not known whether they can. */
+/**
+ * `warning`: all keys can be read and written, but something needs attention. `critical`: some cannot, or it is not
+ * known whether they can.
+ */
 export type Severity = 'ok' | 'warning' | 'critical'
 
 /** One thing that is wrong. */
@@ -55,7 +58,10 @@ export interface OverviewPartition {
   readonly term: number | undefined
 }
 
-/** `GET /v1/overview`: the cluster as one node sees it. With `Accept: text/event-stream`, one comes at once and another after each change. */
+/**
+ * `GET /v1/overview`: the cluster as one node sees it. With `Accept: text/event-stream`, one comes at once and another
+ * after each change.
+ */
 export interface Overview {
   /** The node that answers. */
   readonly node: string

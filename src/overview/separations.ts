@@ -1,4 +1,7 @@
-/** What follows for partitions if running members cannot connect to each other. Members tell that after ten seconds of failed attempts. */
+/**
+ * What follows for partitions if running members cannot connect to each other. Members tell that after ten seconds of
+ * failed attempts.
+ */
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import { Votes } from './votes.js'
@@ -6,7 +9,10 @@ import { Votes } from './votes.js'
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
 
-/** A master that cannot reach a quorum steps down, and reports nothing. If no other is elected, nodes without a replica would go on naming it. */
+/**
+ * A master that cannot reach a quorum steps down, and reports nothing. If no other is elected, nodes without a replica
+ * would go on naming it.
+ */
 export function withoutSeparatedMasters(facts: Facts): Facts {
   const { state } = facts
   if (state === undefined) return facts
@@ -21,7 +27,10 @@ export function withoutSeparatedMasters(facts: Facts): Facts {
   return { ...facts, state: { ...state, partitions }, overdue }
 }
 
-/** Returns a test of whether a partition works, but this node can connect to none of its replicas. Any of them would pass requests on to the master. */
+/**
+ * Returns a test of whether a partition works, but this node can connect to none of its replicas. Any of them would
+ * pass requests on to the master.
+ */
 export function outOfReach(
   facts: Facts,
   { members }: ClusterState,

@@ -19,8 +19,8 @@ export class Votes {
   }
 
   /**
-   * Whether a group lacks a quorum only by its master's report on members that work. That report may be a second old: in a rolling restart, it still
-   * names the last node when the next one stops.
+   * Whether a group lacks a quorum only by its master's report on members that work. That report may be a second old:
+   * in a rolling restart, it still names the last node when the next one stops.
    */
   isQuorumInDoubt(group: GroupState): boolean {
     return group.unavailable.length > 0 && this.spare(group) < 0 && this.spare({ ...group, unavailable: [] }) >= 0

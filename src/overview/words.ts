@@ -1,4 +1,6 @@
-/** A list in a finding names at most this many things, so that a finding about 50 nodes is as short as one about five. */
+/**
+ * A list in a finding names at most this many things, so that a finding about 50 nodes is as short as one about five.
+ */
 const NAMED_MAX = 5
 
 /** `a`, `a and b`, `a, b, c, d, e and 3 more`. */

@@ -7,12 +7,13 @@ export interface BalanceInput<Member> {
   /** For each partition, the members that should hold a replica, all different, the preferred master first. */
   readonly partitions: ReadonlyArray<readonly Member[]>
   /**
-   * The members allowed to hold replicas (at least one), in a fixed order so that the result is deterministic. Any other member loses its replicas.
+   * The members allowed to hold replicas (at least one), in a fixed order so that the result is deterministic. Any
+   * other member loses its replicas.
    */
   readonly members: readonly Member[]
   /**
-   * The members that may be given more replicas (default: all). If this leaves out any member, replicas are not balanced: only missing copies are
-   * created, and replicas on removed members are replaced.
+   * The members that may be given more replicas (default: all). If this leaves out any member, replicas are not
+   * balanced: only missing copies are created, and replicas on removed members are replaced.
    */
   readonly receivers?: readonly Member[]
   /** Copies of each partition, at least 1. */
@@ -20,17 +21,18 @@ export interface BalanceInput<Member> {
   /** Only creates missing copies and replaces replicas on removed members, without balancing. */
   readonly repairsOnly?: boolean
   /**
-   * Returns true if a partition, given by its position in `partitions`, must not get a new replica on a member. Default: every member may get every
-   * partition.
+   * Returns true if a partition, given by its position in `partitions`, must not get a new replica on a member.
+   * Default: every member may get every partition.
    */
   readonly avoids?: (partition: number, member: Member) => boolean
 }
 
 /**
- * Computes the desired placement: min(replicaCount, members) different members per partition, the preferred master first. Any two members differ by
- * at most one in how many replicas they hold, and in how many partitions have them as preferred master. As few replicas as possible are moved. Once
- * the replica sets are chosen, as few preferred masters as possible are changed. A balanced input is returned unchanged. In each set, the members
- * that stay keep their order, except that a new preferred master moves to the front. New members are added at the end.
+ * Computes the desired placement: min(replicaCount, members) different members per partition, the preferred master
+ * first. Any two members differ by at most one in how many replicas they hold, and in how many partitions have them as
+ * preferred master. As few replicas as possible are moved. Once the replica sets are chosen, as few preferred masters
+ * as possible are changed. A balanced input is returned unchanged. In each set, the members that stay keep their order,
+ * except that a new preferred master moves to the front. New members are added at the end.
  */
 export function balance<Member>({
   partitions,
@@ -93,9 +95,9 @@ function chooseSets(
     preferred: kept,
     order: numbers
   }).map(([master]) => master as number)
-  // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance to keep their replicas where
-  // they are. A partition with no replica on its tentative master comes last: if some replica has to move anyway, it is best to move one of this
-  // partition's replicas to that master.
+  // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance
+  // to keep their replicas where they are. A partition with no replica on its tentative master comes last: if some
+  // replica has to move anyway, it is best to move one of this partition's replicas to that master.
   const hasPreferred = (partition: number): boolean =>
     present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
@@ -117,8 +119,8 @@ function chooseMasters(sets: readonly number[][], firsts: readonly number[], mem
 }
 
 /**
- * Lets as many partitions as possible keep their preferred master, without giving any member more than an equal share of the masterships. Partitions
- * that need another preferred master get `NONE`.
+ * Lets as many partitions as possible keep their preferred master, without giving any member more than an equal share
+ * of the masterships. Partitions that need another preferred master get `NONE`.
  */
 function keepFirsts(firsts: readonly number[], memberCount: number): number[] {
   const kept = firsts.map(() => NONE)

@@ -16,12 +16,12 @@ const OPEN = 0x7b // {
 const CLOSE = 0x7d // }
 
 /**
- * The bucket of a key. The key space is divided into 1,024 fixed buckets, and a partition is a range of them. The bucket number is the top 10 bits of
- * a hash, which covers the key's first non-empty `{tag}`, or the whole key if there is no tag. Keys with the same tag share a bucket, and so a
- * partition, whatever the number of partitions.
+ * The bucket of a key. The key space is divided into 1,024 fixed buckets, and a partition is a range of them. The
+ * bucket number is the top 10 bits of a hash, which covers the key's first non-empty `{tag}`, or the whole key if there
+ * is no tag. Keys with the same tag share a bucket, and so a partition, whatever the number of partitions.
  *
- * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty `{}` does not end the search:
- * `{}{a}` has the tag `a`.
+ * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty
+ * `{}` does not end the search: `{}{a}` has the tag `a`.
  *
  * All of that holds in database 0. Each other database lies in one bucket (`databaseBucket`).
  */
@@ -30,7 +30,10 @@ export function bucketOf(key: Uint8Array, database = 0): Bucket {
   return tagBucket(key) ?? topBits(murmur3_32(key))
 }
 
-/** The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same tag. */
+/**
+ * The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same
+ * tag.
+ */
 export function tagBucket(key: Uint8Array): Bucket | undefined {
   const start = tagStart(key)
   return start === -1 ? undefined : topBits(murmur3_32(key, 0, start, indexOf(key, CLOSE, start)))
@@ -54,7 +57,10 @@ function tagStart(key: Uint8Array): number {
   return -1
 }
 
-/** The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to different partitions. */
+/**
+ * The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to
+ * different partitions.
+ */
 export function databaseBucket(database: number): Bucket {
   let bucket = 0
   for (let bit = 0; bit < BUCKET_BITS; bit++) bucket = (bucket << 1) | ((database >>> bit) & 1)
@@ -70,8 +76,8 @@ function indexOf(key: Uint8Array, byte: number, start: number): number {
 const topBits = (hash: number): Bucket => (hash >>> (32 - BUCKET_BITS)) as Bucket
 
 /**
- * The partition that holds a bucket in a cluster created with `count` partitions: the bucket's top log2(count) bits. So doubling `count` divides the
- * buckets of partition i between partitions 2i and 2i + 1.
+ * The partition that holds a bucket in a cluster created with `count` partitions: the bucket's top log2(count) bits. So
+ * doubling `count` divides the buckets of partition i between partitions 2i and 2i + 1.
  */
 export function partitionOf(bucket: Bucket, count: number): PartitionId {
   assert(isPartitionCount(count), `a partition count is a power of two, 1 to ${PARTITION_COUNT_MAX}, got ${count}`)

@@ -1,4 +1,7 @@
-/** Pure functions that place keys: key → bucket (one of 1,024) → partition → replica set. All nodes and versions get the same results. */
+/**
+ * Pure functions that place keys: key → bucket (one of 1,024) → partition → replica set. All nodes and versions get the
+ * same results.
+ */
 export { balance, type BalanceInput } from './balance.js'
 export { bucketOf, bucketRange, databaseBucket, partitionOf, tagBucket, tagOf } from './buckets.js'
 export { placeGroups, type PlacementGroup } from './groups.js'

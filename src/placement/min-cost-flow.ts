@@ -1,7 +1,8 @@
 import { assert } from '../base/index.js'
 
 /**
- * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and members are numbered from 0.
+ * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and
+ * members are numbered from 0.
  */
 export interface AssignmentInput {
   readonly memberCount: number
@@ -9,21 +10,27 @@ export interface AssignmentInput {
   readonly perPartition: number
   /** For each partition, the members that it may get: at least `perPartition`. */
   readonly allowed: ReadonlyArray<readonly number[]>
-  /** For each partition, the allowed members that it has now. Keeping one of them has cost 0, and any other member has cost 1. */
+  /**
+   * For each partition, the allowed members that it has now. Keeping one of them has cost 0, and any other member has
+   * cost 1.
+   */
   readonly present: ReadonlyArray<readonly number[]>
   /**
-   * For each partition, the member that it should get if that does not raise the total cost, or -1 for no preference. The number of partitions that
-   * prefer a member must not exceed that member's equal share of the replicas.
+   * For each partition, the member that it should get if that does not raise the total cost, or -1 for no preference.
+   * The number of partitions that prefer a member must not exceed that member's equal share of the replicas.
    */
   readonly preferred: readonly number[]
-  /** The order in which partitions get members. If a member has too little room, the last partitions in this order have to take another member. */
+  /**
+   * The order in which partitions get members. If a member has too little room, the last partitions in this order have
+   * to take another member.
+   */
   readonly order: readonly number[]
 }
 
 /**
- * Assigns members to partitions at the lowest cost, such that every member has an equal share of the replicas, rounded down or up. This is a
- * minimum-cost flow from partitions to members, by successive shortest paths (Ahuja, Magnanti, Orlin, Network Flows, 9.7). The proof, the costs and
- * the alternatives are in `DESIGN.md`, "balance".
+ * Assigns members to partitions at the lowest cost, such that every member has an equal share of the replicas, rounded
+ * down or up. This is a minimum-cost flow from partitions to members, by successive shortest paths (Ahuja, Magnanti,
+ * Orlin, Network Flows, 9.7). The proof, the costs and the alternatives are in `DESIGN.md`, "balance".
  */
 export function assign(input: AssignmentInput): number[][] {
   const assignment = new Assignment(input)
@@ -35,7 +42,10 @@ export function assign(input: AssignmentInput): number[][] {
   return assignment.given
 }
 
-/** The state of one calculation. The nodes of the flow graph are numbered from 0: first the partitions, then the members. */
+/**
+ * The state of one calculation. The nodes of the flow graph are numbered from 0: first the partitions, then the
+ * members.
+ */
 class Assignment {
   /** For each partition, the members assigned to it so far. */
   readonly given: number[][]
@@ -90,7 +100,8 @@ class Assignment {
 
   /**
    * Lets partitions keep as many of their present members as the shares allow.
-   * @param keepsPreferred if true, a partition that already has its preferred member never gives it up to another partition
+   * @param keepsPreferred if true, a partition that already has its preferred member never gives it up to another
+   * partition
    */
   keepPresent(keepsPreferred: boolean): void {
     const dead = new Uint8Array(this.#costs.length)
@@ -102,8 +113,8 @@ class Assignment {
   }
 
   /**
-   * Gives each partition its missing members, always picking the allowed member with the most room. If all allowed members are full, the cheapest
-   * chain of exchanges makes room.
+   * Gives each partition its missing members, always picking the allowed member with the most room. If all allowed
+   * members are full, the cheapest chain of exchanges makes room.
    */
   complete(): void {
     for (const partition of this.#rounds()) {
@@ -131,7 +142,9 @@ class Assignment {
     return size < this.#share || (size === this.#share && this.#extraCount < this.#extraMax)
   }
 
-  /** Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has room. */
+  /**
+   * Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has room.
+   */
   #giveRoomiest(partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
     const given = at(this.given, partition)
     let roomiest: number | undefined
@@ -148,9 +161,10 @@ class Assignment {
   }
 
   /**
-   * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a partition gets a member that
-   * has no room, and that member gives up another partition in return. Alternatively, a member with exactly `#share` partitions can take one more, if
-   * a member with `#share + 1` gives one up. The search ends early if it finds a path with cost `costMin`, the lowest possible.
+   * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a
+   * partition gets a member that has no room, and that member gives up another partition in return. Alternatively, a
+   * member with exactly `#share` partitions can take one more, if a member with `#share + 1` gives one up. The search
+   * ends early if it finds a path with cost `costMin`, the lowest possible.
    * @returns the path's last node, or undefined if there is no path
    */
   #search(start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
@@ -202,7 +216,10 @@ class Assignment {
     return end
   }
 
-  /** Makes the exchanges along a path. Starts at the path's end, so that a full member gives up a partition before it gets another one. */
+  /**
+   * Makes the exchanges along a path. Starts at the path's end, so that a full member gives up a partition before it
+   * gets another one.
+   */
   #follow(end: number): void {
     for (
       let node = end, from = this.#cameFrom[node] as number;
@@ -220,7 +237,10 @@ interface SearchOptions {
   readonly edges: ReadonlyArray<readonly number[]>
   readonly costMin: number
   readonly keepsPreferred: boolean
-  /** 1 for every node that a failed search has reached: later searches would fail from there too. Undefined if failed searches are not remembered. */
+  /**
+   * 1 for every node that a failed search has reached: later searches would fail from there too. Undefined if failed
+   * searches are not remembered.
+   */
   readonly dead: Uint8Array | undefined
 }
 

@@ -6,8 +6,9 @@ export interface MoveLimits {
   readonly movesMax: number
   readonly perMemberMax: number
   /**
-   * Maximum combined size of the partitions that move at the same time: cluster-wide, and to any one member. A partition larger than
-   * `bytesPerMemberMax` counts as only that many bytes; otherwise it could never move. By default there is no limit.
+   * Maximum combined size of the partitions that move at the same time: cluster-wide, and to any one member. A
+   * partition larger than `bytesPerMemberMax` counts as only that many bytes; otherwise it could never move. By default
+   * there is no limit.
    */
   readonly bytesMax?: number
   readonly bytesPerMemberMax?: number
@@ -20,8 +21,9 @@ interface Load {
 }
 
 /**
- * Limits the moves in progress by number and by bytes. The caller gives the size of a small partition as 0, so only the limits on the number of moves
- * apply to it. A member that has reached its byte limit therefore gets no further large partition, but can still get small ones.
+ * Limits the moves in progress by number and by bytes. The caller gives the size of a small partition as 0, so only the
+ * limits on the number of moves apply to it. A member that has reached its byte limit therefore gets no further large
+ * partition, but can still get small ones.
  */
 export class MoveBudget<Member> {
   readonly #limits: Required<MoveLimits>
@@ -36,7 +38,10 @@ export class MoveBudget<Member> {
     this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
   }
 
-  /** Counts a move towards the cluster-wide limits. For a small partition, pass 0 as `sizeBytes`: it then adds only to the number of moves. */
+  /**
+   * Counts a move towards the cluster-wide limits. For a small partition, pass 0 as `sizeBytes`: it then adds only to
+   * the number of moves.
+   */
   begin(sizeBytes: number): void {
     this.#all.count++
     this.#all.bytes += this.#bytesOf(sizeBytes)
@@ -68,5 +73,8 @@ export class MoveBudget<Member> {
   }
 }
 
-/** Whether `more` bytes are within the limit. Small partitions count as 0 bytes, which is always allowed, so that they never wait for large ones. */
+/**
+ * Whether `more` bytes are within the limit. Small partitions count as 0 bytes, which is always allowed, so that they
+ * never wait for large ones.
+ */
 const fits = (used: number, more: number, max: number): boolean => more === 0 || used + more <= max

@@ -8,15 +8,19 @@ export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
   /** Partitions that are moving: not all of their replicas are where `partitions` places them. */
   readonly busy: ReadonlySet<number>
   /**
-   * Moving partitions that send no data at the moment. They count towards the per-member limits of their destinations, but not towards the
-   * cluster-wide limits.
+   * Moving partitions that send no data at the moment. They count towards the per-member limits of their destinations,
+   * but not towards the cluster-wide limits.
    */
   readonly stalled?: ReadonlySet<number>
-  /** The size of each partition in bytes, used for the byte limits. Small partitions may be given as 0. By default all are 0. */
+  /**
+   * The size of each partition in bytes, used for the byte limits. Small partitions may be given as 0. By default all
+   * are 0.
+   */
   readonly sizesBytes?: readonly number[]
   /**
-   * For each member, the moving partitions that it will get a replica of. If this is not given, each moving partition is assumed to be moving to
-   * every member of its replica set. This fallback is conservative: the limits hold, but fewer partitions move at once than the limits allow.
+   * For each member, the moving partitions that it will get a replica of. If this is not given, each moving partition
+   * is assumed to be moving to every member of its replica set. This fallback is conservative: the limits hold, but
+   * fewer partitions move at once than the limits allow.
    */
   readonly arriving?: ReadonlyMap<Member, readonly number[]>
 }
@@ -29,11 +33,12 @@ export interface Move<Member> {
 }
 
 /**
- * The next moves on the way to the placement that `balance` computes. Partitions that lack copies, or have a copy on a removed member, come first.
- * Among these, the partitions with the fewest remaining copies come first. Then come moves that balance the number of replicas. Once no replica has
- * to move, the role of preferred master (the replica that should be the Raft leader) is spread evenly over the members. That moves no data, so the
- * move limits do not apply. Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a partition
- * may get a new move, because its current one would never end.
+ * The next moves on the way to the placement that `balance` computes. Partitions that lack copies, or have a copy on a
+ * removed member, come first. Among these, the partitions with the fewest remaining copies come first. Then come moves
+ * that balance the number of replicas. Once no replica has to move, the role of preferred master (the replica that
+ * should be the Raft leader) is spread evenly over the members. That moves no data, so the move limits do not apply.
+ * Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a
+ * partition may get a new move, because its current one would never end.
  */
 export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input
@@ -61,8 +66,8 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    // If no other member can take over a copy, the move only shrinks the replica set. Such a move does not count towards the limits, because the
-    // caller may choose to ignore it.
+    // If no other member can take over a copy, the move only shrinks the replica set. Such a move does not count
+    // towards the limits, because the caller may choose to ignore it.
     const isFree =
       (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
       (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)

@@ -1,4 +1,7 @@
-/** The current replica set of each partition (`present`), and the members allowed to get more replicas (`receivers`). Members are numbered from 0. */
+/**
+ * The current replica set of each partition (`present`), and the members allowed to get more replicas (`receivers`).
+ * Members are numbered from 0.
+ */
 export interface RepairInput {
   readonly present: ReadonlyArray<readonly number[]>
   readonly receivers: readonly number[]
@@ -9,8 +12,9 @@ export interface RepairInput {
 }
 
 /**
- * Brings each set to `copies` replicas, and changes nothing else. A missing replica goes to the receiver with the fewest replicas. Surplus replicas
- * are removed, but never the first of a set. A set remains incomplete if it has too few possible receivers.
+ * Brings each set to `copies` replicas, and changes nothing else. A missing replica goes to the receiver with the
+ * fewest replicas. Surplus replicas are removed, but never the first of a set. A set remains incomplete if it has too
+ * few possible receivers.
  */
 export function repair({ present, receivers, memberCount, copies, avoids }: RepairInput): number[][] {
   const counts = new Array<number>(memberCount).fill(0)

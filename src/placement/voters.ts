@@ -19,13 +19,13 @@ export interface VotersInput<Member> {
 const SAFE_COUNT = 3
 
 /**
- * Chooses the largest odd number of voters, up to `countMax`, among the members that are reachable or expected back. An even number would need a
- * larger quorum and tolerate no more failures.
+ * Chooses the largest odd number of voters, up to `countMax`, among the members that are reachable or expected back. An
+ * even number would need a larger quorum and tolerate no more failures.
  * - A current voter keeps its vote as long as it is expected back. A new voter has to be reachable.
- * - Three voters are not reduced to one while two of them are alive. Keeping the lost third voter costs nothing, and with a quorum of two, every
- *   committed entry is on two disks.
- * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no fault tolerance, and if the
- *   master is lost, the remaining voters may still reach that voter.
+ * - Three voters are not reduced to one while two of them are alive. Keeping the lost third voter costs nothing, and
+ *   with a quorum of two, every committed entry is on two disks.
+ * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no
+ *   fault tolerance, and if the master is lost, the remaining voters may still reach that voter.
  */
 export function chooseVoters<Member>({
   seated,

@@ -1,10 +1,13 @@
-/** What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an expiry. */
+/**
+ * What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an
+ * expiry.
+ */
 export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear'] as const
 export type RequestKind = (typeof REQUEST_KINDS)[number]
 
 /**
- * `conflict`: a condition did not hold. `invalid`: the request is at fault. The other three are failures of the cluster, and after `unknown` a write
- * may have taken effect.
+ * `conflict`: a condition did not hold. `invalid`: the request is at fault. The other three are failures of the
+ * cluster, and after `unknown` a write may have taken effect.
  */
 export const REQUEST_OUTCOMES = ['ok', 'conflict', 'invalid', 'overloaded', 'unavailable', 'unknown'] as const
 export type RequestOutcome = (typeof REQUEST_OUTCOMES)[number]
@@ -15,7 +18,9 @@ export interface Latency {
   readonly p99: number
 }
 
-/** Requests of clients, of both protocols, in the last few seconds. A latency is undefined if there was no such request. */
+/**
+ * Requests of clients, of both protocols, in the last few seconds. A latency is undefined if there was no such request.
+ */
 export interface Rates {
   readonly readsPerSecond: number
   readonly writesPerSecond: number
@@ -31,7 +36,10 @@ export interface PlacedKey {
   readonly partition: number
 }
 
-/** What clients ask of the whole cluster. The lists cover the last `windowSeconds`, and have the hottest or slowest first. */
+/**
+ * What clients ask of the whole cluster. The lists cover the last `windowSeconds`, and have the hottest or slowest
+ * first.
+ */
 export interface ActivityReport<Key = PlacedKey> {
   readonly total: Rates
   /** By the node that the clients asked. `rates` is undefined if the member did not answer. */

@@ -35,7 +35,10 @@ export interface Holder {
 /** Stands for the callers that name no `Requester`: the node itself, and the program that embeds it. */
 export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothingHeld() })
 
-/** Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each may take a third, and only administrators the last one. */
+/**
+ * Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each may take a third, and
+ * only administrators the last one.
+ */
 export const RESERVE_SHARE = 3 / 16
 
 /** The limit that, together with its reserve, comes to `total`. */
@@ -46,8 +49,9 @@ export const fitsReserve = (max: number, own: number, all: number, isAdmin: bool
   own <= (max * RESERVE_SHARE) / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
 
 /**
- * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then still have the reserve, and
- * what the first one gives back goes to them first, because it gets nothing while the limit is exceeded.
+ * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then
+ * still have the reserve, and what the first one gives back goes to them first, because it gets nothing while the limit
+ * is exceeded.
  */
 export class Budget {
   /** In the unit of the resource, without the reserve. */
@@ -64,7 +68,10 @@ export class Budget {
     return this.#held
   }
 
-  /** Whether the client may take this much more. @param max a lower limit, for a use that has to leave room for others */
+  /**
+   * Whether the client may take this much more.
+   * @param max a lower limit, for a use that has to leave room for others
+   */
   hasRoom(client: Holder, amount: number, max = this.max): boolean {
     return this.#held + amount <= max || this.hasReserve(client, amount, max)
   }
@@ -81,7 +88,9 @@ export class Budget {
     return true
   }
 
-  /** Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed. */
+  /**
+   * Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed.
+   */
   takeOrAll(client: Holder, amount: number): boolean {
     if (this.#held > 0) return this.take(client, amount)
     this.add(client, amount)

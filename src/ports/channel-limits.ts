@@ -13,15 +13,19 @@ const MIB = 1024 * KIB
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =
   /**
-   * The oldest unsent frames are dropped, because newer ones supersede them. Frames selected by `keeps` are dropped last. Used by the channels
-   * `membership` and `urgent`.
+   * The oldest unsent frames are dropped, because newer ones supersede them. Frames selected by `keeps` are dropped
+   * last. Used by the channels `membership` and `urgent`.
    */
   | 'drop-oldest'
-  /** The new frame is dropped. Unanswered requests are repeated, or fail at their deadlines. Used by the channels `cluster`, `kv` and `values`. */
+  /**
+   * The new frame is dropped. Unanswered requests are repeated, or fail at their deadlines. Used by the channels
+   * `cluster`, `kv` and `values`.
+   */
   | 'drop-newest'
   /**
-   * The stream is reset, and all queued frames are dropped, including the new one. Used by the channel `replication`: if only some frames were
-   * dropped, the follower would refuse the entries after the gap. After the reset, the leader finds out again where the follower's log ends.
+   * The stream is reset, and all queued frames are dropped, including the new one. Used by the channel `replication`:
+   * if only some frames were dropped, the follower would refuse the entries after the gap. After the reset, the leader
+   * finds out again where the follower's log ends.
    */
   | 'restart'
 
@@ -30,15 +34,15 @@ export interface ChannelLimit {
   /** The longest payload of one frame, in bytes; a longer one from a peer resets its stream. */
   readonly frameBytesMax: number
   /**
-   * Maximum unsent bytes for one peer. With a higher value, a peer may stall for longer before frames are dropped, but each slow peer can take that
-   * much memory. An empty queue accepts any frame within `frameBytesMax`.
+   * Maximum unsent bytes for one peer. With a higher value, a peer may stall for longer before frames are dropped, but
+   * each slow peer can take that much memory. An empty queue accepts any frame within `frameBytesMax`.
    */
   readonly queueBytesMax: number
   /** Maximum number of unsent frames for one peer. */
   readonly queueFramesMax: number
   /**
-   * Maximum unsent bytes while there is no connection to the peer, for example during a dial. Frames that wait for a connection arrive late and are
-   * less useful.
+   * Maximum unsent bytes while there is no connection to the peer, for example during a dial. Frames that wait for a
+   * connection arrive late and are less useful.
    */
   readonly waitingBytesMax: number
   /** Maximum number of unsent frames while there is no connection. */
@@ -53,7 +57,10 @@ export type ChannelLimits = Readonly<Record<ChannelName, ChannelLimit>>
 /** Size of the big-endian length prefix of each frame on the wire. The prefix counts towards a queue's byte limits. */
 export const FRAME_LENGTH_BYTES = 4
 
-/** Maximum number of queued frames. Only a bug can make a queue this long, because under load the limit on bytes is reached first. */
+/**
+ * Maximum number of queued frames. Only a bug can make a queue this long, because under load the limit on bytes is
+ * reached first.
+ */
 const BULK_FRAMES_MAX = 131_072
 const keepsNone = (): boolean => false
 
@@ -90,7 +97,8 @@ export const channelLimits: ChannelLimits = {
   },
   membership: {
     frameBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX + MIB, // room for the largest `sync` (member list), plus the probes behind it
+    // Room for the largest `sync` (member list), plus the probes behind it.
+    queueBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX + MIB,
     queueFramesMax: 64, // a minute of probes
     waitingBytesMax: 256 * KIB,
     waitingFramesMax: 8,

@@ -8,15 +8,24 @@ export interface MemberState {
   readonly self: boolean
   readonly leaving: boolean
   readonly revoked: boolean
-  /** False while the configuration file names it, but no node has taken the name: at first, and after the last one was declared lost. */
+  /**
+   * False while the configuration file names it, but no node has taken the name: at first, and after the last one was
+   * declared lost.
+   */
   readonly hasJoined: boolean
   /** Whether its process seems to run. After a kill this is false at once, seconds before `health` changes. */
   readonly running: boolean
   /** Its process runs, but a write to its disk does not end. */
   readonly diskHangs: boolean
-  /** For how many whole seconds it has been dead or stopped. Undefined if it is present, or if this node has never heard of it. */
+  /**
+   * For how many whole seconds it has been dead or stopped. Undefined if it is present, or if this node has never heard
+   * of it.
+   */
   readonly goneSeconds: number | undefined
-  /** Whole seconds by which its clock is ahead of the cluster's time; negative if it is behind. Undefined if this node does not hear its clock. */
+  /**
+   * Whole seconds by which its clock is ahead of the cluster's time; negative if it is behind. Undefined if this node
+   * does not hear its clock.
+   */
   readonly clockAheadSeconds: number | undefined
 }
 
@@ -49,11 +58,15 @@ export interface MasterNews {
   readonly id: number
   readonly master: string
   readonly term: number
-  /** As in `GroupState`. Only the voters of the cluster map tell this, and only to nodes to which masters do not report. */
+  /**
+   * As in `GroupState`. Only the voters of the cluster map tell this, and only to nodes to which masters do not report.
+   */
   readonly arriving: readonly string[] | undefined
 }
 
-/** What a node knows about its cluster without asking. It has no counters, so it stays the same while nothing happens. */
+/**
+ * What a node knows about its cluster without asking. It has no counters, so it stays the same while nothing happens.
+ */
 export interface ClusterState {
   readonly epoch: number
   /** By name. */
@@ -62,11 +75,16 @@ export interface ClusterState {
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */
   readonly system: GroupState
-  /** Whether the masters report to this node. If not, it knows little about the partitions of which it has no replica. */
+  /**
+   * Whether the masters report to this node. If not, it knows little about the partitions of which it has no replica.
+   */
   readonly hearsMasters: boolean
   /** `tuning.replace_after_ms` of this node. */
   readonly replaceAfterMs: number
-  /** Whether `master_slaves` places the copies of the partitions. They are then not moved away from a member that is gone. */
+  /**
+   * Whether `master_slaves` places the copies of the partitions. They are then not moved away from a member that is
+   * gone.
+   */
   readonly isPlacedByFile: boolean
   readonly plan: { readonly state: PlanState; readonly from: number; readonly to: number } | undefined
 }

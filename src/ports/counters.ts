@@ -3,12 +3,16 @@ import type { DiskRoom } from '../../protocols/replication/messages.js'
 /** The counters and gauges that a node shows in `GET /status`. `src/node/status/counters.ts` collects their values. */
 export interface Counters {
   readonly requests: { readonly waiting: number; readonly answered: number; readonly failed: number }
-  /** What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory leak. */
+  /**
+   * What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory
+   * leak.
+   */
   readonly remembered: NodeCounts
   /**
-   * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that so far are on disk
-   * only in the log, or have just been stored, which takes seconds. `logBytes`: approximate size of the logs on disk. Up to `log_retain_bytes`
-   * of logs are kept so that slaves can catch up after an absence, and up to half as much again for a slow slave that still answers.
+   * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and
+   * values that so far are on disk only in the log, or have just been stored, which takes seconds. `logBytes`:
+   * approximate size of the logs on disk. Up to `log_retain_bytes` of logs are kept so that slaves can catch up after
+   * an absence, and up to half as much again for a slow slave that still answers.
    */
   readonly storage: {
     readonly healthy: boolean
@@ -19,8 +23,8 @@ export interface Counters {
     readonly logBytes: number
   }
   /**
-   * `count`: partitions in the cluster. `replicas`, `masters`: how many replicas and masters of partitions are on this node. `masterless`: how many
-   * partitions have no master at the moment, as far as this node knows.
+   * `count`: partitions in the cluster. `replicas`, `masters`: how many replicas and masters of partitions are on this
+   * node. `masterless`: how many partitions have no master at the moment, as far as this node knows.
    */
   readonly partitions: {
     readonly count: number
@@ -31,17 +35,20 @@ export interface Counters {
 }
 
 /**
- * Counts of a node's in-memory state for requests and connections, which must be released when the request or connection ends. The simulator checks
- * these counts after each run, so every new kind of such state has to be added here.
+ * Counts of a node's in-memory state for requests and connections, which must be released when the request or
+ * connection ends. The simulator checks these counts after each run, so every new kind of such state has to be added
+ * here.
  */
 export interface NodeCounts {
   /**
-   * Counts of requests and other work in progress, keyed by where they wait. Also counts leftover state for peers that the node has otherwise
-   * forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
+   * Counts of requests and other work in progress, keyed by where they wait. Also counts leftover state for peers that
+   * the node has otherwise forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
    */
   readonly underWay: Readonly<Record<string, number>>
   /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
   readonly perPeer: Readonly<Record<string, number>>
-  /** Peers that are connected, listed by the membership protocol or the cluster map, or remembered for their addresses. */
+  /**
+   * Peers that are connected, listed by the membership protocol or the cluster map, or remembered for their addresses.
+   */
   readonly peers: number
 }

@@ -2,14 +2,18 @@ import type { DiskRoom } from '../../protocols/replication/index.js'
 
 export type { DiskRoom }
 
-/** One change of an ordered store of keys and values. The caller must not modify `key` and `value` after passing them to the store. */
+/**
+ * One change of an ordered store of keys and values. The caller must not modify `key` and `value` after passing them to
+ * the store.
+ */
 export type DiskOperation =
   | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly key: Uint8Array }
 
 /**
- * A put whose value is given in parts, so that large ones need not be copied. If a part is a view of memory that was written before, in a record of
- * a Raft log, the disk may refer to those bytes instead of writing them again. So that memory must never change, not even after the write.
+ * A put whose value is given in parts, so that large ones need not be copied. If a part is a view of memory that was
+ * written before, in a record of a Raft log, the disk may refer to those bytes instead of writing them again. So that
+ * memory must never change, not even after the write.
  */
 export class PutOfParts {
   readonly kind = 'put'
@@ -82,8 +86,8 @@ export interface RangeResult {
 }
 
 /**
- * `Disk.readRanges` begins no further read once it has found this many bytes. Without this limit, one large value in each of 1,024 ranges would fill
- * the memory. The reads that were left out have no entries and are not exhausted.
+ * `Disk.readRanges` begins no further read once it has found this many bytes. Without this limit, one large value in
+ * each of 1,024 ranges would fill the memory. The reads that were left out have no entries and are not exhausted.
  */
 export const RANGE_READS_BYTES_MAX = 8 * 1024 * 1024
 
@@ -105,11 +109,17 @@ export type DiskErrorCode =
   | 'closed'
   | 'write_failed'
 
-/** What an operator can do about a node that lacks some of its data. The node gives further instructions when it is started again. */
+/**
+ * What an operator can do about a node that lacks some of its data. The node gives further instructions when it is
+ * started again.
+ */
 export const START_AS_NEW_NODE =
   'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
 
-/** A failure of the disk. A missing key is not a failure. `src/node/DESIGN.md`, "When a disk fails in part", describes how a node reacts. */
+/**
+ * A failure of the disk. A missing key is not a failure. `src/node/DESIGN.md`, "When a disk fails in part", describes
+ * how a node reacts.
+ */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
   readonly code: DiskErrorCode
@@ -130,14 +140,14 @@ export interface DiskSnapshot {
 }
 
 /**
- * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The main program opens the store
- * in `src/open-storage.ts`, and additionally uses these members of `NodeDisk` (src/storage): `scan`, `scanChunks`, `close`, `reclaim`,
- * `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
+ * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The
+ * main program opens the store in `src/open-storage.ts`, and additionally uses these members of `NodeDisk`
+ * (src/storage): `scan`, `scanChunks`, `close`, `reclaim`, `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
  */
 export interface Disk {
   /**
-   * A caller that collects operations in a batch should write it once it has this many bytes. The store processes a batch as a whole, so a large one
-   * takes much memory, time and free space.
+   * A caller that collects operations in a batch should write it once it has this many bytes. The store processes a
+   * batch as a whole, so a large one takes much memory, time and free space.
    */
   readonly batchBytesMax: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
@@ -147,19 +157,20 @@ export interface Disk {
   /** Like `get`, but gives only the head of a value whose rest would need another access. Absent if none ever does. */
   peek?(key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
-   * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns. Batches are applied in the order
-   * of the calls. After an error nothing more is written: every later call fails too.
+   * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns.
+   * Batches are applied in the order of the calls. After an error nothing more is written: every later call fails too.
    */
   write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void
   /**
    * Deletes all entries in a range, but not atomically. Calls `done` once the deletion is durable.
-   * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave the disk to other requests
+   * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave
+   * the disk to other requests
    */
   clear(range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   snapshot(): DiskSnapshot
   /**
-   * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read, never before this call returns.
-   * Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
+   * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read,
+   * never before this call returns. Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
    * @param snapshot one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
    */
   readRanges(
@@ -168,14 +179,14 @@ export interface Disk {
     snapshot?: DiskSnapshot
   ): void
   /**
-   * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for deletions and compactions. The
-   * measurement is at most a second old.
+   * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for
+   * deletions and compactions. The measurement is at most a second old.
    * @param pendingBytes bytes that are waiting to be written. They are subtracted from the result
    */
   freeBytes(pendingBytes?: number): number
   /**
-   * Classifies the free space. It is `ample` only if `freeBytes` is above 0. There is hysteresis: after a shortage, the result becomes `ample`
-   * again only when `freeBytes` is above 0 by some margin.
+   * Classifies the free space. It is `ample` only if `freeBytes` is above 0. There is hysteresis: after a shortage, the
+   * result becomes `ample` again only when `freeBytes` is above 0 by some margin.
    */
   room(pendingBytes?: number): DiskRoom
 }

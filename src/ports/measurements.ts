@@ -24,12 +24,18 @@ export interface ReplicaMeasurement {
   readonly unappliedEntries: number
   /** Only on a master, otherwise 0: the committed entries that its slowest voting slave lacks. */
   readonly lagEntries: number
-  /** Only on a master: its voting slaves that do not answer or lack what was committed a heartbeat ago, and the slaves that are being sent the state. */
+  /**
+   * Only on a master: its voting slaves that do not answer or lack what was committed a heartbeat ago, and the slaves
+   * that are being sent the state.
+   */
   readonly slavesBehind: number
   readonly slavesFilling: number
 }
 
-/** What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms go on changing. */
+/**
+ * What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms go on
+ * changing.
+ */
 export interface Measurements {
   /** `outcomes` is in the order of `REQUEST_OUTCOMES`. */
   readonly requests: ReadonlyArray<{
@@ -38,7 +44,10 @@ export interface Measurements {
     readonly latencyMs: Histogram
   }>
   readonly queues: readonly QueueUse[]
-  /** How often a replica here has become the master of its partition, and has ceased to be. The system partition is included. */
+  /**
+   * How often a replica here has become the master of its partition, and has ceased to be. The system partition is
+   * included.
+   */
   readonly masterships: { readonly won: number; readonly lost: number }
   /** Whether the disk and the event loop keep up well enough for a master. */
   readonly isFit: boolean

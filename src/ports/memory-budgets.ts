@@ -1,18 +1,20 @@
 const MIB = 1024 * 1024
 
 /**
- * A node does not start with less memory than this. When clients write large values, about half of a node's memory has been freed but is still held
- * by glibc's allocator. A running Node.js process cannot change that behaviour (`docs/measured.md`, "Where the memory of a busy node is").
+ * A node does not start with less memory than this. When clients write large values, about half of a node's memory has
+ * been freed but is still held by glibc's allocator. A running Node.js process cannot change that behaviour
+ * (`docs/measured.md`, "Where the memory of a busy node is").
  */
 export const MEMORY_BYTES_MIN = 256 * MIB
 /** From this memory limit upwards, the budgets are as large as on a node without a memory limit. */
 export const MEMORY_BYTES_AMPLE = 1536 * MIB
 
 /**
- * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows linearly to `most` at
- * `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option. The `least` values add up to much less than the
- * limit, because a client's data is copied several times on its way to the disk, and the copies stay in memory until they are garbage-collected.
- * `npm run bench -- memory` shows whether a node keeps to its limit.
+ * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows
+ * linearly to `most` at `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option.
+ * The `least` values add up to much less than the limit, because a client's data is copied several times on its way to
+ * the disk, and the copies stay in memory until they are garbage-collected. `npm run bench -- memory` shows whether a
+ * node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {
   /** The next budgets are for `LevelDiskOptions`. There are two write buffers. */
@@ -35,15 +37,24 @@ export const MEMORY_BUDGETS = {
   requestsMax: { least: 2000, most: 10_000 },
   /** Writing 4 MiB as JSON takes some 20 ms, for which all other requests wait. */
   turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },
-  /** The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON, with every byte escaped. */
+  /**
+   * The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON,
+   * with every byte escaped.
+   */
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   /** Applies only with a memory limit. Without one, request bodies are never queued. */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
   answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
-  /** For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus one of the maximum size (5 MiB). */
+  /**
+   * For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus one of the maximum
+   * size (5 MiB).
+   */
   sendQueueBytesMax: { least: 6.5 * MIB, most: 16 * MIB },
-  /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
+  /**
+   * Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit,
+   * they never are.
+   */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
 } as const satisfies Readonly<Record<string, { readonly least: number; readonly most: number }>>
 
@@ -61,15 +72,18 @@ const shareOf = (limitBytes: number): number =>
   Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
 
 /**
- * A node is short of memory if V8's live objects and buffers take more than this many bytes. The result equals the budget `heapBytesMax`, except that
- * it keeps growing for limits above `MEMORY_BYTES_AMPLE`.
+ * A node is short of memory if V8's live objects and buffers take more than this many bytes. The result equals the
+ * budget `heapBytesMax`, except that it keeps growing for limits above `MEMORY_BYTES_AMPLE`.
  */
 export function liveBytesMaxOf(limitBytes: number): number {
   const { least, most } = MEMORY_BUDGETS.heapBytesMax
   return Math.floor(least + shareOf(limitBytes) * (most - least))
 }
 
-/** The budgets of a node that may use `limitBytes` of memory, or undefined if that is Infinity. Every part of the node then keeps its defaults. */
+/**
+ * The budgets of a node that may use `limitBytes` of memory, or undefined if that is Infinity. Every part of the node
+ * then keeps its defaults.
+ */
 export function memoryBudgetsOf(limitBytes: number): MemoryBudgets | undefined {
   if (limitBytes === Infinity) return undefined
   const share = Math.min(1, shareOf(limitBytes))
@@ -77,5 +91,6 @@ export function memoryBudgetsOf(limitBytes: number): MemoryBudgets | undefined {
     name,
     Math.floor(least + share * (most - least))
   ])
-  return Object.fromEntries(budgets) as MemoryBudgets // the cast is safe: `budgets` has exactly the keys of `MEMORY_BUDGETS`
+  // The cast is safe: `budgets` has exactly the keys of `MEMORY_BUDGETS`.
+  return Object.fromEntries(budgets) as MemoryBudgets
 }

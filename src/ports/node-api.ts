@@ -18,7 +18,10 @@ import type { StoreApi } from './store-api.js'
 
 export type { PlanStage }
 
-/** After leaving its cluster, a node keeps answering for at least this many ms, so that the client that requested the leave can see the result. */
+/**
+ * After leaving its cluster, a node keeps answering for at least this many ms, so that the client that requested the
+ * leave can see the result.
+ */
 export const DEPARTED_MS = 2000
 
 /** A node's answer to one request. `ageMsMax` is an upper bound on how stale the answer is, in ms. */
@@ -69,8 +72,8 @@ export interface StatusReport extends Counters {
   readonly level: LevelReport
   readonly time: TimeReport
   /**
-   * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster map). Only nodes with a replica
-   * of that partition know it.
+   * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster
+   * map). Only nodes with a replica of that partition know it.
    */
   readonly coordinator: string | undefined
   /** How many times this node's process has started. */
@@ -94,9 +97,10 @@ export interface StatusReport extends Counters {
     readonly memoryBytes: number | undefined
   }
   /**
-   * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written. The number lags a little when
-   * nodes join or disks fill up. It is undefined while it is not known yet. In a cluster with more than 32 members, a node asks the coordinator for
-   * the number only when a client requests the status, so the first answer is undefined.
+   * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written.
+   * The number lags a little when nodes join or disks fill up. It is undefined while it is not known yet. In a cluster
+   * with more than 32 members, a node asks the coordinator for the number only when a client requests the status, so
+   * the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
 }
@@ -106,8 +110,8 @@ export interface TimeReport {
   /** In ms since 1970. */
   readonly estimateMs: number
   /**
-   * `median`: of the members' clocks. `own`: this node's clock, because the cluster has one or two members. `guess`: too few clocks have been heard,
-   * or they disagree, so this node does not act on the estimate.
+   * `median`: of the members' clocks. `own`: this node's clock, because the cluster has one or two members. `guess`:
+   * too few clocks have been heard, or they disagree, so this node does not act on the estimate.
    */
   readonly source: 'median' | 'own' | 'guess'
   /** How many members' clocks this node hears at the moment, including its own. */
@@ -130,7 +134,10 @@ export interface LevelReport {
   readonly advice: string | undefined
 }
 
-/** A member that runs an `older` version, is `absent`, or runs but is `unconnected` to this node, which therefore does not know its version. */
+/**
+ * A member that runs an `older` version, is `absent`, or runs but is `unconnected` to this node, which therefore does
+ * not know its version.
+ */
 export interface LevelHolder {
   readonly name: string
   readonly reason: 'older' | 'absent' | 'unconnected'
@@ -149,22 +156,31 @@ export interface MemberReport {
   readonly http: string
   readonly self: boolean
   /**
-   * Whether the node that makes this report is connected to the member. Undefined in clusters of more than 200 members, where nodes are not connected
-   * to all others.
+   * Whether the node that makes this report is connected to the member. Undefined in clusters of more than 200 members,
+   * where nodes are not connected to all others.
    */
   readonly reached: boolean | undefined
-  /** Smoothed round-trip time to the member in ms. Undefined for this node itself, and for a member that has not answered a probe yet. */
+  /**
+   * Smoothed round-trip time to the member in ms. Undefined for this node itself, and for a member that has not
+   * answered a probe yet.
+   */
   readonly rttMs: number | undefined
   /**
-   * Local health of the node that makes this report, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). Undefined for other
-   * members.
+   * Local health of the node that makes this report, from 0 (healthy) to 8 (its event loop is busy, or its network is
+   * bad). Undefined for other members.
    */
   readonly localHealth: number | undefined
-  /** Whether the member is leaving the cluster. Its replicas are moved to other members, and it is removed once it has none. */
+  /**
+   * Whether the member is leaving the cluster. Its replicas are moved to other members, and it is removed once it has
+   * none.
+   */
   readonly leaving: boolean
   /** Whether an operator has shut the node out. Its `health` is then `dead`, even if it runs. */
   readonly revoked: boolean
-  /** How many partitions have a replica on this member, according to the cluster map. Undefined until this node has a map. */
+  /**
+   * How many partitions have a replica on this member, according to the cluster map. Undefined until this node has a
+   * map.
+   */
   readonly replicas: number | undefined
 }
 
@@ -186,12 +202,15 @@ export interface PartitionReport {
   readonly keyCount: number | undefined
 }
 
-/** A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless `answer` is `given`. */
+/**
+ * A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless
+ * `answer` is `given`.
+ */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not answer in time: it is busy or unreachable. A member is `not_asked` if
-   * it is known to have died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many connections
-   * as it may.
+   * A `silent` member did not answer in time: it is busy or unreachable. A member is `not_asked` if it is known to have
+   * died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many
+   * connections as it may.
    */
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined
@@ -213,7 +232,10 @@ export type MasterState =
   /** No master is known, but some members with a replica have not answered. */
   | 'unknown'
 
-/** A partition as `surveyPartitions` reports it. If this node has no replica, `term` and the fields after it come from the confirmed master. */
+/**
+ * A partition as `surveyPartitions` reports it. If this node has no replica, `term` and the fields after it come from
+ * the confirmed master.
+ */
 export interface SurveyedPartition extends PartitionReport {
   readonly masterState: MasterState
 }
@@ -222,8 +244,9 @@ export interface ReadinessReport {
   readonly ready: boolean
   readonly checks: ReadonlyArray<{ readonly name: string; readonly ok: boolean; readonly detail: string }>
   /**
-   * How many of the replicas that the map places on this node have not caught up with their masters since the process started. The cluster map counts
-   * as one. Until this is 0, stopping another node may pause or refuse writes. Requests do not wait for it, so it has no part in `ready`.
+   * How many of the replicas that the map places on this node have not caught up with their masters since the process
+   * started. The cluster map counts as one. Until this is 0, stopping another node may pause or refuse writes. Requests
+   * do not wait for it, so it has no part in `ready`.
    */
   readonly behindCount: number
 }
@@ -231,9 +254,15 @@ export interface ReadinessReport {
 /** One step of a plan, which changes the number of partitions. */
 export interface PlanStep {
   readonly kind: PlanStepKind
-  /** The partition's position in the key space, from 0, at the time of this step. For a merge, the position of the left partition. */
+  /**
+   * The partition's position in the key space, from 0, at the time of this step. For a merge, the position of the left
+   * partition.
+   */
   readonly partition: number
-  /** Names of the members that have the partition's replicas before the step (`from`) and after it (`to`), the preferred master first. */
+  /**
+   * Names of the members that have the partition's replicas before the step (`from`) and after it (`to`), the preferred
+   * master first.
+   */
   readonly from: readonly string[]
   readonly to: readonly string[]
   /** Approximate bytes of keys and values that have to be transferred (0 if there are none). */
@@ -242,7 +271,10 @@ export interface PlanStep {
 
 /** The progress of a plan, which changes the number of partitions. */
 export interface PlanReport {
-  /** `none` if there has never been a plan, `proposed` for a preview that changes nothing, `cancelling` while completed steps are being reverted. */
+  /**
+   * `none` if there has never been a plan, `proposed` for a preview that changes nothing, `cancelling` while completed
+   * steps are being reverted.
+   */
   readonly state: PlanState
   /** The number of partitions before the plan (`from`), after it (`to`), and at present (`now`). */
   readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
@@ -266,7 +298,9 @@ export type PlanCallback = (answer: PlanAnswer) => void
 /** A request, made by a configuration file or a command, to give a cluster-wide setting a certain value. */
 export interface RequestReport {
   readonly setting: 'partitions' | 'placement'
-  /** The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened. */
+  /**
+   * The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened.
+   */
   readonly value: string
   /** `unknown` stands for a change that was made by a version that did not record requests. */
   readonly source: 'founding' | 'file' | 'command' | 'unknown'
@@ -277,8 +311,8 @@ export interface RequestReport {
   /** The map epoch at which the request was accepted. If it was never accepted, the epoch at which it was recorded. */
   readonly epoch: number
   /**
-   * `followed`: in effect. `replaced`: was in effect until a newer request took over. `waiting`: cannot be carried out yet. `dropped`: superseded
-   * while it was `waiting`.
+   * `followed`: in effect. `replaced`: was in effect until a newer request took over. `waiting`: cannot be carried out
+   * yet. `dropped`: superseded while it was `waiting`.
    */
   readonly state: 'followed' | 'replaced' | 'waiting' | 'dropped' | 'cancelled'
 }
@@ -288,7 +322,10 @@ export interface SettingsReport {
   /** The node that makes this report. */
   readonly node: string
   readonly epoch: number
-  /** Whether the coordinator has answered. If not, the values are those of this node's map, and no origins or requests are known. */
+  /**
+   * Whether the coordinator has answered. If not, the values are those of this node's map, and no origins or requests
+   * are known.
+   */
   readonly confirmed: boolean
   /** Whether a plan is still changing the cluster to these values. */
   readonly changing: boolean
@@ -321,7 +358,10 @@ export interface MapReport {
   }>
   /** The desired voters of the system partition, which elect the coordinator. */
   readonly systemVoters: readonly string[]
-  /** Desired number of replicas of each partition, or undefined if the groups in `cluster.master_slaves` determine the placement. */
+  /**
+   * Desired number of replicas of each partition, or undefined if the groups in `cluster.master_slaves` determine the
+   * placement.
+   */
   readonly replicas: number | undefined
   readonly partitions: ReadonlyArray<{
     /** The partition's position in the key space, from 0. */
@@ -334,8 +374,9 @@ export interface MapReport {
     /** Whether the partition is being merged into the one before it. */
     readonly merging: boolean
     /**
-     * The last recovery after most of the partition's replicas had been lost permanently, or undefined if there was none. The partition continued
-     * with the copy on `member` or, if `empty`, without keys. `term` is different for each recovery.
+     * The last recovery after most of the partition's replicas had been lost permanently, or undefined if there was
+     * none. The partition continued with the copy on `member` or, if `empty`, without keys. `term` is different for
+     * each recovery.
      */
     readonly recovery: { readonly member: string; readonly term: number; readonly empty: boolean } | undefined
   }>
@@ -356,7 +397,9 @@ export type MapChange = { readonly epoch: number } &
   /** A process joined under a name that the configuration file lists (`bind`), or under another name (`admit`). */
   (
     | { readonly kind: 'bind' | 'admit'; readonly member: string; readonly peer: string }
-    /** A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`). */
+    /**
+     * A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`).
+     */
     | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove'; readonly member: string }
     /** The desired placement of a partition changed. */
     | { readonly kind: 'place'; readonly id: number; readonly from: readonly string[]; readonly to: readonly string[] }
@@ -372,9 +415,15 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'cancel'; readonly reason: string }
     /** The plan that began with the map of epoch `plan` has ended. */
     | { readonly kind: 'finish'; readonly plan: number }
-    /** A step towards a total of N partitions, where N is `partitions`: each partition with more than 1/N of all hash buckets was split in half. */
+    /**
+     * A step towards a total of N partitions, where N is `partitions`: each partition with more than 1/N of all hash
+     * buckets was split in half.
+     */
     | { readonly kind: 'split'; readonly partitions: number }
-    /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
+    /**
+     * The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or
+     * completed (`merged`).
+     */
     | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged'; readonly id: number }
     /** Lost members were removed together in a recovery. */
     | { readonly kind: 'recover'; readonly lost: readonly string[] }
@@ -389,7 +438,10 @@ export type MapChange = { readonly epoch: number } &
   )
 
 export type MapAnswer =
-  /** Every change after the requested epoch, in order, without a gap (empty if nothing changed). The next request should continue from `epoch`. */
+  /**
+   * Every change after the requested epoch, in order, without a gap (empty if nothing changed). The next request should
+   * continue from `epoch`.
+   */
   | { readonly kind: 'changes'; readonly epoch: number; readonly changes: readonly MapChange[] }
   /** The current map, because this node no longer knows every change since the requested epoch. */
   | { readonly kind: 'map'; readonly map: MapReport }
@@ -398,7 +450,10 @@ export type MapAnswer =
 export type MapCallback = (answer: MapAnswer) => void
 
 export interface ChangeMemberOptions extends CallOptions {
-  /** If true, the request to leave is only valid while this process runs. If the process exits before the node has left, the node stays a member. */
+  /**
+   * If true, the request to leave is only valid while this process runs. If the process exits before the node has left,
+   * the node stays a member.
+   */
   readonly whileRunning?: boolean
 }
 
@@ -410,26 +465,36 @@ export type AdmissionChange =
   | Extract<AdmissionCommand, { readonly kind: 'add-invite' }>
   /** Cancels all unused invites. With `reopens`, nodes need no invite from now on. */
   | { readonly kind: 'cancel-invites'; readonly reopens: boolean }
-  /** `node` is a member's name, or a peer id. Without `force`, the change is refused if a partition or the map would have no quorum. */
+  /**
+   * `node` is a member's name, or a peer id. Without `force`, the change is refused if a partition or the map would
+   * have no quorum.
+   */
   | { readonly kind: 'revoke-node'; readonly node: string; readonly force: boolean }
 
 /** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
-/** The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly before the call returns. */
+/**
+ * The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly
+ * before the call returns.
+ */
 export interface NodeApi {
-  /** Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of database 0. */
+  /**
+   * Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of
+   * database 0.
+   */
   readonly store: StoreApi
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
-   * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas are asked, and only once. A key
-   * that needs more is left out, with all later keys of its partition: the caller has to read those the usual way.
+   * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas
+   * are asked, and only once. A key that needs more is left out, with all later keys of its partition: the caller has
+   * to read those the usual way.
    */
   getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
   /**
-   * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored the change, or once it is known
-   * that the change failed.
+   * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored
+   * the change, or once it is known that the change failed.
    * @param name the member's name, or undefined for this node
    */
   changeMember(
@@ -439,36 +504,47 @@ export interface NodeApi {
     answer: ChangeCallback
   ): void
   /**
-   * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without them continues from the newest
-   * remaining copy; data that only the lost members had is lost. `answer` is called as for `changeMember`.
+   * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without
+   * them continues from the newest remaining copy; data that only the lost members had is lost. `answer` is called as
+   * for `changeMember`.
    * @param lost names of all members that cannot be reached; they must all have stopped running
    */
   recover(lost: readonly string[], options: CallOptions, answer: ChangeCallback): void
   /**
-   * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of partitions instead, and changes
-   * nothing.
+   * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of
+   * partitions instead, and changes nothing.
    */
   plan(options: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void
-  /** Begins a plan for this number of partitions, a power of two. `answer` is called once the plan has begun, long before it is completed. */
+  /**
+   * Begins a plan for this number of partitions, a power of two. `answer` is called once the plan has begun, long
+   * before it is completed.
+   */
   scale(partitions: number, options: CallOptions, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan(options: CallOptions, answer: ChangeCallback): void
   /**
-   * Adds or revokes a client's token. `answer` is called as for `changeMember`, and the other nodes follow as they get the map. A revocation is answered
-   * only once every partition has confirmed it, or else with `revocation_unconfirmed`.
+   * Adds or revokes a client's token. `answer` is called as for `changeMember`, and the other nodes follow as they get
+   * the map. A revocation is answered only once every partition has confirmed it, or else with
+   * `revocation_unconfirmed`.
    */
   changeTokens(change: TokenChange, options: CallOptions, answer: ChangeCallback): void
-  /** Adds or cancels invites, or revokes a node. `answer` is called as for `changeTokens`. A revocation with `force` waits for no partition. */
+  /**
+   * Adds or cancels invites, or revokes a node. `answer` is called as for `changeTokens`. A revocation with `force`
+   * waits for no partition.
+   */
   changeAdmission(change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void
-  /** From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not belong to a cluster yet. */
+  /**
+   * From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not
+   * belong to a cluster yet.
+   */
   accessList(): AccessList | undefined
   /** Asks the coordinator which settings the cluster follows, and where they came from. */
   settings(options: CallOptions, answer: SettingsCallback): void
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map(): MapReport | undefined
   /**
-   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a client sets `after` to the last
-   * epoch that it received from any node.
+   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
+   * client sets `after` to the last epoch that it received from any node.
    * @returns a function that cancels the watch, so that `answer` is not called any more
    */
   watchMap(options: CallOptions & { readonly after: number }, answer: MapCallback): () => void
@@ -480,15 +556,24 @@ export interface NodeApi {
   members(): readonly MemberReport[]
   /** The partitions as this node knows them, without asking other nodes. */
   partitions(): readonly PartitionReport[]
-  /** Members, masters and replicas in one report. It is the same object until something changes, and cheap then. Undefined without a map. */
+  /**
+   * Members, masters and replicas in one report. It is the same object until something changes, and cheap then.
+   * Undefined without a map.
+   */
   clusterState(): ClusterState | undefined
   /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
   surveyMembers(answer: (members: readonly SurveyedMember[]) => void): void
-  /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */
+  /**
+   * Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known
+   * by then.
+   */
   surveyPartitions(answer: (partitions: readonly SurveyedPartition[]) => void): void
   /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
   surveyMasters(members: readonly string[], answer: (news: readonly MasterNews[]) => void): void
-  /** Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a second old. */
+  /**
+   * Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a
+   * second old.
+   */
   activity(answer: ActivityCallback): void
   readiness(): ReadinessReport
 }

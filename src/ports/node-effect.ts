@@ -6,13 +6,16 @@ import type { Completion, NodeInput } from './node-input.js'
 import type { ChannelName, Transport } from './transport.js'
 
 /**
- * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or `Transport`, which documents the fields. The
- * results come back as inputs.
+ * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or
+ * `Transport`, which documents the fields. The results come back as inputs.
  */
 export type NodeEffect =
   /** The result is the input `flushed`. */
   | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
-  /** The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it deletes, to set its pace. */
+  /**
+   * The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it
+   * deletes, to set its pace.
+   */
   | {
       readonly kind: 'clear-range'
       readonly range: KeyRange
@@ -33,7 +36,10 @@ export type NodeEffect =
   | { readonly kind: 'trust'; readonly peer: PeerId; readonly isMember: boolean }
   | { readonly kind: 'find-addresses'; readonly peer: PeerId }
   | { readonly kind: 'discover'; readonly rendezvous: string }
-  /** The result is the completion `snapshot-sent` with the same `transfer`. A snapshot may not fit in memory, so its `frames` are read on demand. */
+  /**
+   * The result is the completion `snapshot-sent` with the same `transfer`. A snapshot may not fit in memory, so its
+   * `frames` are read on demand.
+   */
   | {
       readonly kind: 'send-snapshot'
       readonly peer: PeerId

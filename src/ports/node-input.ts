@@ -21,7 +21,10 @@ import type { CallOptions, Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
-/** All inputs of a node. The node's main loop handles them in the order of arrival. One pass of the loop (a turn) handles all that are waiting. */
+/**
+ * All inputs of a node. The node's main loop handles them in the order of arrival. One pass of the loop (a turn)
+ * handles all that are waiting.
+ */
 export type NodeInput =
   | TransportInput
   | AdminRequest
@@ -58,13 +61,19 @@ export type NodeInput =
   | { readonly kind: 'announce-stop' }
 
 /**
- * The end of one step of work that takes several turns. Deletions proceed one key range at a time; `at` is the index of the range that was deleted.
- * `stream` identifies an incoming snapshot, and `transfer` an outgoing one.
+ * The end of one step of work that takes several turns. Deletions proceed one key range at a time; `at` is the index of
+ * the range that was deleted. `stream` identifies an incoming snapshot, and `transfer` an outgoing one.
  */
 export type Completion =
-  /** A replica was removed from its Raft group, and one range of its data is now deleted. The ranges in `rest` are still to be deleted. */
+  /**
+   * A replica was removed from its Raft group, and one range of its data is now deleted. The ranges in `rest` are still
+   * to be deleted.
+   */
   | { readonly kind: 'retired-range-cleared'; readonly partition: PartitionId; readonly rest: readonly KeyRange[] }
-  /** One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete snapshot has replaced. */
+  /**
+   * One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete
+   * snapshot has replaced.
+   */
   | { readonly kind: 'draft-range-cleared'; readonly partition: PartitionId; readonly at: number }
   | InstallCompletion
   /** The disk has read the ranges of a job of the `RangeReader`, or could not read them. */
@@ -91,7 +100,10 @@ export type InstallCompletion =
   /** All records of the snapshot are durable. */
   | { readonly kind: 'records-stored'; readonly stream: number }
 
-/** Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the methods of `NodeApi`. */
+/**
+ * Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the
+ * methods of `NodeApi`.
+ */
 export type AdminRequest =
   | {
       readonly kind: 'change-member'
@@ -140,7 +152,9 @@ export type AdminRequest =
       readonly answer: (news: readonly MasterNews[]) => void
     }
   | { readonly kind: 'survey-partitions'; readonly answer: (partitions: readonly SurveyedPartition[]) => void }
-  /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */
+  /**
+   * `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch.
+   */
   | {
       readonly kind: 'watch-map'
       readonly after: number

@@ -10,7 +10,8 @@ export interface NamedPeer {
 }
 
 /**
- * A replica group in the configuration file: the preferred master (Raft leader) and its slaves. Partition i is placed on group `i % groups.length`.
+ * A replica group in the configuration file: the preferred master (Raft leader) and its slaves. Partition i is placed
+ * on group `i % groups.length`.
  */
 export interface ReplicaGroup {
   readonly master: NodeName
@@ -19,7 +20,10 @@ export interface ReplicaGroup {
 
 /** How a node was started, which decides whether it may found a cluster (`../cluster-map/DESIGN.md`, "Founding"). */
 export type NodeOrigin =
-  /** Started without a configuration and without an address to join: founds a cluster of its own, unless its disk already belongs to a cluster. */
+  /**
+   * Started without a configuration and without an address to join: founds a cluster of its own, unless its disk
+   * already belongs to a cluster.
+   */
   | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
   /** Started with addresses to join: never founds a cluster. */
   | { readonly kind: 'joiner' }
@@ -32,8 +36,8 @@ export type NodeOrigin =
       /** Number of replicas of each partition. Only used if `groups` is undefined. */
       readonly replicas: number
       /**
-       * The configuration's `cluster` section as canonical JSON, so that nodes can compare theirs. To detect edits to the file, a node compares the
-       * keys `nodes`, `replicas` and `master_slaves` with those of its previous start.
+       * The configuration's `cluster` section as canonical JSON, so that nodes can compare theirs. To detect edits to
+       * the file, a node compares the keys `nodes`, `replicas` and `master_slaves` with those of its previous start.
        */
       readonly configuration: string
     }
@@ -57,10 +61,16 @@ export interface NodeOptions {
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string
   readonly version: string
-  /** The level of commands that this node says it knows. Default: `COMMAND_LEVEL_KNOWN`. Tests raise it to play the next version. */
+  /**
+   * The level of commands that this node says it knows. Default: `COMMAND_LEVEL_KNOWN`. Tests raise it to play the next
+   * version.
+   */
   readonly commandLevel?: number | undefined
   readonly tuning: NodeTuning
-  /** The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the node's status. */
+  /**
+   * The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the
+   * node's status.
+   */
   readonly memoryBytes?: number | undefined
   /** Unique text that seeds the node's random numbers. */
   readonly seed: string

@@ -6,8 +6,9 @@ export interface Requester {
   /** Whose share of the node's pools the call takes. */
   readonly client: Holder
   /**
-   * Why its credential no longer counts, by this node's map and time. The node asks whenever it is about to carry the call out, and before it answers
-   * a read (`../node/DESIGN.md`, "When rights end"). Undefined if the credential cannot end.
+   * Why its credential no longer counts, by this node's map and time. The node asks whenever it is about to carry the
+   * call out, and before it answers a read (`../node/DESIGN.md`, "When rights end"). Undefined if the credential cannot
+   * end.
    */
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
   /** Whether it has its rights from a token, which a node with an old map may wrongly accept. */

@@ -8,8 +8,8 @@ export interface SegmentRead {
 }
 
 /**
- * The numbered files of a node's log (`../segment-log/DESIGN.md`). No callback is called before its call has returned. A file that is missing, or
- * ends before a read does, gives a `DiskError` with the code `corrupt`.
+ * The numbered files of a node's log (`../segment-log/DESIGN.md`). No callback is called before its call has returned.
+ * A file that is missing, or ends before a read does, gives a `DiskError` with the code `corrupt`.
  */
 export interface SegmentFiles {
   /** The numbers of the files, in ascending order. */
@@ -21,9 +21,15 @@ export interface SegmentFiles {
   /** Blocks until the bytes are there. @throws {DiskError} */
   read(read: SegmentRead): void
   readLater(reads: readonly SegmentRead[], done: DiskDone): void
-  /** Calls `done` once the bytes are durable. One write at a time. A crash may keep any of its sectors, but changes no byte outside of it. */
+  /**
+   * Calls `done` once the bytes are durable. One write at a time. A crash may keep any of its sectors, but changes no
+   * byte outside of it.
+   */
   write(segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void
-  /** Makes a file, and calls `done` once its name is durable. @param recycled the file to rename, with its old bytes; undefined for an empty one */
+  /**
+   * Makes a file, and calls `done` once its name is durable.
+   * @param recycled the file to rename, with its old bytes; undefined for an empty one
+   */
   create(segment: number, recycled: number | undefined, done: DiskDone): void
   /** The file may be back after a crash. */
   remove(segment: number, done: DiskDone): void

@@ -1,7 +1,7 @@
 /**
- * The store as its clients see it: transactions, scans, clears, counts and watches. HTTP and the simulator's clients use only this, and add no
- * meaning of their own. Every method checks its arguments, so bad input gets a `failed` answer. Callbacks are called exactly once, possibly before the
- * call returns.
+ * The store as its clients see it: transactions, scans, clears, counts and watches. HTTP and the simulator's clients
+ * use only this, and add no meaning of their own. Every method checks its arguments, so bad input gets a `failed`
+ * answer. Callbacks are called exactly once, possibly before the call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type { Consistency, HeldResult, HoldResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
@@ -15,7 +15,10 @@ export interface Failed {
 export interface StoreOptions extends CallOptions {
   /** For requests that only read. Default: `linearizable`. */
   readonly consistency?: Consistency
-  /** Only for `transact`: is told how the answer came about, before the answer. Not called if the transaction is refused without being routed. */
+  /**
+   * Only for `transact`: is told how the answer came about, before the answer. Not called if the transaction is refused
+   * without being routed.
+   */
   readonly onTrace?: ((trace: RequestTrace) => void) | undefined
 }
 
@@ -34,7 +37,10 @@ export interface RequestTrace {
   /** The partition's id. */
   readonly partition: number
   readonly hops: readonly RequestHop[]
-  /** What the replica that answered says (`ReplicaTrace`). Undefined after a failure, and for a forwarded request during an upgrade. */
+  /**
+   * What the replica that answered says (`ReplicaTrace`). Undefined after a failure, and for a forwarded request during
+   * an upgrade.
+   */
   readonly replica:
     | {
         readonly ms: number
@@ -46,7 +52,10 @@ export interface RequestTrace {
     | undefined
 }
 
-/** A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0 unless the read is `local`. */
+/**
+ * A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0
+ * unless the read is `local`.
+ */
 export type TransactionAnswer =
   | (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number })
   | Failed
@@ -60,7 +69,10 @@ export interface KeyBound {
 /** The most keys in one page of a scan. */
 export const SCAN_LIMIT_MAX = 10_000
 
-/** One page of a scan. `prefix`, `lower` and `upper` all narrow the range. `lower` is the end with the smaller keys, also if `reverse` is true. */
+/**
+ * One page of a scan. `prefix`, `lower` and `upper` all narrow the range. `lower` is the end with the smaller keys,
+ * also if `reverse` is true.
+ */
 export interface ScanRequest {
   readonly database: number
   readonly prefix?: Uint8Array | undefined
@@ -71,15 +83,16 @@ export interface ScanRequest {
   readonly order: 'bytes' | 'any'
   readonly withValues: boolean
   /**
-   * 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than a few MiB. It may
-   * also have fewer, even none, if half of the timeout was spent on passing over keys that have ended. Only a missing cursor marks the end.
+   * 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than
+   * a few MiB. It may also have fewer, even none, if half of the timeout was spent on passing over keys that have
+   * ended. Only a missing cursor marks the end.
    */
   readonly limit: number
   /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
   readonly cursor?: string | undefined
   /**
-   * Only with the order `any`: cursors are whole numbers below 2^53, in decimal, as in Redis' SCAN, and "0" is the beginning. A key may then come twice,
-   * if the node that made a cursor is gone.
+   * Only with the order `any`: cursors are whole numbers below 2^53, in decimal, as in Redis' SCAN, and "0" is the
+   * beginning. A key may then come twice, if the node that made a cursor is gone.
    */
   readonly hasNumericCursor?: boolean | undefined
 }
@@ -102,8 +115,8 @@ export type ScanAnswer =
   | Failed
 
 /**
- * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the timeout then holds for each
- * step. A clear that fails after it has changed something is answered with `write_unknown`.
+ * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the
+ * timeout then holds for each step. A clear that fails after it has changed something is answered with `write_unknown`.
  */
 export type ClearRequest =
   | { readonly database: 'all' }
@@ -112,14 +125,15 @@ export type ClearRequest =
 export type ClearAnswer = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
 
 /**
- * Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. In database 0 it is an estimate after a
- * split, and while the keys of a clear are being removed.
+ * Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. In
+ * database 0 it is an estimate after a split, and while the keys of a clear are being removed.
  */
 export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 
 /**
- * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and the later ones of its
- * partition. The other two may be asked of any node, and repeated. They fail with `snapshot_gone` if the state is no longer kept.
+ * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and
+ * the later ones of its partition. The other two may be asked of any node, and repeated. They fail with `snapshot_gone`
+ * if the state is no longer kept.
  */
 export type SnapshotRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
@@ -128,7 +142,10 @@ export type SnapshotRequest =
 
 /** `release` is answered with an empty last page. */
 export type SnapshotAnswer =
-  /** `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node does not know the time. */
+  /**
+   * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node
+   * does not know the time.
+   */
   | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
       HoldResult,
       'kind' | 'member' | 'snapshot'
@@ -149,8 +166,8 @@ export interface WatchTarget {
 export interface WatchRequest {
   readonly targets: readonly WatchTarget[]
   /**
-   * The position of an earlier event, from any node, to continue after it. If all targets lie in one bucket, a revision in decimal will do too.
-   * `start`: begin with `reset` and the present state. Default: from now on.
+   * The position of an earlier event, from any node, to continue after it. If all targets lie in one bucket, a revision
+   * in decimal will do too. `start`: begin with `reset` and the present state. Default: from now on.
    */
   readonly since?: string | undefined
   /** Whether changes have the value before them. */
@@ -171,7 +188,10 @@ export interface KeyChange {
   readonly expiresAtMs?: number
   /** Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
-  /** The key existed, but `previous` is left out, because the previous values may have 3 MiB in one event, and 16 MiB in one log entry. */
+  /**
+   * The key existed, but `previous` is left out, because the previous values may have 3 MiB in one event, and 16 MiB in
+   * one log entry.
+   */
   readonly isPreviousOmitted?: true
   /** Only for `cleared` in database 0: the buckets whose keys are gone. Each partition reports its own. */
   readonly buckets?: BucketRange
@@ -179,21 +199,33 @@ export interface KeyChange {
 
 /** A position is safe in a URL and in an HTTP header. */
 export type WatchEvent =
-  /** One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only. */
+  /**
+   * One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only.
+   */
   | { readonly kind: 'changes'; readonly changes: readonly KeyChange[]; readonly position: string | undefined }
-  /** Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will be delivered. */
+  /**
+   * Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will
+   * be delivered.
+   */
   | { readonly kind: 'mark'; readonly position: string }
   /**
-   * The history is gone: forget everything, also the last position, which is `start` from now on. `changes` without positions follow: the present
-   * state as changes of kind `set`, and whatever changes meanwhile. At `current`, they add up to exactly the state at its position.
+   * The history is gone: forget everything, also the last position, which is `start` from now on. `changes` without
+   * positions follow: the present state as changes of kind `set`, and whatever changes meanwhile. At `current`, they
+   * add up to exactly the state at its position.
    */
   | { readonly kind: 'reset' }
   | { readonly kind: 'current'; readonly position: string }
-  /** The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this event. */
+  /**
+   * The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this
+   * event.
+   */
   | { readonly kind: 'ended'; readonly detail: KvErrorDetail; readonly position: string | undefined }
 
 export interface WatchReader {
-  /** @returns false if the reader cannot take more for now. It then gets nothing but `ended` until it calls `WatchHandle.resume` */
+  /**
+   * @returns false if the reader cannot take more for now. It then gets nothing but `ended` until it calls
+   * `WatchHandle.resume`
+   */
   event(event: WatchEvent): boolean
 }
 
@@ -251,7 +283,10 @@ export type StoreCall =
   | { readonly call: 'watch'; readonly request: WatchRequest; readonly reader: WatchReader }
   | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
 
-/** A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of its own. */
+/**
+ * A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of
+ * its own.
+ */
 export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
   return {
     transact: (transaction, options, answer) => {

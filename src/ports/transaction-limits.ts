@@ -31,7 +31,10 @@ export const databaseProblem = (database: number): KvErrorDetail | undefined =>
     ? undefined
     : bad('db', `${database} is not a whole number from 0 to ${DATABASE_MAX}`)
 
-/** Why a transaction is refused, or undefined if it is within the limits. Whether its keys belong together is not checked here. */
+/**
+ * Why a transaction is refused, or undefined if it is within the limits. Whether its keys belong together is not
+ * checked here.
+ */
 export function transactionProblem(transaction: Transaction): KvErrorDetail | undefined {
   const { database, checks, operations, idempotencyKey } = transaction
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
@@ -72,7 +75,8 @@ function operationProblem(operation: Operation): KvErrorDetail | undefined {
   if (operation.op === 'add' && (operation.by < INTEGER_MIN || operation.by > INTEGER_MAX))
     return bad('by', `${operation.by} does not fit into a signed 64-bit integer`)
   const expiry = 'expiry' in operation ? operation.expiry : undefined
-  // The types rule this out, but JavaScript callers have none. No replica could decode such an operation, and all would stop at its entry.
+  // The types rule this out, but JavaScript callers have none. No replica could decode such an operation, and all would
+  // stop at its entry.
   const isFitting =
     expiry === undefined
       ? operation.op !== 'expire'

@@ -1,13 +1,16 @@
 import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 
 /**
- * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same kinds of messages as
- * `replication`. Votes, heartbeats and answers use `urgent` while large entries fill the `replication` stream. `values` carries the `kv` messages
- * that contain a large value.
+ * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same
+ * kinds of messages as `replication`. Votes, heartbeats and answers use `urgent` while large entries fill the
+ * `replication` stream. `values` carries the `kv` messages that contain a large value.
  */
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values'
 
-/** The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go away by waiting. */
+/**
+ * The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go
+ * away by waiting.
+ */
 export const WRONG_SECRET =
   "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"
 
@@ -18,8 +21,9 @@ export type TransportInput =
   /** The last connection to the peer is closed. Frames that were queued for it are dropped. */
   | { readonly kind: 'peer-disconnected'; readonly peer: PeerId; readonly reason: string }
   /**
-   * A second process has connected with the identity of a peer that is still connected and alive. One of the two must be running on a copy of the
-   * other's disk. Frames of the second process are ignored; `refuse` sends it one frame of the cluster channel and closes its connection.
+   * A second process has connected with the identity of a peer that is still connected and alive. One of the two must
+   * be running on a copy of the other's disk. Frames of the second process are ignored; `refuse` sends it one frame of
+   * the cluster channel and closes its connection.
    */
   | {
       readonly kind: 'duplicate-connected'
@@ -28,8 +32,8 @@ export type TransportInput =
       readonly refuse: (frame: Uint8Array) => void
     }
   /**
-   * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host refused the connection, which
-   * shows that the peer's process is not running there.
+   * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host
+   * refused the connection, which shows that the peer's process is not running there.
    */
   | {
       readonly kind: 'dial-failed'
@@ -47,50 +51,55 @@ export type TransportInput =
   | { readonly kind: 'snapshot-closed'; readonly stream: number; readonly error: string | undefined }
 
 /**
- * The network, as a node uses it. The real transport and the simulated one pass the same tests (`test/transport/conformance`). A `TransportInput` is
- * never reported while one of these methods runs, only after the method has returned.
+ * The network, as a node uses it. The real transport and the simulated one pass the same tests
+ * (`test/transport/conformance`). A `TransportInput` is never reported while one of these methods runs, only after the
+ * method has returned.
  */
 export interface Transport {
   readonly self: PeerId
   /** The addresses at which this node can be dialled, with `/p2p/…`. */
   multiaddrs(): readonly Multiaddr[]
   /**
-   * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not guaranteed: a full queue or a
-   * failed dial drops frames. The membership and replication protocols resend what was lost. The frame's bytes must not be changed afterwards.
+   * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not
+   * guaranteed: a full queue or a failed dial drops frames. The membership and replication protocols resend what was
+   * lost. The frame's bytes must not be changed afterwards.
    */
   send(peer: PeerId, channel: ChannelName, frame: Bytes): void
   /** True from `peer-connected` until `peer-disconnected`. */
   isConnected(peer: PeerId): boolean
   /**
-   * A count that grows by the bytes that arrive from a peer on the channel `values`, even before their frame is complete. It may begin again at 0
-   * after the peer has disconnected.
+   * A count that grows by the bytes that arrive from a peer on the channel `values`, even before their frame is
+   * complete. It may begin again at 0 after the peer has disconnected.
    */
   arrivedValueBytes(peer: PeerId): number
   /** Replaces the addresses at which a peer is dialled. It is enough if one of them works. */
   setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void
   /**
-   * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being dialled already, both calls
-   * share one answer. A peer that is connected is not dialled again.
+   * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being
+   * dialled already, both calls share one answer. A peer that is connected is not dialled again.
    */
   dial(multiaddr: Multiaddr): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp(peer: PeerId): void
   /**
-   * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the cluster or that may send this node
-   * the cluster map.
-   * @param isMember false if the map does not list the peer. Anyone who reaches the port can claim to belong to the cluster, so the incomplete long
-   * frames of all such peers share a fixed amount of memory, and further ones are dropped. So do the frames that wait to be sent to them.
-   * Default: true
+   * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the
+   * cluster or that may send this node the cluster map.
+   * @param isMember false if the map does not list the peer. Anyone who reaches the port can claim to belong to the
+   * cluster, so the incomplete long frames of all such peers share a fixed amount of memory, and further ones are
+   * dropped. So do the frames that wait to be sent to them. Default: true
    */
   trust(peer: PeerId, isMember?: boolean): void
   /** Searches the DHT for a peer's addresses. */
   findAddresses(peer: PeerId): void
-  /** Registers this node in the DHT under `rendezvous` (the cluster id), and reports other nodes that are registered there. */
+  /**
+   * Registers this node in the DHT under `rendezvous` (the cluster id), and reports other nodes that are registered
+   * there.
+   */
   discover(rendezvous: string): void
   /**
    * Streams frames to a peer with backpressure. `done` is called without an error once the peer has read all of them.
-   * @param isUrgent while it returns false, the stream pauses from time to time and waits until this node has no other work. If it is omitted, the
-   * stream is never urgent
+   * @param isUrgent while it returns false, the stream pauses from time to time and waits until this node has no other
+   * work. If it is omitted, the stream is never urgent
    */
   sendSnapshot(
     peer: PeerId,

@@ -2,9 +2,9 @@ import type { MemoryBudgets } from './memory-budgets.js'
 import { TIMEOUT_MS_MAX } from './node-api.js'
 
 /**
- * One number that can be set in the section `tuning` of a configuration file. The types, the defaults, the parser, the environment variable and
- * `--help` are all derived from this row. A test compares `comment` with the text in config.yaml. The key in the file is the name of the row in
- * snake_case.
+ * One number that can be set in the section `tuning` of a configuration file. The types, the defaults, the parser, the
+ * environment variable and `--help` are all derived from this row. A test compares `comment` with the text in
+ * config.yaml. The key in the file is the name of the row in snake_case.
  */
 export interface TuningRow {
   /** The main source file that reads the number. A test checks that it does. */
@@ -12,13 +12,17 @@ export interface TuningRow {
   readonly min: number
   readonly max: number
   readonly default: number
-  /** For users: unit, range, default, and the effects of a higher and a lower value. `{min}`, `{max}` and `{default}` stand for the row's numbers. */
+  /**
+   * For users: unit, range, default, and the effects of a higher and a lower value. `{min}`, `{max}` and `{default}`
+   * stand for the row's numbers.
+   */
   readonly comment: string
 }
 
 /**
- * Most defaults come from other projects. Heartbeat and election timeout follow etcd's tuning guide, and probes and syncs follow memberlist's LAN
- * profile. The time for which dead members are remembered comes from serf. The reconnect interval is a third of serf's.
+ * Most defaults come from other projects. Heartbeat and election timeout follow etcd's tuning guide, and probes and
+ * syncs follow memberlist's LAN profile. The time for which dead members are remembered comes from serf. The reconnect
+ * interval is a third of serf's.
  */
 export const TUNING = {
   heartbeatMs: {
@@ -29,8 +33,8 @@ export const TUNING = {
     comment:
       'Milliseconds between the heartbeats of a master, {min} to {max}, default {default}. Raising it saves a little traffic; lowering it allows a shorter election_timeout_ms.'
   },
-  // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were measured, and longer ones on
-  // two cores.
+  // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were
+  // measured, and longer ones on two cores.
   electionTimeoutMs: {
     usedIn: 'src/replication/following.ts',
     min: 50,
@@ -39,8 +43,8 @@ export const TUNING = {
     comment:
       'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
   },
-  // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a little more than twice that.
-  // Clocks whose speeds differ by more than `max` are broken.
+  // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a
+  // little more than twice that. Clocks whose speeds differ by more than `max` are broken.
   clockDriftPercentMax: {
     usedIn: 'src/replication/leases.ts',
     min: 0,
@@ -139,20 +143,22 @@ export type Tuning = { readonly [Name in TuningName]: number }
 /** Numbers that cannot be set in a configuration file, only by tests and by scenarios of the simulator. */
 const FIXED_TUNING = {
   /**
-   * A plan to change the number of partitions is cancelled after this many ms without progress. The value used is at least twice `replaceAfterMs`, so
-   * that a plan can wait until a lost replica has been replaced. With a higher value, a plan waits longer for unreachable nodes; with a lower one, a
-   * plan that is stuck is reverted sooner.
+   * A plan to change the number of partitions is cancelled after this many ms without progress. The value used is at
+   * least twice `replaceAfterMs`, so that a plan can wait until a lost replica has been replaced. With a higher value,
+   * a plan waits longer for unreachable nodes; with a lower one, a plan that is stuck is reverted sooner.
    */
   planStallMsMax: 600_000,
   /**
-   * Up to this number of members, all nodes are connected to each other. With more members, each node only watches 20 neighbours. Must be the same on
-   * every node. A higher value means more connections; with a lower one, more connections have to be opened on demand.
+   * Up to this number of members, all nodes are connected to each other. With more members, each node only watches 20
+   * neighbours. Must be the same on every node. A higher value means more connections; with a lower one, more
+   * connections have to be opened on demand.
    */
   meshMembersMax: 200,
   /**
-   * Partitions of up to this many bytes move so fast that clients do not notice, so their moves are limited in number, but not in bytes. Two
-   * limits are multiples of this value: the bytes of larger partitions that may be moving at one time, and the size up to which a node accepts a
-   * snapshot even if its disk counts as full. The simulator lowers the value, so that its tiny partitions reach these limits.
+   * Partitions of up to this many bytes move so fast that clients do not notice, so their moves are limited in number,
+   * but not in bytes. Two limits are multiples of this value: the bytes of larger partitions that may be moving at one
+   * time, and the size up to which a node accepts a snapshot even if its disk counts as full. The simulator lowers the
+   * value, so that its tiny partitions reach these limits.
    */
   smallPartitionBytes: 64 * 1024,
   /**
@@ -161,67 +167,90 @@ const FIXED_TUNING = {
    */
   logBytesMin: 64 * 1024,
   /**
-   * How long applied values may wait before they are written to the database, in ms. They are batched with the next fsync of the log. With a higher
-   * value, keys that change often are written less often, and an idle node has fewer fsyncs; with a lower one, less of the log has to be applied
-   * again after a crash.
+   * How long applied values may wait before they are written to the database, in ms. They are batched with the next
+   * fsync of the log. With a higher value, keys that change often are written less often, and an idle node has fewer
+   * fsyncs; with a lower one, less of the log has to be applied again after a crash.
    */
   lazyFlushMs: 2000,
   /**
-   * How long a write may be delayed so that more writes share its batch (group commit), in ms. Writes are only delayed while many are in progress. A
-   * higher value allows more writes a second; a lower one means a lower latency if the processors are not busy.
+   * How long a write may be delayed so that more writes share its batch (group commit), in ms. Writes are only delayed
+   * while many are in progress. A higher value allows more writes a second; a lower one means a lower latency if the
+   * processors are not busy.
    */
   commitDelayMsMax: 4,
   /**
-   * How long log entries may be held back from slaves that are not needed for the quorum, in ms (0 disables the delay). The delay lets several
-   * entries be sent together. A higher value means fewer messages and fsyncs; with a lower one, these slaves lag less behind the fastest ones.
-   * Committed writes that nothing waits for may be held back longer (`../replication/DESIGN.md`, "Thrifty quorum").
+   * How long log entries may be held back from slaves that are not needed for the quorum, in ms (0 disables the delay).
+   * The delay lets several entries be sent together. A higher value means fewer messages and fsyncs; with a lower one,
+   * these slaves lag less behind the fastest ones. Committed writes that nothing waits for may be held back longer
+   * (`../replication/DESIGN.md`, "Thrifty quorum").
    */
   thriftyDelayMs: 10,
   /**
-   * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes (0 disables the cache). With a
-   * higher value, more reads need no database access; a lower one takes less memory. Pages of scans that are read repeatedly take up to half
-   * as much again, and the sizes of written values a quarter.
+   * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes (0
+   * disables the cache). With a higher value, more reads need no database access; a lower one takes less memory. Pages
+   * of scans that are read repeatedly take up to half as much again, and the sizes of written values a quarter.
    */
   valueCacheBytes: 24 * 1024 * 1024,
   /**
-   * Appends with entries that may be in flight to one slave; 1 is stop-and-wait. A higher value gives more throughput over long round trips; with a
-   * lower one, less has to be sent again after a loss.
+   * Appends with entries that may be in flight to one slave; 1 is stop-and-wait. A higher value gives more throughput
+   * over long round trips; with a lower one, less has to be sent again after a loss.
    */
   inflightAppendsMax: 64,
   /**
-   * Bytes of entries that may be in flight to one node, over all partitions. A higher value gives more throughput; a lower one takes less memory for
-   * nodes with slow links or disks.
+   * Bytes of entries that may be in flight to one node, over all partitions. A higher value gives more throughput; a
+   * lower one takes less memory for nodes with slow links or disks.
    */
   inflightBytesMax: 8 * 1024 * 1024,
   /**
-   * Maximum number of entries in one append. A higher value means fewer messages while a slave catches up; with a lower one, other messages wait less
-   * behind an append.
+   * Maximum number of entries in one append. A higher value means fewer messages while a slave catches up; with a lower
+   * one, other messages wait less behind an append.
    */
   appendEntriesMax: 256
 }
 
-/** Limits that only a node's memory limit changes (`memory-budgets.ts`). Higher values allow more at once; lower ones take less memory. */
+/**
+ * Limits that only a node's memory limit changes (`memory-budgets.ts`). Higher values allow more at once; lower ones
+ * take less memory.
+ */
 const MEMORY_TUNING = {
-  /** The part of `logRetainBytes` that may be in memory, mostly for entries that the stored states do not contain yet. */
+  /**
+   * The part of `logRetainBytes` that may be in memory, mostly for entries that the stored states do not contain yet.
+   */
   logMemoryBytes: 64 * 1024 * 1024,
   /** A replica's share of `logRetainBytes` is at most this many bytes. */
   logBytesMax: 4 * 1024 * 1024,
   /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
   uncommittedBytesMax: 16 * 1024 * 1024,
   /**
-   * A request waits while its partition has no known master. Once the values in all such requests add up to this many bytes, further such requests
-   * are refused. The rest of the HTTP server's budget for request bodies (`HttpOptions.bodiesBytesMax`) is reserved for partitions with a master.
+   * A request waits while its partition has no known master. Once the values in all such requests add up to this many
+   * bytes, further such requests are refused. The rest of the HTTP server's budget for request bodies
+   * (`HttpOptions.bodiesBytesMax`) is reserved for partitions with a master.
    */
   unroutedBytesMax: 40 * 1024 * 1024,
-  /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */
+  /**
+   * Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up
+   * (`snapshotLimits.stallMs`).
+   */
   snapshotInstallsMax: 8,
-  /** Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after these answers have been sent. */
+  /**
+   * Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after
+   * these answers have been sent.
+   */
   turnReadBytesMax: 4 * 1024 * 1024,
-  /** If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut off. */
+  /**
+   * If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut
+   * off.
+   */
   watchQueuesBytesMax: 64 * 1024 * 1024,
-  /** Bytes that watches may take without their waiting events; further watches are refused. Enough for some 50,000 of one short key each. */
+  /**
+   * Bytes that watches may take without their waiting events; further watches are refused. Enough for some 50,000 of
+   * one short key each.
+   */
   watchesBytesMax: 96 * 1024 * 1024,
-  /** Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the disk is short of room. */
+  /**
+   * Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the
+   * disk is short of room.
+   */
   historyMemoryBytesMax: 8 * 1024 * 1024
 }
 
@@ -231,7 +260,10 @@ export interface NodeTuning
     Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>,
     Readonly<typeof FIXED_TUNING>,
     Readonly<typeof MEMORY_TUNING> {
-  /** The `electionTimeoutMs` of the configuration. A slave waits for its master for a random time between this and `electionTimeoutMsMax`. */
+  /**
+   * The `electionTimeoutMs` of the configuration. A slave waits for its master for a random time between this and
+   * `electionTimeoutMsMax`.
+   */
   readonly electionTimeoutMsMin: number
   /** Twice the minimum, so that slaves rarely campaign at the same time and split the votes. */
   readonly electionTimeoutMsMax: number
@@ -245,7 +277,10 @@ export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => 
   return Object.fromEntries(names.map((name) => [name, valueOf(TUNING[name], name)])) as { [Name in TuningName]: Value }
 }
 
-/** All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has one. */
+/**
+ * All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has
+ * one.
+ */
 export function nodeTuningOf(
   { electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning,
   budgets?: MemoryBudgets
@@ -272,7 +307,8 @@ export function nodeTuningOf(
     turnReadBytesMax
   } = budgets
   const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
-  const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept
+  // An operator's own number is kept.
+  const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax
   return {
     ...all,
     valueCacheBytes,

@@ -1,6 +1,9 @@
 import type { NodeInput } from './node-input.js'
 
-/** The current turn (one pass of the node's main loop), as a node's components see it. The main loop, `NodeDriver`, implements this interface. */
+/**
+ * The current turn (one pass of the node's main loop), as a node's components see it. The main loop, `NodeDriver`,
+ * implements this interface.
+ */
 export interface Turn {
   /** The monotonic time of the turn. */
   readonly nowMs: number

@@ -15,21 +15,33 @@ import { ReplyWriter } from './resp/reply-writer.js'
 import type { ServerState } from './server-state.js'
 import { Session } from './session.js'
 
-/** A connection is not read while it has this many commands whose replies are not sent, or this many bytes of commands without a reply. */
+/**
+ * A connection is not read while it has this many commands whose replies are not sent, or this many bytes of commands
+ * without a reply.
+ */
 const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
-/** Until a client is admitted, it has room for the longest `HELLO`, and for this many replies. So outsiders cannot use up the budgets of the others. */
+/**
+ * Until a client is admitted, it has room for the longest `HELLO`, and for this many replies. So outsiders cannot use
+ * up the budgets of the others.
+ */
 const OUTSIDER_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
 /** How often a command that waits for room looks whether there is some, in ms. */
 const RECHECK_MS = 20
-/** After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and the client could lose replies. */
+/**
+ * After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and
+ * the client could lose replies.
+ */
 const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
-/** `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the node is not held against it. */
+/**
+ * `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the
+ * node is not held against it.
+ */
 export const STALLED_CHECK_COUNT = 8
 const STOPPED = new ErrorReply(
   'UNKNOWN this node stopped before the command was answered; it may or may not take effect'
@@ -47,7 +59,10 @@ function flushChanged(): void {
   for (const connection of connections) connection.flush(nowMs)
 }
 
-/** Where in the client's input a stopping node ends the connection: once all that has arrived is taken, or after any command. Never in a transaction. */
+/**
+ * Where in the client's input a stopping node ends the connection: once all that has arrived is taken, or after any
+ * command. Never in a transaction.
+ */
 export type EndPoint = 'pause' | 'command'
 
 /** A client's socket: reads commands while there is room for them, and writes their replies in order. */
@@ -60,7 +75,10 @@ export class Connection implements ReplyListener {
   readonly #ahead: ReadAhead
   #onGone: (() => void) | undefined
   readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
-  /** What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read ahead, and of replies in the socket's buffer. */
+  /**
+   * What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read
+   * ahead, and of replies in the socket's buffer.
+   */
   #arrivingBytes = 0
   #aheadBytes = 0
   #unsentBytes = 0
@@ -133,8 +151,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Reads no commands beyond the next such point, and closes the connection once those that were read have their replies. The client can safely send
-   * the others elsewhere. ioredis does so, but not with the rest of a pipeline or `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
+   * Reads no commands beyond the next such point, and closes the connection once those that were read have their
+   * replies. The client can safely send the others elsewhere. ioredis does so, but not with the rest of a pipeline or
+   * `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
    */
   endAt(point: EndPoint): void {
     this.#endPoint = point
@@ -152,8 +171,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a connection without a token.
-   * A client that reads slowly is not stalled, nor is one that reads later while its commands are still taken: that ends when its replies have no room.
+   * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a
+   * connection without a token. A client that reads slowly is not stalled, nor is one that reads later while its
+   * commands are still taken: that ends when its replies have no room.
    */
   isStalled(nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`

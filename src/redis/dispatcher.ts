@@ -41,7 +41,10 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
     .text
 }
 
-/** Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or passed on to the store. */
+/**
+ * Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or
+ * passed on to the store.
+ */
 export class Dispatcher implements Context {
   readonly session: Session
   readonly server: ServerState
@@ -78,7 +81,10 @@ export class Dispatcher implements Context {
     return this.#burst !== undefined || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
   }
 
-  /** Begins the work that can begin. To be called after the commands that arrived together were taken, and when a command has got its reply. */
+  /**
+   * Begins the work that can begin. To be called after the commands that arrived together were taken, and when a
+   * command has got its reply.
+   */
   proceed(): void {
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
@@ -171,7 +177,9 @@ export class Dispatcher implements Context {
     }
   }
 
-  /** Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
+  /**
+   * Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed.
+   */
   skip(name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
     pending.isSignIn = isSignIn(pending.name, undefined)
@@ -181,7 +189,10 @@ export class Dispatcher implements Context {
     this.#refuse(pending, SKIPPED[reason])
   }
 
-  /** Only commands that reach the store are refused for it. Without a refused `MULTI` or `SELECT`, those behind it would do something else. */
+  /**
+   * Only commands that reach the store are refused for it. Without a refused `MULTI` or `SELECT`, those behind it would
+   * do something else.
+   */
   #rateProblem({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
     if (kind !== 'keyed' && kind !== 'exclusive') return undefined
     const { client } = this.session.slot
@@ -254,7 +265,10 @@ export class Dispatcher implements Context {
     this.#exclusive = { pending, begin }
   }
 
-  /** As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a limit aborts the transaction. */
+  /**
+   * As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a
+   * limit aborts the transaction.
+   */
   #queue(queued: Queued, command: Command, given: Args, pending: PendingCommand): void {
     if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
     if (
@@ -315,7 +329,10 @@ export class Dispatcher implements Context {
     else this.#lanes.add(watched?.database ?? database, pending)
   }
 
-  /** Refuses a command without trying it. That counts against its client's rate, and a transaction that lacks it must not be carried out. */
+  /**
+   * Refuses a command without trying it. That counts against its client's rate, and a transaction that lacks it must
+   * not be carried out.
+   */
   #refuse(pending: PendingCommand, text: string): void {
     const { queued, slot } = this.session
     pending.isRefused = true
@@ -334,8 +351,8 @@ export class Dispatcher implements Context {
   }
 
   /**
-   * After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. After a refused
-   * `AUTH`, they would go on with the rights of the connection's last user.
+   * After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another
+   * application's. After a refused `AUTH`, they would go on with the rights of the connection's last user.
    */
   #fail(pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true

@@ -71,7 +71,10 @@ const TRANSIENT: ReadonlySet<KvErrorCode> = new Set([
 /** Redis' own words, which clients know. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
-/** The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if nothing was written. */
+/**
+ * The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if
+ * nothing was written.
+ */
 export function failureReply(detail: KvErrorDetail): ErrorReply {
   if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
   if (detail === NO_CONNECTIONS_LEFT) return new ErrorReply(TOO_MANY_CLIENTS)

@@ -6,13 +6,17 @@ const [STAR, TLS_HANDSHAKE] = [0x2a, 0x16]
 /** A first line that is longer than this is left to HTTP. */
 const LINE_BYTES_MAX = 4096
 
-/** Whether input that `beginsRedis` has claimed begins with an array or a word. If not, the connection speaks neither protocol. */
+/**
+ * Whether input that `beginsRedis` has claimed begins with an array or a word. If not, the connection speaks neither
+ * protocol.
+ */
 export const beginsCommand = (bytes: Buffer): boolean => /^[*a-z]/i.test(bytes.toString('latin1', 0, 1))
 
 /**
- * Whether a connection on the HTTP port is for the Redis protocol, or undefined if its first bytes do not tell yet. An inline command is only
- * recognised once its line is complete, so that no part of an HTTP request is ever taken for one, wherever the network has divided it.
- * Bytes that can begin neither protocol are claimed, so that they get a protocol error (`beginsCommand`).
+ * Whether a connection on the HTTP port is for the Redis protocol, or undefined if its first bytes do not tell yet. An
+ * inline command is only recognised once its line is complete, so that no part of an HTTP request is ever taken for
+ * one, wherever the network has divided it. Bytes that can begin neither protocol are claimed, so that they get a
+ * protocol error (`beginsCommand`).
  * @param bytes at least one, from the first that is not a line break
  */
 export function beginsRedis(bytes: Buffer): boolean | undefined {

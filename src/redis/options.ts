@@ -17,17 +17,29 @@ export interface RedisNode extends Pick<
 export interface RedisOptions {
   /** The database in which a connection begins (`network.redis_database`). */
   readonly database: number
-  /** Further connections get an error at their first command, and are closed, unless their client has few (`Budget`). HTTP shares the node's limit. */
+  /**
+   * Further connections get an error at their first command, and are closed, unless their client has few (`Budget`).
+   * HTTP shares the node's limit.
+   */
   readonly connectionsMax: number
-  /** Above this many unanswered requests in all, a connection is read only once it has none. Below the node's limit, so that clients wait rather than fail. */
+  /**
+   * Above this many unanswered requests in all, a connection is read only once it has none. Below the node's limit, so
+   * that clients wait rather than fail.
+   */
   readonly commandsMax: number
-  /** Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until `timeoutMs`. */
+  /**
+   * Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until
+   * `timeoutMs`.
+   */
   readonly commandsBytesMax: number
   /** Total bytes of the replies that clients have not read yet (`ReplyRoom`). No reply can be larger. */
   readonly repliesBytesMax: number
   /** How long a command waits for a master or for room, in ms. */
   readonly timeoutMs: number
-  /** A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or shows no valid token, for as long. */
+  /**
+   * A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or
+   * shows no valid token, for as long.
+   */
   readonly stalledMsMax: number
   /** Whether each command is logged, without its arguments (`network.access_log`). */
   readonly hasAccessLog: boolean

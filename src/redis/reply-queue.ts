@@ -137,7 +137,10 @@ export class ReplyQueue implements ReplyOrder {
     return command
   }
 
-  /** Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of them. */
+  /**
+   * Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of
+   * them.
+   */
   divide(whole: PendingCommand, count: number): PendingCommand[] {
     assert(whole === this.#commands.at(-1), 'no command is taken behind one that may be divided')
     const shareBytes = Math.floor(whole.sizeBytes / count)
@@ -169,7 +172,9 @@ export class ReplyQueue implements ReplyOrder {
     if (count > 0) this.#commands.splice(0, count)
   }
 
-  /** Of an error only the code is logged, because its text may quote arguments. Lines that no rate limits are summed up. */
+  /**
+   * Of an error only the code is logged, because its text may quote arguments. Lines that no rate limits are summed up.
+   */
   #logAccess(log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller, slot } = this.#session
     const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'

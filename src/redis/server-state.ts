@@ -12,12 +12,18 @@ import type { Session } from './session.js'
 
 /** The version whose commands and replies these are. Clients choose by it what they send. */
 export const REDIS_VERSION = '7.0.15'
-/** `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any write on a slow disk. */
+/**
+ * `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any
+ * write on a slow disk.
+ */
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
 /** Composed values may take this share of `commandsBytesMax`, in addition to the commands. */
 const COMPOSED_SHARE = 1 / 8
-/** Input that is read ahead may take this share of it, as part of the commands. From one half on, pipelines are slowed down. */
+/**
+ * Input that is read ahead may take this share of it, as part of the commands. From one half on, pipelines are slowed
+ * down.
+ */
 const READ_AHEAD_SHARE = 3 / 8
 
 /** What all connections of a node share. */

@@ -11,17 +11,25 @@ import { ServerState } from './server-state.js'
 
 /** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
 const PIPELINE_SHARE = 1 / 4
-/** A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own. */
+/**
+ * A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own.
+ */
 const LAST_REPLIES_MS = 100
 /** Further refused clients are disconnected at once: without free file descriptors the database fails. */
 const REFUSED_COUNT_MAX = 16
 const NOTHING = Buffer.alloc(0)
 
-/** A node's front end for Redis clients (`docs/redis.md`). It gets its connections from the HTTP port, and from a port of its own if it has one. */
+/**
+ * A node's front end for Redis clients (`docs/redis.md`). It gets its connections from the HTTP port, and from a port
+ * of its own if it has one.
+ */
 export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
   readonly #log: Logger
-  /** One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those of clients that come and go. */
+  /**
+   * One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those
+   * of clients that come and go.
+   */
   readonly #connections = new Set<Connection>()
   /** The refused clients that may still read their error. */
   #refusedCount = 0
@@ -40,7 +48,10 @@ export class RedisServer implements OtherProtocol {
     return this.#connections.size + this.#refusedCount
   }
 
-  /** What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has answered. */
+  /**
+   * What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has
+   * answered.
+   */
   get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
     const { gate, commandBytes, replies } = this.#state
     return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
@@ -76,7 +87,8 @@ export class RedisServer implements OtherProtocol {
 
   /**
    * Opens a port for Redis clients alone.
-   * @param admit passes a new connection on, after its TLS handshake, unless the node has too many together with those of its HTTP clients
+   * @param admit passes a new connection on, after its TLS handshake, unless the node has too many together with those
+   * of its HTTP clients
    * @returns the port's number
    * @throws {ListenError}
    */
@@ -94,9 +106,9 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered all commands that were read.
-   * After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send them again if the connection were just closed.
-   * A second call returns the same promise.
+   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered
+   * all commands that were read. After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send
+   * them again if the connection were just closed. A second call returns the same promise.
    */
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {

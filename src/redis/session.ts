@@ -48,7 +48,10 @@ export class Session {
   readonly #server: SessionHost
   /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
   store: PatientStore
-  /** `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
+  /**
+   * `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it
+   * could do without a token.
+   */
   principal = ANONYMOUS
   /** Why the last token was refused. */
   #refusal: KvErrorDetail | undefined
@@ -92,7 +95,10 @@ export class Session {
     return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
   }
 
-  /** The client has shown a token that does not count. What it has pipelined behind that must not run with the rights that it had before, or without one. */
+  /**
+   * The client has shown a token that does not count. What it has pipelined behind that must not run with the rights
+   * that it had before, or without one.
+   */
   refuseToken(reason: string): void {
     this.principal = ANONYMOUS
     this.#refusal = { code: 'unauthorized', reason }

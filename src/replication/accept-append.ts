@@ -10,11 +10,17 @@ export type AppendMessage = Extract<ReplicationMessage, { kind: 'append' }>
 export type AppendOutcome =
   /** The log agrees with the leader's up to `index`. */
   | { readonly kind: 'accepted'; readonly index: LogIndex }
-  /** The log has no entry matching `prevIndex` and `prevTerm`. `index` and `hintTerm` are the last position at which the two logs might agree. */
+  /**
+   * The log has no entry matching `prevIndex` and `prevTerm`. `index` and `hintTerm` are the last position at which the
+   * two logs might agree.
+   */
   | { readonly kind: 'refused'; readonly index: LogIndex; readonly hintTerm: Term }
   /** No correct leader sends this. */
   | { readonly kind: 'anomaly'; readonly reason: string }
-  /** The leader's log lacks an entry that is committed here. This only happens after the disks of a majority were rolled back. */
+  /**
+   * The leader's log lacks an entry that is committed here. This only happens after the disks of a majority were rolled
+   * back.
+   */
   | { readonly kind: 'contradiction'; readonly reason: string }
 
 /** Handles an append of the current term: steps 2 to 5 of the AppendEntries receiver (Raft thesis, figure 3.1). */
@@ -52,14 +58,14 @@ export function acceptAppend(state: ReplicaState, message: AppendMessage): Appen
     }
   }
   state.commitTo(toLogIndex(Math.min(message.commitIndex, matchedIndex)))
-  // The two logs agree at least up to this replica's commit index, even if the append ends earlier: the leader has every committed entry
-  // (leader completeness).
+  // The two logs agree at least up to this replica's commit index, even if the append ends earlier: the leader has
+  // every committed entry (leader completeness).
   return { kind: 'accepted', index: matchedIndex > state.commitIndex ? matchedIndex : state.commitIndex }
 }
 
 /**
- * Returns why an append is malformed, or undefined if it is well-formed. The decoder already rejects most malformed appends. This function catches
- * the rest, so that they are not reported as a `contradiction`.
+ * Returns why an append is malformed, or undefined if it is well-formed. The decoder already rejects most malformed
+ * appends. This function catches the rest, so that they are not reported as a `contradiction`.
  */
 function findMalformation({ term, prevIndex, prevTerm, entries }: AppendMessage): string | undefined {
   if (prevTerm > term || (prevIndex === 0 && prevTerm !== 0))
@@ -78,7 +84,10 @@ function findMalformation({ term, prevIndex, prevTerm, entries }: AppendMessage)
   return undefined
 }
 
-/** Whether a configuration can be decoded. An unreadable one must not be appended, because the replica would not know its group's voters. */
+/**
+ * Whether a configuration can be decoded. An unreadable one must not be appended, because the replica would not know
+ * its group's voters.
+ */
 function isReadable(configuration: Uint8Array): boolean {
   try {
     decodeConfiguration(configuration)

@@ -13,14 +13,14 @@ const noEntries: readonly LogEntry[] = []
 const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 
 /**
- * Maximum payload bytes of a probe, which is the first append to a follower whose log the leader does not know. The follower may refuse a probe, so
- * larger entries are only sent once it is known where the logs agree.
+ * Maximum payload bytes of a probe, which is the first append to a follower whose log the leader does not know. The
+ * follower may refuse a probe, so larger entries are only sent once it is known where the logs agree.
  */
 const PROBE_BYTES_MAX = 16 * 1024
 
 /**
- * An append of up to this many bytes may bypass the send window (a limit on the bytes in flight to one member, shared by all Raft groups), provided
- * that its group has no other append in flight to that member.
+ * An append of up to this many bytes may bypass the send window (a limit on the bytes in flight to one member, shared
+ * by all Raft groups), provided that its group has no other append in flight to that member.
  */
 const SMALL_BYTES = 16 * 1024
 
@@ -31,19 +31,24 @@ const READ_PAUSE_MS = 1
 export class AppendSender {
   readonly #state: ReplicaState
   readonly #rounds: Rounds
-  /** Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending. */
+  /**
+   * Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending.
+   */
   offersQuiescence = false
   /**
-   * The time at which a quorum last acknowledged this leader, to be reported in the next appends. Undefined if there is nothing to report: either no
-   * heartbeat is due, or the group's commit index is not known yet.
+   * The time at which a quorum last acknowledged this leader, to be reported in the next appends. Undefined if there is
+   * nothing to report: either no heartbeat is due, or the group's commit index is not known yet.
    */
   quorumContactMs: number | undefined
   /**
-   * Whether followers that are full (out of disk space, or at the size limit of their log) are sent no entries until they have room again. True only
-   * if the voters that are not full form a quorum.
+   * Whether followers that are full (out of disk space, or at the size limit of their log) are sent no entries until
+   * they have room again. True only if the voters that are not full form a quorum.
    */
   skipsFull = false
-  /** If the last call of `send` had to hold entries back, the time at which to call it again for that follower. Otherwise Infinity. */
+  /**
+   * If the last call of `send` had to hold entries back, the time at which to call it again for that follower.
+   * Otherwise Infinity.
+   */
   retryAtMs = Infinity
 
   constructor(state: ReplicaState, rounds: Rounds) {
@@ -58,8 +63,8 @@ export class AppendSender {
   send(progress: Progress, mustSend: boolean): boolean {
     const { log, commitIndex, nowMs, partition, options, windows } = this.#state
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
-    // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it no longer count as in flight, and sending more
-    // would be useless.
+    // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it no longer count
+    // as in flight, and sending more would be useless.
     const isIgnored = window.heardMs - progress.answeredMs > options.electionTimeoutMsMin
     window.report(partition, isIgnored ? 0 : progress.inflight.bytes, nowMs)
     this.retryAtMs = Infinity
@@ -67,10 +72,12 @@ export class AppendSender {
     progress.isSkipped = this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex
     if (mustSend && !isIgnored) this.#overtakeIfLate(progress, window)
     if (progress.mode === 'probe' && !progress.isProbeSent) {
-      const isReleased = progress.nextIndex <= log.releasedIndex // nothing is read from the disk for a follower that may refuse it
+      // Nothing is read from the disk for a follower that may refuse it.
+      const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
-      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the follower would not answer it.
+      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the
+      // follower would not answer it.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true
@@ -99,8 +106,8 @@ export class AppendSender {
   }
 
   /**
-   * Sends entries that are only on the disk. Reading blocks the node, so a call ends after about `appendEntriesMax` entries. Entries that cannot be
-   * read are compacted, and the follower gets a snapshot.
+   * Sends entries that are only on the disk. Reading blocks the node, so a call ends after about `appendEntriesMax`
+   * entries. Entries that cannot be read are compacted, and the follower gets a snapshot.
    * @returns whether anything was sent
    */
   #sendReleased(progress: Progress, window: SendWindow, isIgnored: boolean): boolean {
@@ -136,14 +143,18 @@ export class AppendSender {
     this.#append(progress, prevIndex, entries)
   }
 
-  /** The `prevIndex` for a regular empty append. Such an append arrives after all earlier ones, so it can refer to the last entry that was sent. */
+  /**
+   * The `prevIndex` for a regular empty append. Such an append arrives after all earlier ones, so it can refer to the
+   * last entry that was sent.
+   */
   #lastSent({ mode, nextIndex }: Progress): LogIndex {
     return mode === 'snapshot' ? this.#state.log.startIndex : toLogIndex(nextIndex - 1)
   }
 
   /**
-   * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where it may overtake this group's
-   * entries. So the heartbeat's `prevIndex` must be a position that the follower is certain to have, or the follower would refuse the heartbeat.
+   * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where
+   * it may overtake this group's entries. So the heartbeat's `prevIndex` must be a position that the follower is
+   * certain to have, or the follower would refuse the heartbeat.
    */
   #overtakeIfLate(progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state

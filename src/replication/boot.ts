@@ -14,35 +14,43 @@ export interface GroupBoot {
   readonly configuration: LoggedConfiguration
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
-  /** The `entries` up to this index will not be applied again, and lack their payloads unless they are configurations. Undefined if all are complete. */
+  /**
+   * The `entries` up to this index will not be applied again, and lack their payloads unless they are configurations.
+   * Undefined if all are complete.
+   */
   readonly releasedIndex?: LogIndex | undefined
   /** Reads entries that are not in memory. Needed with `releasedIndex`, and for `ReplicationGroup.release`. */
   readonly reader?: LogReader | undefined
   /** The last log position that was applied to the state on disk. It is meaningless while `installing`. */
   readonly appliedIndex: LogIndex
-  /** Whether a snapshot was being installed when the previous process exited. If so, there is a log, but no applied state. */
+  /**
+   * Whether a snapshot was being installed when the previous process exited. If so, there is a log, but no applied
+   * state.
+   */
   readonly installing: boolean
   /**
-   * This replica does not vote before its log reaches this index. An earlier replica of the partition was removed from this node, and may have
-   * acknowledged entries up to there. The value is 0 if there was no earlier replica.
+   * This replica does not vote before its log reaches this index. An earlier replica of the partition was removed from
+   * this node, and may have acknowledged entries up to there. The value is 0 if there was no earlier replica.
    */
   readonly voteFloor: LogIndex
   /**
-   * In a group created by splitting a partition, the member that is leader for `hardState.term` without an election. Each member, on applying the
-   * split, records a vote for this leader. The field is only set in the process that created the replica, and only after that vote is durable. If the
-   * field is undefined, a leader is elected as usual.
+   * In a group created by splitting a partition, the member that is leader for `hardState.term` without an election.
+   * Each member, on applying the split, records a vote for this leader. The field is only set in the process that
+   * created the replica, and only after that vote is durable. If the field is undefined, a leader is elected as usual.
    */
   readonly initialLeader?: MemberId | undefined
   /**
-   * For this many ms after its start, this replica neither votes nor campaigns. Before a restart, it may have promised its leader not to elect a new
-   * leader (`leases.ts`), and that promise must be kept. Undefined if no promise was ever made.
+   * For this many ms after its start, this replica neither votes nor campaigns. Before a restart, it may have promised
+   * its leader not to elect a new leader (`leases.ts`), and that promise must be kept. Undefined if no promise was ever
+   * made.
    */
   readonly promisedMs?: number | undefined
 }
 
 /**
- * Describes an inconsistency in the records on disk, or returns undefined if there is none. A replica with inconsistent records must not run, because
- * it would vote as if lost entries had never existed. If `configuration` is undefined, only the other records are checked.
+ * Describes an inconsistency in the records on disk, or returns undefined if there is none. A replica with inconsistent
+ * records must not run, because it would vote as if lost entries had never existed. If `configuration` is undefined,
+ * only the other records are checked.
  */
 export function findBootProblem(
   boot: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }

@@ -4,20 +4,20 @@ import type { Verdict } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * How long to wait before the first retry of an unanswered vote request, in heartbeat intervals. Busy voters can take that long to answer. If all
- * Raft groups retried sooner, these voters would only get busier.
+ * How long to wait before the first retry of an unanswered vote request, in heartbeat intervals. Busy voters can take
+ * that long to answer. If all Raft groups retried sooner, these voters would only get busier.
  */
 const REPEAT_AFTER_BEATS = 3
 /**
- * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter is asked again within this time,
- * even if its connection was never closed.
+ * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter is
+ * asked again within this time, even if its connection was never closed.
  */
 const REPEAT_BEATS_MAX = 8
 
 /**
- * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It does not bind any voter or raise any term, so a
- * replica that was cut off does not disturb the group when it returns (thesis section 9.6). Voters that have not answered are asked again, because
- * the connections of a starting cluster open one by one.
+ * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It does not bind any
+ * voter or raise any term, so a replica that was cut off does not disturb the group when it returns (thesis section
+ * 9.6). Voters that have not answered are asked again, because the connections of a starting cluster open one by one.
  */
 export class Candidacy {
   readonly role: 'pre-candidate' | 'candidate'
@@ -30,13 +30,15 @@ export class Candidacy {
   readonly #backoff: number
   #electionMs: number
   #repeatMs: number
-  /** The delay in ms from the last request to the next one. It grows, so that slow voters are not flooded with requests. */
+  /**
+   * The delay in ms from the last request to the next one. It grows, so that slow voters are not flooded with requests.
+   */
   #repeatAfterMs: number
 
   /**
    * @param transfer whether the leader told this replica to campaign
-   * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed elections have lengthened that
-   * timeout
+   * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed
+   * elections have lengthened that timeout
    */
   constructor(
     state: ReplicaState,
@@ -64,8 +66,9 @@ export class Candidacy {
   }
 
   /**
-   * To be called when another candidate asks for votes in the same term. The votes are then split, and neither candidate gains anything by waiting
-   * for a whole timeout. Both start over soon, at random times, and whichever starts first gets the other's pre-vote.
+   * To be called when another candidate asks for votes in the same term. The votes are then split, and neither
+   * candidate gains anything by waiting for a whole timeout. Both start over soon, at random times, and whichever
+   * starts first gets the other's pre-vote.
    */
   onRival(): void {
     const { nowMs, random, options } = this.#state
@@ -91,8 +94,8 @@ export class Candidacy {
   }
 
   /**
-   * To be called when a connection to this member opened. The member is asked for its vote one heartbeat interval later, because it may notice the
-   * connection a little later than this node.
+   * To be called when a connection to this member opened. The member is asked for its vote one heartbeat interval
+   * later, because it may notice the connection a little later than this node.
    */
   memberConnected(member: MemberId): void {
     const { nowMs, options, voters } = this.#state

@@ -1,11 +1,12 @@
 import type { GroupTuning } from './options.js'
 
 /**
- * Decides how long a leader stays in office without a fresh answer from a quorum (check-quorum, thesis section 6.2). A leader stays as long as a
- * quorum keeps answering, however slowly. Time in which the leader's own node stalled does not count. If it counted, busy nodes with a thousand
- * groups would lose all their leaderships, and the elections would make them even busier. But after a stall of a whole election timeout, the other
- * members have probably elected another leader. In that case, the old leader stays only if a quorum has answered it recently, which
- * `Leadership.hearsLeader` checks.
+ * Decides how long a leader stays in office without a fresh answer from a quorum (check-quorum, thesis section 6.2). A
+ * leader stays as long as a quorum keeps answering, however slowly. Time in which the leader's own node stalled does
+ * not count. If it counted, busy nodes with a thousand groups would lose all their leaderships, and the elections would
+ * make them even busier. But after a stall of a whole election timeout, the other members have probably elected another
+ * leader. In that case, the old leader stays only if a quorum has answered it recently, which `Leadership.hearsLeader`
+ * checks.
  */
 export class CheckQuorum {
   readonly #options: GroupTuning
@@ -24,7 +25,8 @@ export class CheckQuorum {
 
   /**
    * To be called at every heartbeat.
-   * @param contactMs the last contact with a quorum: the latest time at which a quorum is known to have still accepted this leader
+   * @param contactMs the last contact with a quorum: the latest time at which a quorum is known to have still accepted
+   * this leader
    * @param lateMs how long ago the heartbeat was due
    */
   onHeartbeat(contactMs: number, lateMs: number, nowMs: number): void {
@@ -37,18 +39,19 @@ export class CheckQuorum {
   }
 
   /**
-   * To be called when the group becomes quiescent. The leader stops sending heartbeats. When it resumes, its followers get a whole election timeout
-   * to answer.
+   * To be called when the group becomes quiescent. The leader stops sending heartbeats. When it resumes, its followers
+   * get a whole election timeout to answer.
    */
   suspend(): void {
     this.#isSuspended = true
   }
 
   /**
-   * Whether the leader of a quiescent group stays in office although no quorum has acknowledged a recent heartbeat. Such a group relies on
-   * node-to-node heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that
-   * heartbeats keep arriving from a quorum of nodes. But if the leader's process was paused, the heartbeats that it receives now may have been sent
-   * long ago. To guard against that, `contactMs` must also be less than two election timeouts ago.
+   * Whether the leader of a quiescent group stays in office although no quorum has acknowledged a recent heartbeat.
+   * Such a group relies on node-to-node heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements
+   * are slow on a busy link. So it is enough that heartbeats keep arriving from a quorum of nodes. But if the leader's
+   * process was paused, the heartbeats that it receives now may have been sent long ago. To guard against that,
+   * `contactMs` must also be less than two election timeouts ago.
    * @param heardMs the time at which messages from a quorum last arrived
    * @param contactMs the time at which the leader sent the newest heartbeat that a quorum has acknowledged
    */

@@ -9,8 +9,8 @@ export const hasSameVoters = (a: readonly MemberId[], b: readonly MemberId[]): b
   a.length === b.length && a.every((member) => b.includes(member))
 
 /**
- * The configurations (voters and learners) in a Raft group's log. The newest one is in force as soon as it is appended, committed or not. If that
- * entry is truncated, the configuration before it is in force again (thesis section 4.1).
+ * The configurations (voters and learners) in a Raft group's log. The newest one is in force as soon as it is appended,
+ * committed or not. If that entry is truncated, the configuration before it is in force again (thesis section 4.1).
  */
 export class Configurations {
   /** The configuration at the log's start, which is the position just before the first entry that is kept. */
@@ -50,7 +50,10 @@ export class Configurations {
     return true
   }
 
-  /** To be called when the log has dropped entry `from` and all later ones. Returns whether a configuration was among them. */
+  /**
+   * To be called when the log has dropped entry `from` and all later ones. Returns whether a configuration was among
+   * them.
+   */
   truncatedFrom(from: LogIndex): boolean {
     const before = this.#changes.length
     while ((this.#changes.at(-1)?.index ?? -1) >= from) this.#changes.pop()
@@ -71,18 +74,21 @@ export class Configurations {
 }
 
 /**
- * The change of one member's role. A configuration changes by only one member at a time, because quorums of two configurations that differ by one
- * voter always overlap (thesis section 4.1).
+ * The change of one member's role. A configuration changes by only one member at a time, because quorums of two
+ * configurations that differ by one voter always overlap (thesis section 4.1).
  */
 export interface ConfigurationChange {
-  /** `promote`: a learner becomes a voter. `demote`: a voter becomes a learner. `remove`: a voter or learner leaves the group. */
+  /**
+   * `promote`: a learner becomes a voter. `demote`: a voter becomes a learner. `remove`: a voter or learner leaves the
+   * group.
+   */
   readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove'
   readonly member: MemberId
 }
 
 /**
- * The configuration after a change. Returns undefined if the change does not apply to the member's current role, or would remove or demote the last
- * voter.
+ * The configuration after a change. Returns undefined if the change does not apply to the member's current role, or
+ * would remove or demote the last voter.
  */
 export function nextConfiguration(
   { voters, learners }: Configuration,

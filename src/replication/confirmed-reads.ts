@@ -1,6 +1,9 @@
 import type { LogIndex } from '../base/index.js'
 
-/** Reads whose read index is confirmed, but which must wait until this replica has applied that index. They remain valid if the leader changes. */
+/**
+ * Reads whose read index is confirmed, but which must wait until this replica has applied that index. They remain valid
+ * if the leader changes.
+ */
 export class ConfirmedReads {
   #waiting: Array<{ readonly index: LogIndex; readonly ids: readonly number[] }> = []
 

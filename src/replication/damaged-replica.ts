@@ -3,17 +3,17 @@ import type { LogIndex, MemberId, PartitionId, Term } from '../base/index.js'
 import type { HardState, ReplicationMessage } from '../../protocols/replication/index.js'
 
 /**
- * Takes the place of a replica whose stored log or votes are damaged. It confirms no entries, grants no votes, and tells every leader that the
- * replica is lost, until the group has removed the replica. The replica can then be created again, like any removed replica (DESIGN.md, "Membership
- * changes").
+ * Takes the place of a replica whose stored log or votes are damaged. It confirms no entries, grants no votes, and
+ * tells every leader that the replica is lost, until the group has removed the replica. The replica can then be created
+ * again, like any removed replica (DESIGN.md, "Membership changes").
  */
 export class DamagedReplica {
   readonly #partition: PartitionId
   #term: Term
   #vote: MemberId | undefined
   /**
-   * The highest log index seen in any leader's append. A removal notice applies to this replica only if the notice has a higher index. Any other
-   * notice is about an earlier replica of this partition on this node.
+   * The highest log index seen in any leader's append. A removal notice applies to this replica only if the notice has
+   * a higher index. Any other notice is about an earlier replica of this partition on this node.
    */
   #heardIndex = toLogIndex(0)
   #retiredIndex: LogIndex | undefined
@@ -26,8 +26,8 @@ export class DamagedReplica {
   }
 
   /**
-   * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a term, this term and vote
-   * prevent the replacement from helping to elect a second leader in that term.
+   * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a
+   * term, this term and vote prevent the replacement from helping to elect a second leader in that term.
    */
   get hardState(): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: toLogIndex(0) }
@@ -52,9 +52,9 @@ export class DamagedReplica {
   }
 
   /**
-   * Asks members whether this replica was removed. Call this only if the cluster map (the replicated list of members and partitions) assigns no
-   * replica of the partition to this node. Otherwise a member that lags behind could report a removal, because it does not know yet that this replica
-   * was added.
+   * Asks members whether this replica was removed. Call this only if the cluster map (the replicated list of members
+   * and partitions) assigns no replica of the partition to this node. Otherwise a member that lags behind could report
+   * a removal, because it does not know yet that this replica was added.
    */
   askIfRemoved(
     members: readonly MemberId[]

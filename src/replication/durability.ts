@@ -7,20 +7,23 @@ import type { RetainedLog } from './log.js'
 /** A `persist` effect (a batch of changes) that was handed to the disk and is not durable yet. */
 interface Pending {
   readonly token: number
-  /** When this persist is durable, so are all entries up to this index. A truncation lowers the index (see `Durability`). */
+  /**
+   * When this persist is durable, so are all entries up to this index. A truncation lowers the index (see
+   * `Durability`).
+   */
   lastIndex: LogIndex
   lastTerm: Term
 }
 
 /**
- * Tracks what was handed to the disk and what is known to be durable. Changes reach the disk in the order in which they were made in memory, so the
- * disk always contains a past state of the memory. A message may therefore be sent as soon as the state that it reports is durable, because the
- * message will still be true after a crash.
+ * Tracks what was handed to the disk and what is known to be durable. Changes reach the disk in the order in which they
+ * were made in memory, so the disk always contains a past state of the memory. A message may therefore be sent as soon
+ * as the state that it reports is durable, because the message will still be true after a crash.
  *
- * While a persist (a batch of changes) is pending, its entries may be replaced by others, and then replaced again by entries equal to the original
- * ones (A-B-A: etcd's async_storage_writes_append_aba_race). When that persist completes, it must not count as proof that the current entries are
- * durable. So each truncation lowers the `lastIndex` of the pending persists. An entry then counts as durable only when the persist that wrote it
- * last has completed.
+ * While a persist (a batch of changes) is pending, its entries may be replaced by others, and then replaced again by
+ * entries equal to the original ones (A-B-A: etcd's async_storage_writes_append_aba_race). When that persist completes,
+ * it must not count as proof that the current entries are durable. So each truncation lowers the `lastIndex` of the
+ * pending persists. An entry then counts as durable only when the persist that wrote it last has completed.
  */
 export class Durability {
   #pending: Pending[] = []
@@ -31,7 +34,10 @@ export class Durability {
   #durableIndex: LogIndex
   #truncateFrom: LogIndex | undefined
   #logStartChanged = false
-  /** What has changed in the hard state since the last persist. With `vote`, the term or vote has changed, and the commit index may have. */
+  /**
+   * What has changed in the hard state since the last persist. With `vote`, the term or vote has changed, and the
+   * commit index may have.
+   */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
   /** The token (sequence number) of the persist that contained the newest term and vote. */
   #voteToken = 0
@@ -65,7 +71,10 @@ export class Durability {
     if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'
   }
 
-  /** To be called when the log's start has moved. Entries before the new start that were not handed to the disk yet are never stored. */
+  /**
+   * To be called when the log's start has moved. Entries before the new start that were not handed to the disk yet are
+   * never stored.
+   */
   compacted(log: RetainedLog): void {
     this.#logStartChanged = true
     if (this.#handedIndex < log.startIndex) this.#handedIndex = log.startIndex

@@ -4,8 +4,8 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries, according to the followers' newest
- * answers (DESIGN.md, "Full disks").
+ * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries,
+ * according to the followers' newest answers (DESIGN.md, "Full disks").
  */
 export class FollowersRoom {
   readonly #state: ReplicaState
@@ -27,7 +27,10 @@ export class FollowersRoom {
     return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
   }
 
-  /** Whether the voters that still have room form a quorum, so that the leader can stop sending entries to followers that have none. */
+  /**
+   * Whether the voters that still have room form a quorum, so that the leader can stop sending entries to followers
+   * that have none.
+   */
   get canSkipFull(): boolean {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
   }

@@ -15,21 +15,27 @@ export class Following {
   readonly #state: ReplicaState
   #leader: MemberId | undefined
   /**
-   * Whether this replica may refuse votes because it has heard from the leader recently. False after a hint that the leader is lost, such as a closed
-   * connection.
+   * Whether this replica may refuse votes because it has heard from the leader recently. False after a hint that the
+   * leader is lost, such as a closed connection.
    */
   #isTrusted = false
   #electionMs: number
   /**
-   * Nonzero if the leader's newest append offered to make the group quiescent (see `#isQuiescent`). The value is the session id of the heartbeats
-   * that the leader's node sends to this node (`NodeLiveness`).
+   * Nonzero if the leader's newest append offered to make the group quiescent (see `#isQuiescent`). The value is the
+   * session id of the heartbeats that the leader's node sends to this node (`NodeLiveness`).
    */
   #offeredSession = 0
-  /** Whether the group is quiescent (idle). Heartbeats between the nodes then replace those of the leader, and there is no election timer. */
+  /**
+   * Whether the group is quiescent (idle). Heartbeats between the nodes then replace those of the leader, and there is
+   * no election timer.
+   */
   #isQuiescent = false
   /** The last index up to which this log is known to agree with the leader's. */
   #matchedIndex = toLogIndex(0)
-  /** The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number in their answers. */
+  /**
+   * The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number
+   * in their answers.
+   */
   #round = 0
   /** The refusal to be sent to the leader, if any. */
   #refusal: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
@@ -56,7 +62,10 @@ export class Following {
     return this.#isQuiescent ? Infinity : Math.max(this.#electionMs, this.#state.promisedUntilMs)
   }
 
-  /** The time at which this replica last heard from a leader, directly or through heartbeats of the leader's node. -Infinity if it never has. */
+  /**
+   * The time at which this replica last heard from a leader, directly or through heartbeats of the leader's node.
+   * -Infinity if it never has.
+   */
   get contactMs(): number {
     const { leaderContactMs, liveness, partition } = this.#state
     return this.#isQuiescent && this.#leader !== undefined
@@ -65,8 +74,8 @@ export class Following {
   }
 
   /**
-   * The latest time as of which the applied state is known to be up to date (`Freshness`). In a quiescent group, this time comes from node heartbeats
-   * instead of appends.
+   * The latest time as of which the applied state is known to be up to date (`Freshness`). In a quiescent group, this
+   * time comes from node heartbeats instead of appends.
    */
   get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
@@ -76,8 +85,9 @@ export class Following {
   }
 
   /**
-   * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A replaced leader notices
-   * within an election timeout, so the state is up to date as of one election timeout before the last contact.
+   * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet.
+   * A replaced leader notices within an election timeout, so the state is up to date as of one election timeout before
+   * the last contact.
    */
   #quiescentAsOfMs(contactMs: number): number {
     const { appliedIndex, commitIndex, options } = this.#state
@@ -98,8 +108,8 @@ export class Following {
   }
 
   /**
-   * Ends quiescence and tells the leader. The election timer then counts from the last contact with the leader, as if the group had never been
-   * quiescent.
+   * Ends quiescence and tells the leader. The election timer then counts from the last contact with the leader, as if
+   * the group had never been quiescent.
    */
   wake(): void {
     if (!this.#isQuiescent || this.#leader === undefined) return
@@ -117,8 +127,8 @@ export class Following {
   woken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that case, the leader still counts
-    // this replica as quiescent, and must be told that the replica is awake.
+    // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that
+    // case, the leader still counts this replica as quiescent, and must be told that the replica is awake.
     if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -149,8 +159,8 @@ export class Following {
   }
 
   /**
-   * Records a message from the leader of the current term. Returns false if another member already leads that term, which never happens in a correct
-   * group.
+   * Records a message from the leader of the current term. Returns false if another member already leads that term,
+   * which never happens in a correct group.
    */
   acceptLeader(leader: MemberId): boolean {
     if (this.#leader !== undefined && this.#leader !== leader) {
@@ -167,7 +177,10 @@ export class Following {
     return true
   }
 
-  /** To be called on a hint that the leader is lost. This replica campaigns early, and no longer refuses votes because of that leader. */
+  /**
+   * To be called on a hint that the leader is lost. This replica campaigns early, and no longer refuses votes because
+   * of that leader.
+   */
   leaderLost(): void {
     this.wake()
     const { promiseEndMs, random, options } = this.#state
@@ -190,20 +203,22 @@ export class Following {
       message.quorumAgeMs,
       this.#state.appliedIndex
     )
-    // An append without a quiescence offer wakes this replica. An append from an old round does not, because it may be older than the offer.
+    // An append without a quiescence offer wakes this replica. An append from an old round does not, because it may be
+    // older than the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'refused') {
       this.#refusal = outcome
       return
     }
-    // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the leader may have appended entries
-    // since.
+    // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the
+    // leader may have appended entries since.
     if (message.commitIndex <= outcome.index && message.round === this.#round)
       this.#offeredSession = message.quiesceSession
     this.#matched(outcome.index)
     this.#commitConfirmed()
-    // A repeated append is answered again, since the first answer may be lost. An empty append that only brings a new commit index needs no answer.
+    // A repeated append is answered again, since the first answer may be lost. An empty append that only brings a new
+    // commit index needs no answer.
     if (message.entries.length > 0) this.#mustAnswer = true
     if (this.#refusal !== undefined && this.#refusal.index <= outcome.index) {
       this.#refusal = undefined
@@ -211,7 +226,10 @@ export class Following {
     }
   }
 
-  /** To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers even if nothing else is due. */
+  /**
+   * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers
+   * even if nothing else is due.
+   */
   roomChanged(): void {
     this.#mustAnswer = true
   }
@@ -223,29 +241,36 @@ export class Following {
     this.#commitConfirmed()
   }
 
-  /** Commits up to the leader's read index, so that the read need not wait for the next append. Never commits past `#matchedIndex`. */
+  /**
+   * Commits up to the leader's read index, so that the read need not wait for the next append. Never commits past
+   * `#matchedIndex`.
+   */
   #commitConfirmed(): void {
     const index = this.#confirmedIndex < this.#matchedIndex ? this.#confirmedIndex : this.#matchedIndex
     if (!this.#state.installing) this.#state.commitTo(index)
   }
 
-  /** A snapshot of the state up to `index` was installed. All entries in it are committed, so every leader's log agrees with it. */
+  /**
+   * A snapshot of the state up to `index` was installed. All entries in it are committed, so every leader's log agrees
+   * with it.
+   */
   installed(index: LogIndex): void {
     this.#matched(index)
     this.#mustAnswer = true
   }
 
   /**
-   * Records that the log agrees with the leader's up to `index`. The matched index only decreases if a faulty leader has made this replica truncate
-   * entries that the same leader sent earlier.
+   * Records that the log agrees with the leader's up to `index`. The matched index only decreases if a faulty leader
+   * has made this replica truncate entries that the same leader sent earlier.
    */
   #matched(index: LogIndex): void {
     if (index > this.#matchedIndex || this.#matchedIndex > this.#state.log.lastIndex) this.#matchedIndex = index
   }
 
   /**
-   * Answers the appends that were received since the last call. A new round is answered at once, because reads and check-quorum need the
-   * answer and should not wait for a disk. That answer confirms only the entries that are already durable; the rest are confirmed once they are.
+   * Answers the appends that were received since the last call. A new round is answered at once, because reads and
+   * check-quorum need the answer and should not wait for a disk. That answer confirms only the entries that are already
+   * durable; the rest are confirmed once they are.
    */
   collect(): void {
     if (this.#leader === undefined) return
@@ -311,8 +336,8 @@ export class Following {
   }
 
   /**
-   * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and committed. Returns the session id to
-   * send in the answer, or 0 if this replica stays awake.
+   * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and
+   * committed. Returns the session id to send in the answer, or 0 if this replica stays awake.
    */
   #quiesce(index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state

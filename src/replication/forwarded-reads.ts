@@ -5,10 +5,11 @@ import type { ReplicaState } from './replica-state.js'
 const REQUESTS_MAX = 64
 
 /**
- * A follower's linearizable reads. The follower asks its leader for a read index, and answers the reads once that index is applied (thesis section
- * 6.4). All reads that arrive between two calls of `ask` share one request. Messages can be lost, so a request is repeated under the same number
- * until it is answered. After a restart, the replica uses different numbers. Otherwise it could accept a late answer to a request from before the
- * restart, and get a read index that is too low.
+ * A follower's linearizable reads. The follower asks its leader for a read index, and answers the reads once that index
+ * is applied (thesis section 6.4). All reads that arrive between two calls of `ask` share one request. Messages can be
+ * lost, so a request is repeated under the same number until it is answered. After a restart, the replica uses
+ * different numbers. Otherwise it could accept a late answer to a request from before the restart, and get a read index
+ * that is too low.
  */
 export class ForwardedReads {
   readonly #state: ReplicaState
@@ -19,8 +20,8 @@ export class ForwardedReads {
 
   constructor(state: ReplicaState) {
     this.#state = state
-    // Request numbers start at a random multiple of 2^16 below 2^48. If the processes before and after a restart send up to 2^16 requests each, their
-    // numbers collide with a probability of 2^-32.
+    // Request numbers start at a random multiple of 2^16 below 2^48. If the processes before and after a restart send
+    // up to 2^16 requests each, their numbers collide with a probability of 2^-32.
     this.#nextRequest = state.random.uint32() * 0x10000
   }
 

@@ -6,7 +6,10 @@ import type { ReplicaState } from './replica-state.js'
 import type { Roles } from './roles.js'
 import type { SnapshotPosition } from './snapshot-offer.js'
 
-/** The read-only part of `ReplicationGroup`: what one replica knows of itself and of its Raft group. Times are in ms of one monotonic clock. */
+/**
+ * The read-only part of `ReplicationGroup`: what one replica knows of itself and of its Raft group. Times are in ms of
+ * one monotonic clock.
+ */
 export class GroupView {
   readonly #state: ReplicaState
   readonly #roles: Roles
@@ -34,7 +37,10 @@ export class GroupView {
     return this.#roles.current.leader
   }
 
-  /** The configuration in force, which is the newest in the log. Each change yields a new object, so callers can compare by identity. */
+  /**
+   * The configuration in force, which is the newest in the log. Each change yields a new object, so callers can compare
+   * by identity.
+   */
   get configuration(): LoggedConfiguration {
     return this.#state.configurations.current
   }
@@ -43,7 +49,10 @@ export class GroupView {
     return this.#state.configurations.current.index <= this.#state.commitIndex
   }
 
-  /** The configuration at `index`, which must not be before the start of the log. Used for a snapshot of the state at that position. */
+  /**
+   * The configuration at `index`, which must not be before the start of the log. Used for a snapshot of the state at
+   * that position.
+   */
   configurationAt(index: LogIndex): LoggedConfiguration {
     return this.#state.configurations.at(index)
   }
@@ -54,8 +63,9 @@ export class GroupView {
   }
 
   /**
-   * Whether this replica may vote and campaign. Its log must first reach a certain index, the vote floor (`GroupBoot.voteFloor`), because an earlier
-   * replica of the partition on this node may have acknowledged entries up to that index.
+   * Whether this replica may vote and campaign. Its log must first reach a certain index, the vote floor
+   * (`GroupBoot.voteFloor`), because an earlier replica of the partition on this node may have acknowledged entries up
+   * to that index.
    */
   get mayVote(): boolean {
     return this.#state.mayVote
@@ -75,7 +85,10 @@ export class GroupView {
     return this.#state.commitIndex
   }
 
-  /** The last log index that was handed out to be applied (`GroupEffects.committed`), or that an installed snapshot covers. */
+  /**
+   * The last log index that was handed out to be applied (`GroupEffects.committed`), or that an installed snapshot
+   * covers.
+   */
   get appliedIndex(): LogIndex {
     return this.#state.appliedIndex
   }
@@ -113,18 +126,26 @@ export class GroupView {
     return this.#state.installing
   }
 
-  /** Number of reads that wait for a read index, or for that index to be applied. A leader's own reads that wait for a quorum are not counted. */
+  /**
+   * Number of reads that wait for a read index, or for that index to be applied. A leader's own reads that wait for a
+   * quorum are not counted.
+   */
   get readCount(): number {
     return this.#roles.forwarded.count + this.#state.reads.count
   }
 
-  /** Whether this replica leads and has committed an entry of its term. From then on, it knows the group's commit index. */
+  /**
+   * Whether this replica leads and has committed an entry of its term. From then on, it knows the group's commit index.
+   */
   get isLeaderReady(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.isReady
   }
 
-  /** How fresh the applied state is: it is known to contain everything that was committed up to this time. -Infinity if no such time is known. */
+  /**
+   * How fresh the applied state is: it is known to contain everything that was committed up to this time. -Infinity if
+   * no such time is known.
+   */
   get asOfMs(): number {
     const role = this.#roles.current
     const { freshness, appliedIndex } = this.#state
@@ -132,13 +153,19 @@ export class GroupView {
     return role.role === 'follower' ? role.asOfMs : freshness.asOfMs(appliedIndex)
   }
 
-  /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
+  /**
+   * The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never
+   * has.
+   */
   get lastLeaderContactMs(): number {
     const role = this.#roles.current
     return role.role === 'follower' ? role.contactMs : this.#state.leaderContactMs
   }
 
-  /** Followers still need the entries after this position. It is `lastIndex` if they need none. Followers with full disks do not count. */
+  /**
+   * Followers still need the entries after this position. It is `lastIndex` if they need none. Followers with full
+   * disks do not count.
+   */
   get neededIndex(): LogIndex {
     const {
       log: { lastIndex, startIndex },
@@ -180,7 +207,10 @@ export class GroupView {
     )
   }
 
-  /** The members, including this one, whose disks this leader knows to be nearly full. Empty if this replica does not lead. */
+  /**
+   * The members, including this one, whose disks this leader knows to be nearly full. Empty if this replica does not
+   * lead.
+   */
   get fullMembers(): readonly MemberId[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
@@ -188,7 +218,10 @@ export class GroupView {
     return this.#state.room === 'ample' ? full : [this.#state.self, ...full]
   }
 
-  /** Whether a leader's log contradicted entries that are committed here. In this case, one of the two logs will be lost. */
+  /**
+   * Whether a leader's log contradicted entries that are committed here. In this case, one of the two logs will be
+   * lost.
+   */
   get isContradicted(): boolean {
     return this.#state.isContradicted
   }
@@ -214,15 +247,18 @@ export class GroupView {
     return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
   }
 
-  /** Whether this replica leads, and both it and a quorum have enough disk space for new values. Deletions are always allowed. */
+  /**
+   * Whether this replica leads, and both it and a quorum have enough disk space for new values. Deletions are always
+   * allowed.
+   */
   get hasRoom(): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.hasRoom
   }
 
   /**
-   * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a quorum. Clients' writes must
-   * then be refused.
+   * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a
+   * quorum. Clients' writes must then be refused.
    */
   get needsFullLog(): boolean {
     const role = this.#roles.current
@@ -236,8 +272,8 @@ export class GroupView {
   }
 
   /**
-   * Whether a snapshot received from the leader agrees with the entries that have been committed here by now. The two can only disagree if the
-   * leader is faulty.
+   * Whether a snapshot received from the leader agrees with the entries that have been committed here by now. The two
+   * can only disagree if the leader is faulty.
    */
   agreesWith({ lastIndex, lastTerm }: SnapshotPosition): boolean {
     return lastIndex > this.#state.commitIndex || this.#state.log.has(lastIndex, lastTerm)

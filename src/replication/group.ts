@@ -17,9 +17,9 @@ import type { SendWindows } from './send-windows.js'
 import { canInstall, type SnapshotPosition } from './snapshot-offer.js'
 
 /**
- * One replica of one Raft group (Ongaro's thesis; DESIGN.md in this folder), without I/O. Its methods change its state, and `takeEffects` then
- * returns what the caller has to store, send and apply. All times are in ms of one monotonic clock. `random` needs a different seed on each node and
- * after each restart.
+ * One replica of one Raft group (Ongaro's thesis; DESIGN.md in this folder), without I/O. Its methods change its state,
+ * and `takeEffects` then returns what the caller has to store, send and apply. All times are in ms of one monotonic
+ * clock. `random` needs a different seed on each node and after each restart.
  */
 export class ReplicationGroup extends GroupView {
   readonly #state: ReplicaState
@@ -55,7 +55,10 @@ export class ReplicationGroup extends GroupView {
     this.#hasEffects = true
   }
 
-  /** Handles a message of another member. Messages for other partitions, and messages that no correct member sends, are ignored. */
+  /**
+   * Handles a message of another member. Messages for other partitions, and messages that no correct member sends, are
+   * ignored.
+   */
   step(from: MemberId, message: ReplicationMessage, nowMs: number): void {
     const state = this.#state
     if (message.partition !== state.partition || from === state.self) return
@@ -78,7 +81,8 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * Appends an entry to the log, if this replica leads.
-   * @param mayLag whether voters that are not needed to commit it may get it up to half a heartbeat later, because nothing there waits for it
+   * @param mayLag whether voters that are not needed to commit it may get it up to half a heartbeat later, because
+   * nothing there waits for it
    */
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
     const role = this.#roles.current
@@ -90,9 +94,13 @@ export class ReplicationGroup extends GroupView {
     return { kind: 'accepted', term: this.#state.term, index }
   }
 
-  /** Changes the group's members by one step. The new configuration is in force as soon as it is accepted, and final once it is committed. */
+  /**
+   * Changes the group's members by one step. The new configuration is in force as soon as it is accepted, and final
+   * once it is committed.
+   */
   changeConfiguration(change: ConfigurationChange, nowMs: number): ConfigurationProposal {
-    this.#touch(nowMs) // the stored time of a quiescent (idle) group may be stale, which would make a new member seem long silent
+    // The stored time of a quiescent (idle) group may be stale, which would make a new member seem long silent.
+    this.#touch(nowMs)
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
     if (role.role !== 'leader') return { kind: 'refused', reason: 'not_leader' }
@@ -101,16 +109,17 @@ export class ReplicationGroup extends GroupView {
     const next = nextConfiguration(configurations.current, change)
     if (next === undefined || findConfigurationProblem(next) !== undefined)
       return { kind: 'refused', reason: 'invalid' }
-    // Promote a learner only after it has stored the configuration that added it. Until it has, a delayed notice of an earlier removal of the
-    // same member could still make the learner delete its replica (see `retiredIndex`).
+    // Promote a learner only after it has stored the configuration that added it. Until it has, a delayed notice of an
+    // earlier removal of the same member could still make the learner delete its replica (see `retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index))
       return { kind: 'refused', reason: 'behind' }
     return this.propose('configuration', encodeConfiguration(next))
   }
 
   /**
-   * Continues the group with this replica as its only voter, after an operator has declared its quorum permanently lost. The applied state must
-   * already contain the whole log. The caller makes sure that no other replica of the group is recovered in this way.
+   * Continues the group with this replica as its only voter, after an operator has declared its quorum permanently
+   * lost. The applied state must already contain the whole log. The caller makes sure that no other replica of the
+   * group is recovered in this way.
    * @param term a term higher than any that the abandoned replicas have reached or could reach through elections
    * @returns false if this replica has no applied state, or is already in this term or a later one
    */
@@ -122,7 +131,10 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** Sets the preferred leader: a voter that gets leadership back whenever it can lead. If `member` is undefined, leadership stays where it is. */
+  /**
+   * Sets the preferred leader: a voter that gets leadership back whenever it can lead. If `member` is undefined,
+   * leadership stays where it is.
+   */
   setPreferred(member: MemberId | undefined): void {
     this.#state.preferred = member
     const role = this.#roles.current
@@ -130,8 +142,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Only for quiescent (idle) groups, which send no heartbeats of their own. To be called when `member` has ended the quiescence (woken the group),
-   * or when that member's node has fallen silent.
+   * Only for quiescent (idle) groups, which send no heartbeats of their own. To be called when `member` has ended the
+   * quiescence (woken the group), or when that member's node has fallen silent.
    */
   woken({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
     this.#touch(nowMs)
@@ -139,19 +151,23 @@ export class ReplicationGroup extends GroupView {
     if (role.role === 'follower' && role.leader === member) role.woken(heardMs, contactMs)
     if (role.role !== 'leader') return
     role.followerWoken(member, heardMs, contactMs)
-    // After a pause of the process, this leader may have lost its quorum. If so, it steps down at once instead of at its next heartbeat.
+    // After a pause of the process, this leader may have lost its quorum. If so, it steps down at once instead of at
+    // its next heartbeat.
     if (!role.hearsLeader) this.#roles.follow(this.#state.term)
   }
 
   /**
-   * To be called when this replica stops. Wakes the group if it is quiescent. Otherwise the other members would not notice the stop, because this
-   * node keeps sending its node-level heartbeats.
+   * To be called when this replica stops. Wakes the group if it is quiescent. Otherwise the other members would not
+   * notice the stop, because this node keeps sending its node-level heartbeats.
    */
   stop(): void {
     this.#roles.wake()
   }
 
-  /** Asks members, by a pre-vote request, whether the group has removed this replica. If so, they answer with a removal notice. */
+  /**
+   * Asks members, by a pre-vote request, whether the group has removed this replica. If so, they answer with a removal
+   * notice.
+   */
   askIfRemoved(members: readonly MemberId[], nowMs: number): void {
     this.#touch(nowMs)
     const { effects, partition, term, log, self } = this.#state
@@ -170,8 +186,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Begins a linearizable read at this replica, leader or follower. `takeEffects` returns the id once, in `readsReady` or `readsRefused`. If the
-   * leader stays silent, the id might never be returned, so the caller needs a deadline of its own.
+   * Begins a linearizable read at this replica, leader or follower. `takeEffects` returns the id once, in `readsReady`
+   * or `readsRefused`. If the leader stays silent, the id might never be returned, so the caller needs a deadline of
+   * its own.
    */
   read(id: number, nowMs: number): void {
     this.#touch(nowMs)
@@ -192,8 +209,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called when the connection to this member closed, which is a hint that the member has failed. If the member was the leader, this replica
-   * campaigns early. If this replica leads, it sends the member all unconfirmed entries again.
+   * To be called when the connection to this member closed, which is a hint that the member has failed. If the member
+   * was the leader, this replica campaigns early. If this replica leads, it sends the member all unconfirmed entries
+   * again.
    */
   memberDisconnected(member: MemberId, nowMs: number): void {
     const role = this.#roles.current
@@ -205,7 +223,10 @@ export class ReplicationGroup extends GroupView {
     this.#touch(nowMs)
   }
 
-  /** To be called when a connection to `member` opened. A candidate soon asks for that member's vote; a quiescent leader contacts the member. */
+  /**
+   * To be called when a connection to `member` opened. A candidate soon asks for that member's vote; a quiescent leader
+   * contacts the member.
+   */
   memberConnected(member: MemberId, nowMs: number): void {
     const role = this.#roles.current
     if (role.role === 'follower') return
@@ -214,8 +235,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Hands leadership to the voter `to`. Pass undefined when this node is stopping: leadership then goes to the best voter, and this replica does not
-   * take it back. Returns false if this replica does not lead, if no voter can take over, or if a handover has failed a short time ago.
+   * Hands leadership to the voter `to`. Pass undefined when this node is stopping: leadership then goes to the best
+   * voter, and this replica does not take it back. Returns false if this replica does not lead, if no voter can take
+   * over, or if a handover has failed a short time ago.
    */
   transferLeadership(to: MemberId | undefined, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -225,8 +247,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Sets whether this replica's node can do a leader's work. Call this repeatedly while the node is unfit: another voter might become able to take
-   * over, and a quiescent group has no timer that would check for that.
+   * Sets whether this replica's node can do a leader's work. Call this repeatedly while the node is unfit: another
+   * voter might become able to take over, and a quiescent group has no timer that would check for that.
    */
   setFitness(fitness: Fitness, nowMs: number): void {
     const state = this.#state
@@ -236,12 +258,13 @@ export class ReplicationGroup extends GroupView {
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.handOverIfUnfit()
-    if (role.role === 'follower' && fitness === 'fit' && state.preferred === state.self) role.wake() // so that the leader learns that this replica can lead
+    // So that the leader learns that this replica can lead.
+    if (role.role === 'follower' && fitness === 'fit' && state.preferred === state.self) role.wake()
   }
 
   /**
-   * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full: on each such call, a leader checks again
-   * whether it can hand leadership to another voter.
+   * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full: on each
+   * such call, a leader checks again whether it can hand leadership to another voter.
    */
   setRoom(room: DiskRoom, nowMs: number): void {
     const state = this.#state
@@ -256,7 +279,10 @@ export class ReplicationGroup extends GroupView {
     role.roomChanged()
   }
 
-  /** Sets whether the log has reached its size limit. To be called while this replica has no applied state, and so cannot compact its log. */
+  /**
+   * Sets whether the log has reached its size limit. To be called while this replica has no applied state, and so
+   * cannot compact its log.
+   */
   setLogFull(isFull: boolean): void {
     this.#state.isLogFull = isFull
   }
@@ -268,18 +294,18 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Frees the memory of log entries up to `toIndex`, which the durable state must contain. If a follower needs them, they are read with
-   * `GroupBoot.reader`; if that fails, they are compacted. This call has no effects to take.
+   * Frees the memory of log entries up to `toIndex`, which the durable state must contain. If a follower needs them,
+   * they are read with `GroupBoot.reader`; if that fails, they are compacted. This call has no effects to take.
    */
   release(toIndex: LogIndex): void {
     this.#state.release(toIndex)
   }
 
   /**
-   * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is invalid or not needed
-   * (`canInstall`).
-   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `giveUpState` is called. If false, it
-   * discards its state as soon as it accepts the offer.
+   * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is
+   * invalid or not needed (`canInstall`).
+   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `giveUpState`
+   * is called. If false, it discards its state as soon as it accepts the offer.
    */
   offerSnapshot(from: MemberId, position: SnapshotPosition, nowMs: number, keepsState = false): boolean {
     const state = this.#state
@@ -295,8 +321,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called before `snapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns false if the snapshot is no
-   * longer valid or no longer needed.
+   * To be called before `snapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns
+   * false if the snapshot is no longer valid or no longer needed.
    */
   giveUpState(position: SnapshotPosition, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -305,7 +331,10 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** To be called when the snapshot is complete. Write the next `persist` effect in the same batch as the records that finalize the snapshot. */
+  /**
+   * To be called when the snapshot is complete. Write the next `persist` effect in the same batch as the records that
+   * finalize the snapshot.
+   */
   snapshotInstalled(position: Pick<SnapshotPosition, 'lastIndex' | 'lastTerm' | 'configuration'>, nowMs: number): void {
     this.#touch(nowMs)
     const role = this.#roles.current
@@ -313,7 +342,10 @@ export class ReplicationGroup extends GroupView {
     if (role.role === 'follower') role.installed(position.lastIndex)
   }
 
-  /** Commits an entry that the caller knows to be committed by the group. Returns false if this replica lacks the entry or has no applied state. */
+  /**
+   * Commits an entry that the caller knows to be committed by the group. Returns false if this replica lacks the entry
+   * or has no applied state.
+   */
   learnCommitted(index: LogIndex, term: Term): boolean {
     const state = this.#state
     if (state.installing) return false
@@ -325,18 +357,25 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** To be called when this replica has lost its applied state and got it back without a snapshot. That state covers entries up to `appliedIndex`. */
+  /**
+   * To be called when this replica has lost its applied state and got it back without a snapshot. That state covers
+   * entries up to `appliedIndex`.
+   */
   restoreState(appliedIndex: LogIndex, nowMs: number): void {
     this.#touch(nowMs)
     this.#state.restore(appliedIndex)
   }
 
-  /** To be called when the state cannot be read, or cannot apply the next entry. This replica then discards the state and asks for a snapshot. */
+  /**
+   * To be called when the state cannot be read, or cannot apply the next entry. This replica then discards the state
+   * and asks for a snapshot.
+   */
   discardState(nowMs: number): void {
     const state = this.#state
     this.#touch(nowMs)
     if (this.#roles.current.role !== 'follower') this.#roles.follow(state.term)
-    this.#roles.wake() // the request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats
+    // The request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats.
+    this.#roles.wake()
     state.installing = true
     this.#roles.forwarded.refuseAll()
     state.reads.refuse(state.effects.readsRefused)
@@ -350,7 +389,9 @@ export class ReplicationGroup extends GroupView {
     role.snapshotSent(to, ok)
   }
 
-  /** To be called when the state has become much smaller. A snapshot that failed for lack of disk space may succeed now. */
+  /**
+   * To be called when the state has become much smaller. A snapshot that failed for lack of disk space may succeed now.
+   */
   stateShrank(nowMs: number): void {
     const role = this.#roles.current
     if (role.role !== 'leader') return
@@ -360,8 +401,8 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * The effects of all inputs since the last call.
-   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless `learnCommitted` has asked for them.
-   * Meanwhile this replica tells its leader that it should not take over
+   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless
+   * `learnCommitted` has asked for them. Meanwhile this replica tells its leader that it should not take over
    */
   takeEffects(committedCountMax = Infinity): GroupEffects {
     if (!this.#hasEffects && !this.hasUnapplied) return noEffects
@@ -373,7 +414,8 @@ export class ReplicationGroup extends GroupView {
     const effects = state.takeEffects(Math.max(this.#learnedIndex, state.appliedIndex + committedCountMax))
     const hadBacklog = state.hasBacklog
     state.hasBacklog = this.hasUnapplied
-    if (hadBacklog && !state.hasBacklog && role.role === 'follower' && state.preferred === state.self) role.wake() // as in `setFitness`
+    // As in `setFitness`.
+    if (hadBacklog && !state.hasBacklog && role.role === 'follower' && state.preferred === state.self) role.wake()
     return effects
   }
 }

@@ -4,29 +4,34 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Minimum number of election timeouts between a failed handover and the next attempt. A handover can fail, for example, because the target's node is
- * stopping. The pause matters because each failed attempt blocks proposals for one election timeout.
+ * Minimum number of election timeouts between a failed handover and the next attempt. A handover can fail, for example,
+ * because the target's node is stopping. The pause matters because each failed attempt blocks proposals for one
+ * election timeout.
  */
 const RETRY_TIMEOUTS = 3
 
 interface Transfer {
   readonly to: MemberId
   readonly deadlineMs: number
-  /** Whether the target has to be told to campaign. It is told again at each heartbeat, since the message may be lost. */
+  /**
+   * Whether the target has to be told to campaign. It is told again at each heartbeat, since the message may be lost.
+   */
   isDue: boolean
   /**
-   * Why the transfer began. `requested`: the caller asked for it. `return`: leadership returns to the preferred voter. `unfit`: this replica's node
-   * cannot do a leader's work.
+   * Why the transfer began. `requested`: the caller asked for it. `return`: leadership returns to the preferred voter.
+   * `unfit`: this replica's node cannot do a leader's work.
    */
   readonly reason: 'requested' | 'return' | 'unfit'
 }
 
 /**
- * Leadership transfer (thesis section 3.10): the leader accepts no more proposals, brings the target's log up to date, and tells the target to
- * campaign at once. It gives up after an election timeout, because no writes are possible during the attempt.
+ * Leadership transfer (thesis section 3.10): the leader accepts no more proposals, brings the target's log up to date,
+ * and tells the target to campaign at once. It gives up after an election timeout, because no writes are possible
+ * during the attempt.
  *
- * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for long enough. And a leader
- * hands over if its node is unfit (its disk or event loop is too slow). That handover does not wait for the leader's own disk writes to finish.
+ * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for
+ * long enough. And a leader hands over if its node is unfit (its disk or event loop is too slow). That handover does
+ * not wait for the leader's own disk writes to finish.
  */
 export class Handover {
   readonly #state: ReplicaState
@@ -34,13 +39,16 @@ export class Handover {
   #transfer: Transfer | undefined
   #caughtUpSinceMs = Infinity
   #previousCommitIndex = 0
-  /** After a failed attempt, the earliest time of the next one. The return of leadership to the preferred voter has its own delay (`ReturnDelay`). */
+  /**
+   * After a failed attempt, the earliest time of the next one. The return of leadership to the preferred voter has its
+   * own delay (`ReturnDelay`).
+   */
   #retryAtMs = -Infinity
   /** Number of failed handovers with the reason `unfit`. */
   #unfitHandoversFailed = 0
   /**
-   * The last log index at the previous call of `handOverIfUnfit`, and the time of that call. If a voter has stored the entry at this index by the
-   * next call, its disk works.
+   * The last log index at the previous call of `handOverIfUnfit`, and the time of that call. If a voter has stored the
+   * entry at this index by the next call, its disk works.
    */
   #seen = { index: toLogIndex(0), atMs: -Infinity }
   #hasSentTimeoutNow = false
@@ -55,8 +63,8 @@ export class Handover {
   }
 
   /**
-   * Whether this leader has ever told a voter to campaign. The message may arrive at any later time, and the others may then elect that voter even
-   * though they still hear from this leader.
+   * Whether this leader has ever told a voter to campaign. The message may arrive at any later time, and the others may
+   * then elect that voter even though they still hear from this leader.
    */
   get hasSentTimeoutNow(): boolean {
     return this.#hasSentTimeoutNow
@@ -68,9 +76,10 @@ export class Handover {
   }
 
   /**
-   * The earliest time at which leadership may return to the preferred voter; until then, the group may be quiescent (idle, without heartbeats).
-   * Infinity if no return is planned, for example because the preferred voter is unreachable. Quiescence does not prevent a later return, because
-   * even a quiescent leader notices when that voter can be reached again.
+   * The earliest time at which leadership may return to the preferred voter; until then, the group may be quiescent
+   * (idle, without heartbeats). Infinity if no return is planned, for example because the preferred voter is
+   * unreachable. Quiescence does not prevent a later return, because even a quiescent leader notices when that voter
+   * can be reached again.
    */
   get returnMs(): number {
     const { preferred, voters, nowMs, returnDelay } = this.#state
@@ -90,8 +99,10 @@ export class Handover {
   }
 
   /**
-   * Begins a handover to the voter `to`. A node that is stopping passes undefined, which selects the voter with the most complete log.
-   * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not stopping
+   * Begins a handover to the voter `to`. A node that is stopping passes undefined, which selects the voter with the
+   * most complete log.
+   * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not
+   * stopping
    */
   begin(to: MemberId | undefined, reason: Transfer['reason'] = 'requested'): boolean {
     if (to === undefined && this.#transfer !== undefined) return true
@@ -105,8 +116,9 @@ export class Handover {
   }
 
   /**
-   * Hands over from an unfit node, if the other voters that are fit form a quorum. To count as fit, a voter must have stored everything that was in
-   * the log at the previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
+   * Hands over from an unfit node, if the other voters that are fit form a quorum. To count as fit, a voter must have
+   * stored everything that was in the log at the previous call. If all disks hang, perhaps on shared storage,
+   * leadership stays where it is.
    */
   handOverIfUnfit(): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
@@ -117,7 +129,8 @@ export class Handover {
       const progress = this.#followers.get(member)
       return progress?.isFitToLead(nowMs) === true && progress.matchIndex >= index
     })
-    // Different partitions of this node choose different successors, so that no single node takes over all these partitions.
+    // Different partitions of this node choose different successors, so that no single node takes over all these
+    // partitions.
     return (
       able.length >= voters.quorumCount &&
       this.begin(able[(partition + this.#unfitHandoversFailed) % able.length], 'unfit')
@@ -138,7 +151,10 @@ export class Handover {
     return best
   }
 
-  /** Gives up a handover that has taken too long. No proposals were accepted during the attempt, so the next attempt must not follow soon. */
+  /**
+   * Gives up a handover that has taken too long. No proposals were accepted during the attempt, so the next attempt
+   * must not follow soon.
+   */
   giveUpIfDue(): void {
     const { nowMs, options, self } = this.#state
     if (this.#transfer === undefined || nowMs < this.#transfer.deadlineMs) return
@@ -157,8 +173,8 @@ export class Handover {
     const { nowMs, options, commitIndex, isStopping, voters, returnDelay } = this.#state
     const preferred = this.#state.preferred === undefined ? undefined : this.#followers.get(this.#state.preferred)
     if (preferred === undefined || !voters.includes(preferred.member)) return
-    // Under load, the newest entries are always in flight. So a voter counts as caught up if it has everything that was committed at the last
-    // heartbeat.
+    // Under load, the newest entries are always in flight. So a voter counts as caught up if it has everything that was
+    // committed at the last heartbeat.
     const isCaughtUp = preferred.isFitToLead(nowMs) && preferred.matchIndex >= this.#previousCommitIndex
     this.#previousCommitIndex = commitIndex
     if (!isCaughtUp) this.#caughtUpSinceMs = Infinity
@@ -176,7 +192,10 @@ export class Handover {
     this.#state.leaderKnown(preferred.member)
   }
 
-  /** Whether this leader is sending a learner its initial copy of the state. Another leader would have to start again from the beginning. */
+  /**
+   * Whether this leader is sending a learner its initial copy of the state. Another leader would have to start again
+   * from the beginning.
+   */
   get #isFillingLearner(): boolean {
     const { learners, nowMs } = this.#state
     return learners.some((member) => {

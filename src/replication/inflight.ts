@@ -1,6 +1,9 @@
 import type { LogIndex } from '../base/index.js'
 
-/** The non-empty AppendEntries messages in flight to one follower, oldest first. A ring buffer, so that steady traffic allocates nothing. */
+/**
+ * The non-empty AppendEntries messages in flight to one follower, oldest first. A ring buffer, so that steady traffic
+ * allocates nothing.
+ */
 export class InflightWindow {
   readonly #lastIndexes: LogIndex[] = []
   readonly #sizes: number[] = []
@@ -33,7 +36,9 @@ export class InflightWindow {
     this.#bytes += bytes
   }
 
-  /** Removes the appends whose entries all have an index of at most `index`, because the follower has confirmed them. */
+  /**
+   * Removes the appends whose entries all have an index of at most `index`, because the follower has confirmed them.
+   */
   freeUpTo(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndexes[this.#head] as LogIndex) <= index) {
       this.#bytes -= this.#sizes[this.#head] as number

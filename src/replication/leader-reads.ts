@@ -2,14 +2,16 @@ import { toLogIndex } from '../base/index.js'
 import type { LogIndex, MemberId } from '../base/index.js'
 import type { ReplicaState } from './replica-state.js'
 
-/** Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them. */
+/**
+ * Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them.
+ */
 const FOLLOWER_REQUESTS_MAX = 4096
 /**
- * The longest time that a read waits for its round to begin. A round is how the leader confirms its leadership for reads: it sends appends that carry
- * the round's number, and a quorum must answer them.
+ * The longest time that a read waits for its round to begin. A round is how the leader confirms its leadership for
+ * reads: it sends appends that carry the round's number, and a quorum must answer them.
  *
- * Reads that arrive during a round are collected and share the next round. That round begins when the current one ends (on a fast network), or
- * `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
+ * Reads that arrive during a round are collected and share the next round. That round begins when the current one ends
+ * (on a fast network), or `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
  */
 const GATHER_MS = 2
 /** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */
@@ -19,16 +21,20 @@ const BATCHES_MAX = 256
 interface Batch {
   /** The round that confirms these reads, or Infinity if it has not begun yet. */
   round: number
-  /** The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been committed by then. */
+  /**
+   * The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been
+   * committed by then.
+   */
   index: LogIndex | undefined
   readonly ids: number[]
   readonly requests: Array<{ readonly from: MemberId; readonly id: number }>
 }
 
 /**
- * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits until a quorum has answered it.
- * The quorum's answers show that no later leader had been elected when the read arrived. The read is answered once the noted index is applied. A new
- * leader does not know the commit index of the group until it has committed an entry of its own term, so reads also wait for that commit.
+ * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits
+ * until a quorum has answered it. The quorum's answers show that no later leader had been elected when the read
+ * arrived. The read is answered once the noted index is applied. A new leader does not know the commit index of the
+ * group until it has committed an entry of its own term, so reads also wait for that commit.
  */
 export class LeaderReads {
   readonly #state: ReplicaState
@@ -50,7 +56,10 @@ export class LeaderReads {
     )
   }
 
-  /** When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or their round is already due. */
+  /**
+   * When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or
+   * their round is already due.
+   */
   get nextDeadlineMs(): number {
     return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity
   }
@@ -73,7 +82,8 @@ export class LeaderReads {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
       this.#batches.push(batch)
     }
-    // At `BATCHES_MAX`, the read may join a batch whose round has already begun. That round cannot confirm it, so the whole batch waits for the next.
+    // At `BATCHES_MAX`, the read may join a batch whose round has already begun. That round cannot confirm it, so the
+    // whole batch waits for the next.
     batch.round = Infinity
     batch.index = isReady ? this.#state.commitIndex : undefined
     return batch
@@ -124,8 +134,8 @@ export class LeaderReads {
   }
 
   /**
-   * To be called when the leadership ends. Refuses this replica's own reads. Followers need no answer, because they notice the change of leader
-   * themselves.
+   * To be called when the leadership ends. Refuses this replica's own reads. Followers need no answer, because they
+   * notice the change of leader themselves.
    */
   refuseAll(): void {
     for (const { ids } of this.#batches) this.#state.effects.readsRefused.push(...ids)

@@ -22,17 +22,20 @@ type ReadRequest = Extract<ReplicationMessage, { kind: 'read-request' }>
 const noPayload = new Uint8Array(0)
 
 /**
- * An idle group skips this many heartbeats between appends to an unreachable follower. It never stops sending altogether, because a new learner knows
- * no other members, and so cannot make the first contact.
+ * An idle group skips this many heartbeats between appends to an unreachable follower. It never stops sending
+ * altogether, because a new learner knows no other members, and so cannot make the first contact.
  */
 const UNREACHABLE_BEATS = 10
 
-/** Maximum commit notices per heartbeat interval. A notice is an empty append with a new commit index, sent if no entries follow soon. */
+/**
+ * Maximum commit notices per heartbeat interval. A notice is an empty append with a new commit index, sent if no
+ * entries follow soon.
+ */
 const NOTICES_PER_BEAT = 2
 
 /**
- * Leads one term: replicates, commits, confirms reads, and checks that a quorum still follows. For the last two, the leader numbers its rounds of
- * appends (`Rounds`), and followers repeat the number in their answers.
+ * Leads one term: replicates, commits, confirms reads, and checks that a quorum still follows. For the last two, the
+ * leader numbers its rounds of appends (`Rounds`), and followers repeat the number in their answers.
  */
 export class Leadership {
   readonly role = 'leader'
@@ -47,23 +50,38 @@ export class Leadership {
   /** The first entry of this leader's term. Once it is committed, all earlier entries are known to be committed too. */
   readonly #termStartIndex: LogIndex
   #uncommittedBytes = 0
-  /** Removed members, with the index of their removal and their last match index. Each gets a removal notice once its removal is committed. */
+  /**
+   * Removed members, with the index of their removal and their last match index. Each gets a removal notice once its
+   * removal is committed.
+   */
   readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex; readonly matchIndex: LogIndex }>()
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
-  /** When the next heartbeat is due. While the group is quiescent (no heartbeats): when to hand over to the preferred leader, or Infinity. */
+  /**
+   * When the next heartbeat is due. While the group is quiescent (no heartbeats): when to hand over to the preferred
+   * leader, or Infinity.
+   */
   #nextHeartbeatMs: number
   /** The time at which the next commit notice is due, or Infinity if all followers know the commit index. */
   #commitNoticeMs = Infinity
-  /** The deadline for sending deferred entries, which are held back to be batched with later ones. Infinity if there are none. */
+  /**
+   * The deadline for sending deferred entries, which are held back to be batched with later ones. Infinity if there are
+   * none.
+   */
   #deferredEntriesMs = Infinity
-  /** When to ask all followers, not only the quickest, to confirm waiting reads. Infinity if no reads are waiting, or all were already asked. */
+  /**
+   * When to ask all followers, not only the quickest, to confirm waiting reads. Infinity if no reads are waiting, or
+   * all were already asked.
+   */
   #askAllMs = Infinity
   #mustNotifyCommit = false
   /** Whether every follower that is not quiescent must be sent an append. */
   #mustSendToAwake = false
   readonly #checkQuorum: CheckQuorum
-  /** Whether every follower must be sent an append, because a heartbeat is due, or the quickest followers have not confirmed the waiting reads. */
+  /**
+   * Whether every follower must be sent an append, because a heartbeat is due, or the quickest followers have not
+   * confirmed the waiting reads.
+   */
   #mustSend = true
 
   constructor(state: ReplicaState) {
@@ -136,9 +154,10 @@ export class Leadership {
   }
 
   /**
-   * Whether this leader holds a lease, and so can confirm reads without asking its followers. For a lease, a quorum must have promised not to elect
-   * another leader, and the promises must still be valid on every clock within the configured drift. The lease ends once this leader has told
-   * a member to campaign, because that member may be elected in spite of the promises.
+   * Whether this leader holds a lease, and so can confirm reads without asking its followers. For a lease, a quorum
+   * must have promised not to elect another leader, and the promises must still be valid on every clock within the
+   * configured drift. The lease ends once this leader has told a member to campaign, because that member may be elected
+   * in spite of the promises.
    */
   get #isLeased(): boolean {
     const { options, nowMs, voters } = this.#state
@@ -163,12 +182,18 @@ export class Leadership {
     return this.#room.isAmple
   }
 
-  /** Whether no quorum can be formed without a follower whose log has reached its size limit (`FollowersRoom.needsFullLog`). */
+  /**
+   * Whether no quorum can be formed without a follower whose log has reached its size limit
+   * (`FollowersRoom.needsFullLog`).
+   */
   get needsFullLog(): boolean {
     return this.#room.needsFullLog
   }
 
-  /** Updates what is known of quiescent followers. They send no answers; instead, their nodes exchange heartbeats with this node (`NodeLiveness`). */
+  /**
+   * Updates what is known of quiescent followers. They send no answers; instead, their nodes exchange heartbeats with
+   * this node (`NodeLiveness`).
+   */
   #readLiveness(): void {
     const { liveness, partition } = this.#state
     for (const progress of this.#progress.values()) {
@@ -191,7 +216,10 @@ export class Leadership {
     return true
   }
 
-  /** Offers quiescence to the followers, or wakes them if there is work. Returns whether all reachable followers are quiescent. */
+  /**
+   * Offers quiescence to the followers, or wakes them if there is work. Returns whether all reachable followers are
+   * quiescent.
+   */
   #tryQuiesce(): boolean {
     if (!this.#isIdle) {
       this.wake()
@@ -225,7 +253,10 @@ export class Leadership {
     this.followerWoken(member)
   }
 
-  /** To be called when a follower is no longer quiescent, or its node's heartbeats no longer confirm that it follows this leader. */
+  /**
+   * To be called when a follower is no longer quiescent, or its node's heartbeats no longer confirm that it follows
+   * this leader.
+   */
   followerWoken(member: MemberId, heardMs = -Infinity, contactMs = -Infinity): void {
     const progress = this.#progress.get(member)
     if (progress === undefined) return
@@ -234,7 +265,10 @@ export class Leadership {
     this.scheduleHeartbeat()
   }
 
-  /** Heartbeats fall on multiples of the interval, so that all groups of a node send theirs in one pass of the main loop and share frames. */
+  /**
+   * Heartbeats fall on multiples of the interval, so that all groups of a node send theirs in one pass of the main loop
+   * and share frames.
+   */
   #nextBeat(): number {
     const {
       nowMs,
@@ -270,9 +304,10 @@ export class Leadership {
   }
 
   /**
-   * To be called when this leader steps down for lack of a quorum. The cause may be its own uncommitted configuration change, if the new quorum needs
-   * members that will never be reachable. If the previous configuration seems to have a quorum, it is appended again (DESIGN.md, "Membership
-   * changes"). No follower gets this entry before it is durable here.
+   * To be called when this leader steps down for lack of a quorum. The cause may be its own uncommitted configuration
+   * change, if the new quorum needs members that will never be reachable. If the previous configuration seems to have a
+   * quorum, it is appended again (DESIGN.md, "Membership changes"). No follower gets this entry before it is durable
+   * here.
    */
   #revertConfiguration(): void {
     const {
@@ -292,7 +327,10 @@ export class Leadership {
       this.#append('configuration', encodeConfiguration({ voters, learners }))
   }
 
-  /** Whether this leader has to step down, because it is not a voter in the newest configuration, and this configuration is committed. */
+  /**
+   * Whether this leader has to step down, because it is not a voter in the newest configuration, and this configuration
+   * is committed.
+   */
   get isRemoved(): boolean {
     const { configurations, commitIndex, self } = this.#state
     return configurations.current.index <= commitIndex && !isVoter(configurations.current, self)
@@ -325,7 +363,8 @@ export class Leadership {
     if (progress === undefined) return
     if (reply.round > this.#rounds.newest || (reply.accepted && reply.index > log.lastIndex)) {
       effects.anomaly(`member ${from} answers for entry ${reply.index} and round ${reply.round}, which were never sent`)
-      progress.isProbeSent = false // probe again, so that the follower can check its committed entries against this leader's log
+      // Probe again, so that the follower can check its committed entries against this leader's log.
+      progress.isProbeSent = false
       return
     }
     this.#readLiveness() // do this first: it only updates quiescent followers, and this answer may wake the follower
@@ -339,7 +378,8 @@ export class Leadership {
       progress.askedMs = Infinity
       const beganMs = this.#rounds.beganMs(reply.round)
       progress.contactMs = Math.max(progress.contactMs, beganMs)
-      // The follower's promise to elect no other leader runs from when it received the round. The round began before that, so `beganMs` is safe.
+      // The follower's promise to elect no other leader runs from when it received the round. The round began before
+      // that, so `beganMs` is safe.
       progress.promisedUntilMs = Math.max(progress.promisedUntilMs, beganMs + leaseMsOf(reply.promiseMs, options))
       if (this.#rounds.isTimed(reply.round))
         this.#state.windows
@@ -356,7 +396,8 @@ export class Leadership {
     if (!reply.accepted) {
       const agreedIndex = log.lastIndexWithTermAtMost(reply.index, reply.hintTerm)
       if (progress.hasRegressed(agreedIndex, reply.round)) {
-        // The follower has lost entries that it had confirmed. A voter then has to be removed from the group, and a learner is sent everything again.
+        // The follower has lost entries that it had confirmed. A voter then has to be removed from the group, and a
+        // learner is sent everything again.
         progress.hasLostLog = !learners.includes(from)
         if (!progress.hasLostLog || this.#mustRestoreVoters) progress.reset()
       }
@@ -368,9 +409,10 @@ export class Leadership {
   }
 
   /**
-   * Whether so many voters have lost their logs that the rest cannot form a quorum. Nothing can be committed then, not even the removal of those
-   * voters. So this leader sends them the whole log again, and they remain voters. That is safe for two reasons: this leader has everything that was
-   * committed, and no voter can be in a newer term while all of them answer this leader.
+   * Whether so many voters have lost their logs that the rest cannot form a quorum. Nothing can be committed then, not
+   * even the removal of those voters. So this leader sends them the whole log again, and they remain voters. That is
+   * safe for two reasons: this leader has everything that was committed, and no voter can be in a newer term while all
+   * of them answer this leader.
    */
   get #mustRestoreVoters(): boolean {
     const { voters, nowMs } = this.#state
@@ -394,7 +436,10 @@ export class Leadership {
     return false
   }
 
-  /** Commits the entries that a quorum has, if the last one is of this term. An older entry might still be overwritten (Raft paper, figure 8). */
+  /**
+   * Commits the entries that a quorum has, if the last one is of this term. An older entry might still be overwritten
+   * (Raft paper, figure 8).
+   */
   advanceCommit(): void {
     const { voters, log, term, commitIndex } = this.#state
     const index = toLogIndex(voters.quorumValue(this.#matchOf))
@@ -424,7 +469,10 @@ export class Leadership {
     return this.handover.begin(to)
   }
 
-  /** To be called if this node is unfit (its disk or event loop is too slow). Hands over if the other voters on fit nodes form a quorum. */
+  /**
+   * To be called if this node is unfit (its disk or event loop is too slow). Hands over if the other voters on fit
+   * nodes form a quorum.
+   */
   handOverIfUnfit(): void {
     this.#readLiveness()
     if (this.isReady && this.handover.handOverIfUnfit()) this.scheduleHeartbeat()
@@ -449,12 +497,18 @@ export class Leadership {
     return false
   }
 
-  /** To be called when the state machine's data has become much smaller. Snapshots that failed may now fit on the followers' disks. */
+  /**
+   * To be called when the state machine's data has become much smaller. Snapshots that failed may now fit on the
+   * followers' disks.
+   */
   stateShrank(): void {
     for (const { snapshots } of this.#progress.values()) snapshots.retry()
   }
 
-  /** Acts on deadlines that have passed. Returns false if this leader must step down, because no quorum follows it any more. */
+  /**
+   * Acts on deadlines that have passed. Returns false if this leader must step down, because no quorum follows it any
+   * more.
+   */
   tick(): boolean {
     const { nowMs } = this.#state
     this.handover.giveUpIfDue()
@@ -500,7 +554,8 @@ export class Leadership {
     this.#confirmReads()
     const mustAsk = this.reads.needsRound
     if (mustAsk) {
-      // If followers answer this round, the lease is counted from the start of the round. So with leases enabled, the start time is stored.
+      // If followers answer this round, the lease is counted from the start of the round. So with leases enabled, the
+      // start time is stored.
       this.reads.roundBegan(options.clockDriftPercentMax > 0 ? this.#rounds.beginTimed(nowMs) : this.#rounds.begin())
       this.scheduleHeartbeat()
     }

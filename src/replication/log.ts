@@ -13,16 +13,17 @@ export interface LogPosition {
 /** Approximate bytes of memory that an entry takes besides its payload: an object and its slot in an array. */
 const ENTRY_OVERHEAD_BYTES = 64
 /**
- * Releasing leaves empty slots at the head of the array. The array is copied without them once there are at least this many, and they make up at
- * least half of the array.
+ * Releasing leaves empty slots at the head of the array. The array is copied without them once there are at least this
+ * many, and they make up at least half of the array.
  */
 const HEAD_SLOTS_MIN = 64
 
 const emptySlot: LogEntry = { term: toTerm(0), index: toLogIndex(0), kind: 'noop', payload: new Uint8Array(0) }
 
 /**
- * Payloads of up to this many bytes are copied to a buffer (slab) that only log entries share. The original payload is a view into a received message
- * or into Node.js' buffer pool. Without the copy, a payload of a hundred bytes could keep kilobytes of other data in memory.
+ * Payloads of up to this many bytes are copied to a buffer (slab) that only log entries share. The original payload is
+ * a view into a received message or into Node.js' buffer pool. Without the copy, a payload of a hundred bytes could
+ * keep kilobytes of other data in memory.
  */
 const COPIED_BYTES_MAX = 1024
 const SLAB_BYTES = 8 * 1024
@@ -46,8 +47,8 @@ function withOwnPayload(entry: LogEntry): LogEntry {
 export const entryBytes = (entry: LogEntry): number => entry.payload.length + ENTRY_OVERHEAD_BYTES
 
 /**
- * The part of the log that is kept: all entries after `start`, durable or not. Those up to `releasedIndex` are only on the disk, and the others are in
- * memory. Dropping the head takes amortized constant time per entry.
+ * The part of the log that is kept: all entries after `start`, durable or not. Those up to `releasedIndex` are only on
+ * the disk, and the others are in memory. Dropping the head takes amortized constant time per entry.
  */
 export class RetainedLog {
   readonly #released: ReleasedEntries
@@ -67,7 +68,10 @@ export class RetainedLog {
     for (const entry of entries) this.#bytes += entryBytes(entry)
   }
 
-  /** The position before the first kept entry. Everything up to here is committed, applied and compacted. In a new group, index and term are 0. */
+  /**
+   * The position before the first kept entry. Everything up to here is committed, applied and compacted. In a new
+   * group, index and term are 0.
+   */
   get start(): LogPosition {
     return this.#start
   }
@@ -121,8 +125,8 @@ export class RetainedLog {
   }
 
   /**
-   * Whether a log that ends at the given position is at least as up to date as this one, so that its replica may get this replica's vote (thesis
-   * section 3.6.1).
+   * Whether a log that ends at the given position is at least as up to date as this one, so that its replica may get
+   * this replica's vote (thesis section 3.6.1).
    */
   isCoveredBy({ lastIndex, lastTerm }: { readonly lastIndex: LogIndex; readonly lastTerm: Term }): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.#lastIndex)
@@ -205,7 +209,10 @@ export class RetainedLog {
     return this.#slots.slice(begin, to)
   }
 
-  /** Like `batch`, for released entries. Ends before a record that cannot be read; if that is the first, returns its last index and no entries. */
+  /**
+   * Like `batch`, for released entries. Ends before a record that cannot be read; if that is the first, returns its
+   * last index and no entries.
+   */
   readBatch(from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
     assert(from > this.#start.index && from <= this.#releasedIndex, 'only released entries are read')
     const to = toLogIndex(Math.min(this.#releasedIndex, from + entriesMax - 1))
@@ -224,10 +231,10 @@ export class RetainedLog {
   }
 
   /**
-   * The last position at or before `index` whose term is at most `term`. If another log has `term` at `index`, this is the last position at which the
-   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown, so there are two special
-   * cases. If `index` is before the start, the result is `index`. Otherwise, if the start's term is above `term`, the result is the index just before
-   * the start.
+   * The last position at or before `index` whose term is at most `term`. If another log has `term` at `index`, this is
+   * the last position at which the two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms
+   * before this log's start are unknown, so there are two special cases. If `index` is before the start, the result is
+   * `index`. Otherwise, if the start's term is above `term`, the result is the index just before the start.
    */
   lastIndexWithTermAtMost(index: LogIndex, term: Term): LogIndex {
     if (index < this.#start.index) return index

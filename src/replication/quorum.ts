@@ -1,14 +1,17 @@
 import type { MemberId } from '../base/index.js'
 
-/** The result of an election. `won`: a quorum has granted its votes; `lost`: no quorum can grant them any more; `open`: neither yet. */
+/**
+ * The result of an election. `won`: a quorum has granted its votes; `lost`: no quorum can grant them any more; `open`:
+ * neither yet.
+ */
 export type Verdict = 'won' | 'lost' | 'open'
 
 /** The number of voters that form a quorum. */
 export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1
 
 /**
- * The voters of a group. Any two quorums share a voter. All counting of voters is done here, so only this class would have to change to support joint
- * configurations, which need two majorities (Raft thesis section 4.3).
+ * The voters of a group. Any two quorums share a voter. All counting of voters is done here, so only this class would
+ * have to change to support joint configurations, which need two majorities (Raft thesis section 4.3).
  */
 export class VoterSet {
   readonly members: readonly MemberId[]
@@ -32,7 +35,10 @@ export class VoterSet {
     return this.members.includes(member)
   }
 
-  /** The greatest value that a quorum has reached: the greatest `v` such that `valueOf(voter) >= v` for at least `quorumCount` voters. */
+  /**
+   * The greatest value that a quorum has reached: the greatest `v` such that `valueOf(voter) >= v` for at least
+   * `quorumCount` voters.
+   */
   quorumValue(valueOf: (member: MemberId) => number): number {
     const sorted = this.#scratch
     let count = 0

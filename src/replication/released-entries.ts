@@ -12,7 +12,10 @@ export interface StoredRun {
 /** Returns the durable entry `from`, and those that follow it in the same record. Never throws because of the disk. */
 export type LogReader = (from: LogIndex) => StoredRun
 
-/** The oldest entries of a log, which have left memory and are only on the disk. Their terms stay known, so only sending them needs a read. */
+/**
+ * The oldest entries of a log, which have left memory and are only on the disk. Their terms stay known, so only sending
+ * them needs a read.
+ */
 export class ReleasedEntries {
   readonly #reader: LogReader | undefined
   /** The first released entry of each term, in ascending order. */
@@ -46,8 +49,9 @@ export class ReleasedEntries {
   }
 
   /**
-   * Reads one record's entries from `from` on, up to `to` at most. They count as unreadable unless they have the expected indexes and terms: a disk
-   * that has lost a write may return the entries that were there before, with a valid checksum.
+   * Reads one record's entries from `from` on, up to `to` at most. They count as unreadable unless they have the
+   * expected indexes and terms: a disk that has lost a write may return the entries that were there before, with a
+   * valid checksum.
    */
   read(from: LogIndex, to: LogIndex): StoredRun {
     assert(this.#reader !== undefined, 'a log that releases entries has a reader')

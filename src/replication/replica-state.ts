@@ -26,9 +26,10 @@ import { ReturnDelay } from './return-delay.js'
 import type { SendWindows } from './send-windows.js'
 
 /**
- * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is durable. Every change is made
- * here, so that the rules for all roles are checked in one place: term, commit index and applied index only grow, the replica votes at most once per
- * term, and the log's indexes satisfy start ≤ released ≤ applied ≤ commit ≤ last.
+ * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is
+ * durable. Every change is made here, so that the rules for all roles are checked in one place: term, commit index and
+ * applied index only grow, the replica votes at most once per term, and the log's indexes satisfy start ≤ released ≤
+ * applied ≤ commit ≤ last.
  */
 export class ReplicaState {
   readonly options: GroupOptions
@@ -48,15 +49,19 @@ export class ReplicaState {
   effects = new GroupEffectCollector()
   /** The current time, as given by the latest input. */
   nowMs: number
-  /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
+  /**
+   * The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never
+   * has.
+   */
   leaderContactMs = -Infinity
   /**
-   * After each contact with a leader, this replica promises not to help elect another one for this many ms (`leases.ts`). It is 0 if leases are
-   * disabled.
+   * After each contact with a leader, this replica promises not to help elect another one for this many ms
+   * (`leases.ts`). It is 0 if leases are disabled.
    */
   readonly promiseMs: number
   /**
-   * The end of the newest promise. Before that time, this replica neither votes nor campaigns, even if its leader is lost or the term has changed.
+   * The end of the newest promise. Before that time, this replica neither votes nor campaigns, even if its leader is
+   * lost or the term has changed.
    */
   promisedUntilMs: number
   /** Whether this replica has no applied state, and installs a snapshot or waits for one. */
@@ -67,7 +72,10 @@ export class ReplicaState {
   room: DiskRoom = 'ample'
   /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */
   isContradicted = false
-  /** Whether the node is stopping. This replica then hands leadership over, and neither campaigns nor takes leadership back. */
+  /**
+   * Whether the node is stopping. This replica then hands leadership over, and neither campaigns nor takes leadership
+   * back.
+   */
   isStopping = false
   /** Whether this replica's node can do a leader's work. */
   fitness: Fitness = 'fit'
@@ -75,7 +83,10 @@ export class ReplicaState {
   hasBacklog = false
   /** The voter that leadership returns to. */
   preferred: MemberId | undefined
-  /** A committed index at which this replica is not a member of the group. It comes from the newest removal notice that this replica received. */
+  /**
+   * A committed index at which this replica is not a member of the group. It comes from the newest removal notice that
+   * this replica received.
+   */
   #removalIndex: LogIndex | undefined
   #term: Term
   #vote: MemberId | undefined
@@ -133,9 +144,10 @@ export class ReplicaState {
   }
 
   /**
-   * Whether this replica may lead. It may if it is a voter in the configuration in force, which is the newest in its log. While that configuration is
-   * not committed, the voters of the committed one may lead too, because one of them may be the only replica with the newest log (thesis section
-   * 4.2.2). But a replica only counts its own vote if it is a voter in the configuration in force.
+   * Whether this replica may lead. It may if it is a voter in the configuration in force, which is the newest in its
+   * log. While that configuration is not committed, the voters of the committed one may lead too, because one of them
+   * may be the only replica with the newest log (thesis section 4.2.2). But a replica only counts its own vote if it is
+   * a voter in the configuration in force.
    */
   get isEligible(): boolean {
     return this.isVoter || isVoter(this.configurations.at(this.#commitIndex), this.self)
@@ -147,18 +159,21 @@ export class ReplicaState {
   }
 
   /**
-   * The committed log position at which the group has removed this replica, or undefined if this replica knows of no removal.
+   * The committed log position at which the group has removed this replica, or undefined if this replica knows of no
+   * removal.
    *
-   * A removal notice says that, as of a committed index, this replica is not a member. The notice is ignored if the newest configuration in this
-   * replica's log has a higher index, because the group may have added the replica again. Otherwise the replica is removed, even if its newest
-   * configuration still lists it: the group must have replaced that configuration since, or never committed it.
+   * A removal notice says that, as of a committed index, this replica is not a member. The notice is ignored if the
+   * newest configuration in this replica's log has a higher index, because the group may have added the replica again.
+   * Otherwise the replica is removed, even if its newest configuration still lists it: the group must have replaced
+   * that configuration since, or never committed it.
    *
-   * A learner that was removed and then added again may obey the old notice, if its log does not yet contain the configuration that added it again.
-   * That is safe: the learner is just deleted and created again, and it is never promoted to voter before it has stored that configuration.
+   * A learner that was removed and then added again may obey the old notice, if its log does not yet contain the
+   * configuration that added it again. That is safe: the learner is just deleted and created again, and it is never
+   * promoted to voter before it has stored that configuration.
    *
-   * If this node later gets a new replica of the partition, the returned index becomes its vote floor: the new replica may not vote until its log
-   * reaches that index. The floor must cover everything that earlier replicas on this node acknowledged, so the returned index is never below this
-   * replica's own floor.
+   * If this node later gets a new replica of the partition, the returned index becomes its vote floor: the new replica
+   * may not vote until its log reaches that index. The floor must cover everything that earlier replicas on this node
+   * acknowledged, so the returned index is never below this replica's own floor.
    */
   get retiredIndex(): LogIndex | undefined {
     const index = this.#removalIndex
@@ -184,7 +199,10 @@ export class ReplicaState {
     if (this.#removalIndex === undefined || index > this.#removalIndex) this.#removalIndex = index
   }
 
-  /** Whether this replica should not become the leader now: its node is stopping or cannot do a leader's work, or it has much to apply. */
+  /**
+   * Whether this replica should not become the leader now: its node is stopping or cannot do a leader's work, or it has
+   * much to apply.
+   */
   get isUnfit(): boolean {
     return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
   }
@@ -206,7 +224,10 @@ export class ReplicaState {
     return this.#commitIndex
   }
 
-  /** The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this index keeps its last value. */
+  /**
+   * The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this
+   * index keeps its last value.
+   */
   get appliedIndex(): LogIndex {
     return this.#appliedIndex
   }
@@ -260,7 +281,10 @@ export class ReplicaState {
     this.durability.commitChanged()
   }
 
-  /** Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while `installing`. */
+  /**
+   * Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while
+   * `installing`.
+   */
   compact(to: LogIndex): void {
     assert(to <= this.#appliedIndex, 'only applied entries are compacted')
     if (this.installing || to <= this.log.startIndex) return
@@ -269,12 +293,18 @@ export class ReplicaState {
     this.durability.compacted(this.log)
   }
 
-  /** Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while `installing`. */
+  /**
+   * Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while
+   * `installing`.
+   */
   release(to: LogIndex): void {
     if (!this.installing) this.log.release(toLogIndex(Math.min(to, this.#appliedIndex, this.durability.durableIndex)))
   }
 
-  /** Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term (Raft paper, figure 13). */
+  /**
+   * Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term
+   * (Raft paper, figure 13).
+   */
   install(lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
     assert(this.installing, 'a snapshot is installed after it was offered')
     assert(
@@ -297,7 +327,9 @@ export class ReplicaState {
     this.commitTo(lastIndex)
   }
 
-  /** Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log. */
+  /**
+   * Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log.
+   */
   rebase(start: LogPosition, configuration: LoggedConfiguration): void {
     assert(
       !this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex,
@@ -312,8 +344,8 @@ export class ReplicaState {
   }
 
   /**
-   * To be called when the lost state was recovered without a snapshot. The state contains the entries up to `appliedIndex`; the log must have all
-   * later ones.
+   * To be called when the lost state was recovered without a snapshot. The state contains the entries up to
+   * `appliedIndex`; the log must have all later ones.
    */
   restore(appliedIndex: LogIndex): void {
     assert(
@@ -370,9 +402,10 @@ export class ReplicaState {
   }
 
   /**
-   * The upper limit for terms, which no correct group ever reaches. Messages with a higher term are ignored, so that a single hostile message cannot
-   * use up all terms. When a group recovers from the permanent loss of its quorum, its log restarts at an index computed from the term
-   * (`recoveredStart`). The limit is low enough that this index is always a safe integer.
+   * The upper limit for terms, which no correct group ever reaches. Messages with a higher term are ignored, so that a
+   * single hostile message cannot use up all terms. When a group recovers from the permanent loss of its quorum, its
+   * log restarts at an index computed from the term (`recoveredStart`). The limit is low enough that this index is
+   * always a safe integer.
    */
   static readonly termMax = toTerm(2 ** 40)
 }

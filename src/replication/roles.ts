@@ -12,8 +12,9 @@ type VoteRequest = Extract<ReplicationMessage, { kind: 'vote-request' }>
 type VoteReply = Extract<ReplicationMessage, { kind: 'vote-reply' }>
 
 /**
- * Election timeouts double with each failed election, up to this factor. Votes may take longer than one timeout to arrive when nodes are busy with
- * the elections of a thousand groups. With constant timeouts, every candidate would then start over before it could win.
+ * Election timeouts double with each failed election, up to this factor. Votes may take longer than one timeout to
+ * arrive when nodes are busy with the elections of a thousand groups. With constant timeouts, every candidate would
+ * then start over before it could win.
  */
 const BACKOFF_MAX = 4
 
@@ -25,21 +26,21 @@ export class Roles {
   readonly #state: ReplicaState
   #current: Role
   /**
-   * Whether this replica has given way to another candidate since it last heard from a leader. It gives way only once. Otherwise a candidate that
-   * cannot win could keep this replica from ever campaigning.
+   * Whether this replica has given way to another candidate since it last heard from a leader. It gives way only once.
+   * Otherwise a candidate that cannot win could keep this replica from ever campaigning.
    */
   #hasYielded = false
   /**
-   * Whether, since it last heard from a leader, this replica has delayed a campaign because its node is not fit to lead (slow disk or event loop).
-   * It delays only once, because it may be the only replica that can win.
+   * Whether, since it last heard from a leader, this replica has delayed a campaign because its node is not fit to lead
+   * (slow disk or event loop). It delays only once, because it may be the only replica that can win.
    */
   #hasDeferred = false
   /** Number of campaigns since this replica last heard from a leader. */
   #campaigns = 0
 
   /**
-   * @param initialLeader the leader of a group that was just created by splitting a partition. Such a group needs no election
-   * (`GroupBoot.initialLeader`)
+   * @param initialLeader the leader of a group that was just created by splitting a partition. Such a group needs no
+   * election (`GroupBoot.initialLeader`)
    */
   constructor(state: ReplicaState, initialLeader?: MemberId) {
     const { options, random, voters } = state
@@ -47,7 +48,8 @@ export class Roles {
     this.forwarded = new ForwardedReads(state)
     const following = new Following(state, this.forwarded, 0)
     following.resetElectionTimer()
-    // No leader is known yet, so the preferred leader among the voters campaigns soon, before the others. If there is a leader, the pre-vote fails.
+    // No leader is known yet, so the preferred leader among the voters campaigns soon, before the others. If there is a
+    // leader, the pre-vote fails.
     if (state.preferred === options.self && state.isVoter && state.mayVote)
       following.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
     this.#current = following
@@ -72,8 +74,8 @@ export class Roles {
   }
 
   /**
-   * Whether this replica refuses elections, because it leads or has heard from a leader recently (thesis section 4.2.3), or because a lease promise
-   * (a promise to the leader not to elect another leader) is still valid.
+   * Whether this replica refuses elections, because it leads or has heard from a leader recently (thesis section
+   * 4.2.3), or because a lease promise (a promise to the leader not to elect another leader) is still valid.
    */
   get hearsLeader(): boolean {
     if (this.#state.isBoundByPromise) return true
@@ -85,7 +87,10 @@ export class Roles {
     if (this.#current.role === 'follower' || this.#current.role === 'leader') this.#current.wake()
   }
 
-  /** To be called when another member campaigns. This wakes a quiescent replica that has not noticed the loss of its leader yet. */
+  /**
+   * To be called when another member campaigns. This wakes a quiescent replica that has not noticed the loss of its
+   * leader yet.
+   */
   wokenBy(candidate: MemberId): void {
     if (this.#current.role === 'follower') this.#current.wake()
     else if (this.#current.role === 'leader') this.#current.followerWoken(candidate)
@@ -107,13 +112,17 @@ export class Roles {
     this.forwarded.refuseAll()
     if (term > this.#state.term) this.#state.enterTerm(term)
     const following = new Following(this.#state, this.forwarded, before.role === 'leader' ? 0 : before.electionMs)
-    // A newer term alone does not reset a follower's election timer. If it did, a candidate that cannot win would delay the campaigns of others.
+    // A newer term alone does not reset a follower's election timer. If it did, a candidate that cannot win would delay
+    // the campaigns of others.
     if (before.role !== 'follower') following.resetElectionTimer()
     this.#current = following
     return following
   }
 
-  /** Becomes or stays a follower, to handle an append or a snapshot of the current term. Returns undefined if this replica leads that term. */
+  /**
+   * Becomes or stays a follower, to handle an append or a snapshot of the current term. Returns undefined if this
+   * replica leads that term.
+   */
   followCurrent(): Following | undefined {
     this.#hasYielded = false
     this.#hasDeferred = false
@@ -123,8 +132,8 @@ export class Roles {
   }
 
   /**
-   * Begins a campaign. With `pre-vote`, it first asks whether an election would succeed. `transfer` means that the leader told this replica to
-   * campaign.
+   * Begins a campaign. With `pre-vote`, it first asks whether an election would succeed. `transfer` means that the
+   * leader told this replica to campaign.
    */
   campaign(how: 'pre-vote' | 'election' | 'transfer'): void {
     const state = this.#state
@@ -153,8 +162,8 @@ export class Roles {
   }
 
   /**
-   * Makes this replica the group's only voter, and campaigns (`ReplicationGroup.recover`). Lease promises no longer count, because the leaders to
-   * which they were given are declared lost.
+   * Makes this replica the group's only voter, and campaigns (`ReplicationGroup.recover`). Lease promises no longer
+   * count, because the leaders to which they were given are declared lost.
    */
   recover(term: Term): void {
     const state = this.#state
@@ -167,7 +176,8 @@ export class Roles {
 
   #lead(): void {
     this.#campaigns = 0
-    this.#state.isContradicted = false // this replica's log is now the leader's log, so the two cannot contradict each other
+    // This replica's log is now the leader's log, so the two cannot contradict each other.
+    this.#state.isContradicted = false
     this.#state.leaderKnown(this.#state.self)
     this.#current = new Leadership(this.#state)
     this.#state.effects.becameLeader = true
@@ -208,15 +218,19 @@ export class Roles {
     if (role.role === 'follower' && role === this.#current) role.repeatIfDue()
   }
 
-  /** The leader told this replica to campaign at once. The leader gave up its lease before that, so lease promises no longer count. */
+  /**
+   * The leader told this replica to campaign at once. The leader gave up its lease before that, so lease promises no
+   * longer count.
+   */
   onTimeoutNow(): void {
     this.#state.promisedUntilMs = -Infinity
     if (this.#mayCampaign && !this.#state.isStopping && this.#state.fitness !== 'unfit') this.campaign('transfer')
   }
 
   /**
-   * Steps down after this leader has committed a configuration in which it is not a voter, and tells a successor to campaign (thesis section 4.2.2).
-   * If this replica stays in the group as a learner, it does not count as removed, because the group may need the entries that it has.
+   * Steps down after this leader has committed a configuration in which it is not a voter, and tells a successor to
+   * campaign (thesis section 4.2.2). If this replica stays in the group as a learner, it does not count as removed,
+   * because the group may need the entries that it has.
    */
   retire(leadership: Leadership): void {
     const { effects, partition, term, commitIndex, self } = this.#state
@@ -233,13 +247,14 @@ export class Roles {
     const isUpToDate = mayVote && log.isCoveredBy(request)
     if (preVote) {
       const granted = isUpToDate && request.term > term
-      // If the pre-vote is granted, the reply names the requested term. Otherwise it names this replica's term, because the candidate may be in an
-      // older term.
+      // If the pre-vote is granted, the reply names the requested term. Otherwise it names this replica's term, because
+      // the candidate may be in an older term.
       effects.sendAfter(from, { kind: 'vote-reply', partition, term: granted ? request.term : term, preVote, granted })
       if (granted && !this.#hasYielded) this.#yieldTo(from, request)
       return
     }
-    // Stay silent instead of refusing, so that the candidate asks again. It would take a refusal as final for this term.
+    // Stay silent instead of refusing, so that the candidate asks again. It would take a refusal as final for this
+    // term.
     if (this.#state.isBoundByPromise && !request.transfer) return
     if (this.#current.role === 'candidate') this.#current.onRival()
     const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)
@@ -253,8 +268,8 @@ export class Roles {
   }
 
   /**
-   * Gives way to a rival, so that the votes are not split. A follower waits for another election timeout. A pre-candidate gives up if the rival ranks
-   * higher.
+   * Gives way to a rival, so that the votes are not split. A follower waits for another election timeout. A
+   * pre-candidate gives up if the rival ranks higher.
    */
   #yieldTo(rival: MemberId, request: VoteRequest): void {
     const role = this.#current
@@ -265,12 +280,13 @@ export class Roles {
   }
 
   /**
-   * The candidate with the more complete log ranks higher. If the logs are equal, the preferred voter ranks higher, or else the candidate with the
-   * lower id.
+   * The candidate with the more complete log ranks higher. If the logs are equal, the preferred voter ranks higher, or
+   * else the candidate with the lower id.
    */
   #isOutrankedBy(rival: MemberId, { lastIndex, lastTerm }: VoteRequest): boolean {
     const { log, preferred, self } = this.#state
-    if (lastIndex !== log.lastIndex || lastTerm !== log.lastTerm) return true // the rival's log is more complete; otherwise this replica would not have granted the pre-vote
+    // The rival's log is more complete; otherwise this replica would not have granted the pre-vote.
+    if (lastIndex !== log.lastIndex || lastTerm !== log.lastTerm) return true
     return rival === preferred || (self !== preferred && rival < self)
   }
 
@@ -289,7 +305,9 @@ export class Roles {
     this.countVotes()
   }
 
-  /** Tells the leader of an older term about this replica's newer term. The leader may not learn of it in any other way. */
+  /**
+   * Tells the leader of an older term about this replica's newer term. The leader may not learn of it in any other way.
+   */
   refuseAppend(from: MemberId): void {
     const { effects, partition, term, log, installing, isUnfit, room } = this.#state
     effects.sendAfter(from, {

@@ -1,13 +1,17 @@
-/** The time at which a round (see `Rounds`) began. Kept only for rounds begun with `beginTimed`, and only for `rememberMs`. */
+/**
+ * The time at which a round (see `Rounds`) began. Kept only for rounds begun with `beginTimed`, and only for
+ * `rememberMs`.
+ */
 interface Checkpoint {
   readonly round: number
   readonly beganMs: number
 }
 
 /**
- * Numbers a leader's rounds of messages in one term. Each append carries the number of its round. Followers echo that number in their answers,
- * which proves that they were in the leader's term at some time after the round began. Read indexes and check-quorum need this proof. The arrival
- * time of an answer proves nothing, because the answer may have been delayed (thesis sections 6.2, 6.4).
+ * Numbers a leader's rounds of messages in one term. Each append carries the number of its round. Followers echo that
+ * number in their answers, which proves that they were in the leader's term at some time after the round began. Read
+ * indexes and check-quorum need this proof. The arrival time of an answer proves nothing, because the answer may have
+ * been delayed (thesis sections 6.2, 6.4).
  */
 export class Rounds {
   #newest = 0
@@ -43,8 +47,8 @@ export class Rounds {
   }
 
   /**
-   * The time at which `round` began. If that time was not stored, returns the start of the last timed round before it, or -Infinity if that is no
-   * longer known either.
+   * The time at which `round` began. If that time was not stored, returns the start of the last timed round before it,
+   * or -Infinity if that is no longer known either.
    */
   beganMs(round: number): number {
     return this.#checkpointOf(round)?.beganMs ?? -Infinity

@@ -1,41 +1,49 @@
 import type { MemberId, PartitionId } from '../base/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 
-/** The smallest send window. This many bytes may always be in flight to a member, so that small entries never wait for a slow link. */
+/**
+ * The smallest send window. This many bytes may always be in flight to a member, so that small entries never wait for a
+ * slow link.
+ */
 const BYTES_MIN = 256 * 1024
 /**
- * Raft groups that may not send yet wait in a queue, and have to ask again. The first `RETRYING_COUNT` groups of the queue ask after `RETRY_MS`, and
- * all others after `RETRY_LATER_MS`.
+ * Raft groups that may not send yet wait in a queue, and have to ask again. The first `RETRYING_COUNT` groups of the
+ * queue ask after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
  */
 const RETRY_MS = 10
 const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
 /** A group that has not asked again for this many ms loses its place in the queue. */
 const GIVEN_UP_MS = 300
-/** If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this node stops leading it. */
+/**
+ * If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this
+ * node stops leading it.
+ */
 const OUTDATED_MS = 1000
 /**
- * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind entries. The regular stream counts as
- * backed up when at least `BYTES_MIN` bytes are in flight. If the answer to a heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough.
- * The stream then counts as backed up for this many ms, so that messages do not constantly switch streams.
+ * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind
+ * entries. The regular stream counts as backed up when at least `BYTES_MIN` bytes are in flight. If the answer to a
+ * heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough. The stream then counts as backed up for this many
+ * ms, so that messages do not constantly switch streams.
  */
 const BACKED_UP_MS = 5000
 /**
- * On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. If fewer bytes are in flight, all of them are already on the wire, where
- * nothing can overtake them.
+ * On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. If fewer bytes are in flight, all of them
+ * are already on the wire, where nothing can overtake them.
  */
 const SLOW_SHARE = 1 / 4
 /**
- * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries. Then the regular stream alone
- * is tried again.
+ * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries.
+ * Then the regular stream alone is tried again.
  */
 const OVERTAKING_MS = 1000
 /** A member's window is dropped after this many ms without use. */
 const UNUSED_MS = 60_000
 
 /**
- * Limits the bytes of entries that are in flight to one member, in total over all groups that this node leads. Otherwise, heartbeats would have to
- * wait too long behind these bytes. When the limit is reached, the groups take turns.
+ * Limits the bytes of entries that are in flight to one member, in total over all groups that this node leads.
+ * Otherwise, heartbeats would have to wait too long behind these bytes. When the limit is reached, the groups take
+ * turns.
  */
 export class SendWindow {
   readonly #bytesMin: number
@@ -85,7 +93,10 @@ export class SendWindow {
     return nowMs < this.#backedUpUntilMs
   }
 
-  /** To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next heartbeats overtake them. */
+  /**
+   * To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next
+   * heartbeats overtake them.
+   */
   heartbeatOverdue(sentMs: number, nowMs: number): void {
     if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
     if (!this.isBackedUp(nowMs)) return
@@ -134,9 +145,10 @@ export class SendWindow {
   }
 
   /**
-   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait behind the bytes in flight. A
-   * prompt answer doubles it, but only if the window was full, because a window that never filled has not tested the limit (RFC 7661). Every group
-   * reports its answers here, but the limit changes at most once per round trip.
+   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait
+   * behind the bytes in flight. A prompt answer doubles it, but only if the window was full, because a window that
+   * never filled has not tested the limit (RFC 7661). Every group reports its answers here, but the limit changes at
+   * most once per round trip.
    * @param sentMs when the heartbeat was sent
    */
   adapt(isSoon: boolean, sentMs: number, nowMs: number): void {
@@ -178,8 +190,8 @@ export class SendWindows {
    * Whether a message to this member is sent on the urgent stream.
    * - Appends: no, because they must stay in order. (A group can bypass this check with `sendUrgent`.)
    * - Append replies, read requests and read replies, which are frequent: only while the regular stream is backed up.
-   * - Votes and node heartbeats: also as soon as a delay is possible (`mayDelay`). They are rare, and a single late one can cost a leader its
-   *   leadership.
+   * - Votes and node heartbeats: also as soon as a delay is possible (`mayDelay`). They are rare, and a single late one
+   *   can cost a leader its leadership.
    */
   isUrgent(member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
     const window = kind === 'append' ? undefined : this.#windows.get(member)

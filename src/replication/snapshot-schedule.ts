@@ -4,23 +4,30 @@ import type { GroupTuning } from './options.js'
 /** How long, in ms, the log is kept for a follower after it has read a snapshot stream to its end. */
 const CATCH_UP_MS = 10_000
 
-/** Decides when to send a snapshot to a follower that needs one: only one at a time, and with growing delays after failures. */
+/**
+ * Decides when to send a snapshot to a follower that needs one: only one at a time, and with growing delays after
+ * failures.
+ */
 export class SnapshotSchedule {
   readonly #options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>
   #isUnderWay = false
   #notBeforeMs = -Infinity
   #failureCount = 0
-  /** Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must then be repeated soon. */
+  /**
+   * Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must
+   * then be repeated soon.
+   */
   #isOutdated = false
   #needsLogUntilMs = -Infinity
   /**
-   * The index at which the leader's log started when the snapshot was requested. The snapshot contains everything up to there. Undefined if the
-   * follower needs no snapshot, or if none was requested yet.
+   * The index at which the leader's log started when the snapshot was requested. The snapshot contains everything up to
+   * there. Undefined if the follower needs no snapshot, or if none was requested yet.
    */
   #fromIndex: LogIndex | undefined
   /**
-   * The leader stamps its appends with a growing number, called the round. This field holds the round in which the follower finished reading the
-   * last snapshot. Answers to later rounds show whether the snapshot was installed. Infinity if the snapshot failed or its result is already known.
+   * The leader stamps its appends with a growing number, called the round. This field holds the round in which the
+   * follower finished reading the last snapshot. Answers to later rounds show whether the snapshot was installed.
+   * Infinity if the snapshot failed or its result is already known.
    */
   #readRound = Infinity
 
@@ -33,12 +40,18 @@ export class SnapshotSchedule {
     return this.#isUnderWay
   }
 
-  /** Whether the leader must keep the log entries that follow the snapshot, so that the follower does not need another snapshot at once. */
+  /**
+   * Whether the leader must keep the log entries that follow the snapshot, so that the follower does not need another
+   * snapshot at once.
+   */
   needsLog(nowMs: number): boolean {
     return nowMs < this.#needsLogUntilMs
   }
 
-  /** The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent recently. */
+  /**
+   * The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent
+   * recently.
+   */
   neededFrom(nowMs: number): LogIndex | undefined {
     return this.needsLog(nowMs) ? this.#fromIndex : undefined
   }
@@ -48,8 +61,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * To be called when a snapshot is requested. If an earlier snapshot is still being sent, that one continues. The outcome may never be reported, so
-   * the request is repeated after a timeout.
+   * To be called when a snapshot is requested. If an earlier snapshot is still being sent, that one continues. The
+   * outcome may never be reported, so the request is repeated after a timeout.
    * @param startIndex the start of the leader's log
    */
   begin(startIndex: LogIndex, nowMs: number): void {
@@ -60,7 +73,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * @param outcome `read`: the follower has read the stream to its end. `no-room`: the snapshot failed because the follower's disk is full
+   * @param outcome `read`: the follower has read the stream to its end. `no-room`: the snapshot failed because the
+   * follower's disk is full
    * @param newestRound the leader's newest round
    */
   end(outcome: 'read' | 'failed' | 'no-room', newestRound: number, nowMs: number): void {
@@ -84,8 +98,9 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is also reset if the
-   * follower has read the last snapshot to its end but still needs one, so that the next is sent immediately.
+   * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is
+   * also reset if the follower has read the last snapshot to its end but still needs one, so that the next is sent
+   * immediately.
    */
   answered(isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return

@@ -2,23 +2,31 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Followers count as equally quick if their reply time is at most twice that of the quickest follower, plus `ALIKE_MS`. So small differences in
- * reply time do not affect which followers are chosen, and all Raft groups that a node leads usually choose the same ones.
+ * Followers count as equally quick if their reply time is at most twice that of the quickest follower, plus `ALIKE_MS`.
+ * So small differences in reply time do not affect which followers are chosen, and all Raft groups that a node leads
+ * usually choose the same ones.
  */
 const ALIKE_MS = 2
-/** Entries that may lag are sent this often in each heartbeat interval, at the same moments by all groups of a node. Commit notices come as often. */
+/**
+ * Entries that may lag are sent this often in each heartbeat interval, at the same moments by all groups of a node.
+ * Commit notices come as often.
+ */
 const SENDINGS_PER_BEAT = 2
 /** Larger entries never lag: an append costs little beside their bytes. */
 const LAGGING_BYTES_MAX = 16 * 1024
 
 /**
- * Chooses the followers that get new entries immediately, and that are asked first to confirm reads. A quorum is enough for both. The other followers
- * get their entries a little later, in larger batches. This saves work, because each append costs a follower wake-ups and an fsync, however few
- * entries it carries ("thrifty": Moraru, Andersen and Kaminsky, "There Is More Consensus in Egalitarian Parliaments", SOSP 2013).
+ * Chooses the followers that get new entries immediately, and that are asked first to confirm reads. A quorum is enough
+ * for both. The other followers get their entries a little later, in larger batches. This saves work, because each
+ * append costs a follower wake-ups and an fsync, however few entries it carries ("thrifty": Moraru, Andersen and
+ * Kaminsky, "There Is More Consensus in Egalitarian Parliaments", SOSP 2013).
  */
 export class ThriftyQuorum {
   readonly #state: ReplicaState
-  /** The quickest followers that form a quorum with this leader. If the list is empty, all followers get everything immediately. */
+  /**
+   * The quickest followers that form a quorum with this leader. If the list is empty, all followers get everything
+   * immediately.
+   */
   #quorum: readonly Progress[] = []
   /** The entries up to this index must not lag. */
   #promptIndex = 0
@@ -47,8 +55,8 @@ export class ThriftyQuorum {
     if (fit.length < needed) return
     const quickestMs = Math.min(...fit.map(({ replyMs }) => replyMs))
     const slownessOf = ({ replyMs }: Progress): number => (replyMs <= 2 * quickestMs + ALIKE_MS ? 0 : replyMs)
-    // Among equally quick followers, choose those whose member ids follow this replica's, wrapping around. So leaders on different nodes choose
-    // different followers, which spreads the load.
+    // Among equally quick followers, choose those whose member ids follow this replica's, wrapping around. So leaders
+    // on different nodes choose different followers, which spreads the load.
     const distanceOf = ({ member }: Progress): number => (member > self ? member - self : member - self + 2 ** 32)
     fit.sort((a, b) => slownessOf(a) - slownessOf(b) || distanceOf(a) - distanceOf(b))
     this.#quorum = fit.slice(0, needed)
@@ -74,8 +82,8 @@ export class ThriftyQuorum {
   }
 
   /**
-   * The time until which this follower's next entries may be held back, so that they are sent together with later ones. Returns -Infinity if they
-   * must be sent now.
+   * The time until which this follower's next entries may be held back, so that they are sent together with later ones.
+   * Returns -Infinity if they must be sent now.
    */
   waitsUntilMs(progress: Progress): number {
     const { log, nowMs, options, voters } = this.#state

@@ -1,11 +1,18 @@
-/** One turn waits for new connections for at most this many ms, plus one pass of the event loop. Far below a heartbeat's interval. */
+/**
+ * One turn waits for new connections for at most this many ms, plus one pass of the event loop. Far below a heartbeat's
+ * interval.
+ */
 const WAIT_MS_MAX = 10
-/** All turns together wait for at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections takes little from the clients that have one. */
+/**
+ * All turns together wait for at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections takes little from
+ * the clients that have one.
+ */
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
 /**
- * Decides whether a turn waits for connections that are being accepted. Node.js 20 accepts one connection of a port in each pass of its event loop.
- * With a turn in every pass, the last of 64 clients that connect to a busy node would wait for 64 turns. Passes without a turn are short.
+ * Decides whether a turn waits for connections that are being accepted. Node.js 20 accepts one connection of a port in
+ * each pass of its event loop. With a turn in every pass, the last of 64 clients that connect to a busy node would wait
+ * for 64 turns. Passes without a turn are short.
  */
 export class AcceptPriority {
   readonly #acceptedCount: () => number

@@ -11,11 +11,14 @@ export interface ClockSources {
 }
 
 /**
- * If the difference between two clocks changes by more than this many ms, one of them has jumped. Smaller changes occur because the clocks are read
- * one after the other.
+ * If the difference between two clocks changes by more than this many ms, one of them has jumped. Smaller changes occur
+ * because the clocks are read one after the other.
  */
 const CLOCK_JUMP_MS = 100
-/** Used instead of `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if /proc/uptime is hidden. */
+/**
+ * Used instead of `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if
+ * /proc/uptime is hidden.
+ */
 const COARSE_CLOCK_JUMP_MS = 1000
 
 const systemClocks: ClockSources = {
@@ -25,9 +28,9 @@ const systemClocks: ClockSources = {
 }
 
 /**
- * Returns a monotonic clock in ms that includes the time for which the machine was suspended. After a suspension, a node therefore knows how old its
- * data is and how long its peers have been silent. A jump of the wall clock only shows that the machine may have been suspended; the duration is read
- * from the uptime.
+ * Returns a monotonic clock in ms that includes the time for which the machine was suspended. After a suspension, a
+ * node therefore knows how old its data is and how long its peers have been silent. A jump of the wall clock only shows
+ * that the machine may have been suspended; the duration is read from the uptime.
  */
 export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = systemClocks): () => number {
   const startUptimeMs = uptimeMs()
@@ -48,15 +51,19 @@ export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = sy
   }
 }
 
-/** Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to whole ms, so half a ms is added. */
+/**
+ * Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to
+ * whole ms, so half a ms is added.
+ */
 export const createWallClock = (
   nowMs: () => number,
   { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks
 ): { offsetMs(): number } => ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
 
 /**
- * Returns a clock that asks `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading that is needed for each request,
- * and itself reads several clocks. If the wall clock is set, or the machine was suspended, it asks at once.
+ * Returns a clock that asks `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading
+ * that is needed for each request, and itself reads several clocks. If the wall clock is set, or the machine was
+ * suspended, it asks at once.
  */
 export function oncePerMs(readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
   let readAtMs = NaN

@@ -1,15 +1,16 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * The shares of the process's file descriptors that client and peer connections may use. The rest is for the database (LevelDB uses a fifth for its
- * tables), log files, and connections that are still being set up. Without free descriptors the database fails, and the node stops.
+ * The shares of the process's file descriptors that client and peer connections may use. The rest is for the database
+ * (LevelDB uses a fifth for its tables), log files, and connections that are still being set up. Without free
+ * descriptors the database fails, and the node stops.
  */
 const CLIENTS_SHARE = 2 / 5
 const PEERS_SHARE = 1 / 5
 
 /**
- * How many file descriptors this process may have open, or Infinity if the system does not report it. Node.js raises the soft limit to the hard limit
- * when it starts.
+ * How many file descriptors this process may have open, or Infinity if the system does not report it. Node.js raises
+ * the soft limit to the hard limit when it starts.
  */
 export function descriptorsMax(): number {
   try {
@@ -20,7 +21,10 @@ export function descriptorsMax(): number {
   }
 }
 
-/** The maximum numbers of client and peer connections: their shares of the descriptors, but not more than `limits`, and at least one each. */
+/**
+ * The maximum numbers of client and peer connections: their shares of the descriptors, but not more than `limits`, and
+ * at least one each.
+ */
 export function shareDescriptors(
   descriptors: number,
   limits: { readonly clients: number; readonly peers: number }

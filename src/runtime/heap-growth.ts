@@ -4,23 +4,33 @@ import { setFlagsFromString } from 'node:v8'
 import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
 
 /**
- * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
- * processor time, a lower value saves memory (`docs/measured.md`, "Memory settings").
+ * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one.
+ * A higher value saves processor time, a lower value saves memory (`docs/measured.md`, "Memory settings").
  */
 const GROWTH_PERCENT = 60
-/** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
+/**
+ * The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any
+ * case.
+ */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
-/** A young generation that has doubled shows that garbage is costly. Less does not: with Node.js 24, it reaches 7 MiB despite its limit. */
+/**
+ * A young generation that has doubled shows that garbage is costly. Less does not: with Node.js 24, it reaches 7 MiB
+ * despite its limit.
+ */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
 /** The heap may then grow by this many times one of its halves. */
 const GROWTH_PER_SEMI_SPACE = 4
-/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a tenth. */
+/**
+ * A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have
+ * grown by under a tenth.
+ */
 const SOON_MS = 5000
 const OBJECTS_GROWTH_FACTOR = 1.1
 
 /**
- * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake only at 32 MiB. So while large
- * values pass through a small heap, it would run one full collection after another, for buffers that a young collection frees just as well.
+ * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake
+ * only at 32 MiB. So while large values pass through a small heap, it would run one full collection after another, for
+ * buffers that a young collection frees just as well.
  */
 export class HeapGrowth {
   #collectedMs = -Infinity

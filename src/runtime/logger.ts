@@ -17,18 +17,21 @@ export interface LoggerOptions {
   readonly stream: LogStream
 }
 
-/** While the pipe is full, the process waits at most this many ms to write a line. After that, the rest of the line is dropped. */
+/**
+ * While the pipe is full, the process waits at most this many ms to write a line. After that, the rest of the line is
+ * dropped.
+ */
 const WRITE_WAIT_MS_MAX = 50
 
 /**
- * Whether the last line could not be written. If so, the next line does not wait for room in the pipe. Otherwise a pipe that stays full would delay
- * every line.
+ * Whether the last line could not be written. If so, the next line does not wait for room in the pipe. Otherwise a pipe
+ * that stays full would delay every line.
  */
 let isStuck = false
 
 /**
- * Standard error, written synchronously, so that the last lines of a crashing process are not lost. `process.stderr` is not used, because it reports
- * failures later, as an event that cannot be matched to a line.
+ * Standard error, written synchronously, so that the last lines of a crashing process are not lost. `process.stderr` is
+ * not used, because it reports failures later, as an event that cannot be matched to a line.
  */
 export const stderrStream: LogStream = {
   write(line: string): void {
@@ -50,9 +53,10 @@ export const stderrStream: LogStream = {
 }
 
 /**
- * Returns a logger that writes each line as one JSON object: `time` (ISO 8601, UTC), `level`, `msg`, then the caller's fields, which cannot
- * override those three. The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues. The next
- * line that can be written reports the number of lost lines in `linesLost`.
+ * Returns a logger that writes each line as one JSON object: `time` (ISO 8601, UTC), `level`, `msg`, then the caller's
+ * fields, which cannot override those three. The logger never throws. If the stream throws (a closed pipe, a full
+ * disk), the line is lost and the node continues. The next line that can be written reports the number of lost lines in
+ * `linesLost`.
  */
 export function createLogger({ level, stream }: LoggerOptions): Logger {
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)

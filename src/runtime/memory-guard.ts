@@ -4,21 +4,28 @@ import { runInNewContext } from 'node:vm'
 import type { MemoryGauge } from '../ports/index.js'
 
 const MIB = 1024 * 1024
-/** A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up the remaining headroom. */
+/**
+ * A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up
+ * the remaining headroom.
+ */
 const ALLOCATED_BYTES_PER_MS_MAX = MIB
 const CHECK_MS_MIN = 4
 const CHECK_MS_MAX = 1000
 /**
- * The heap is always allowed to grow by this share of its budget between two collections. Otherwise, if live objects filled the budget, the guard
- * would force one collection after another.
+ * The heap is always allowed to grow by this share of its budget between two collections. Otherwise, if live objects
+ * filled the budget, the guard would force one collection after another.
  */
 const GROWTH_SHARE_MIN = 1 / 5
-/** While memory is short (`isShort`), a full collection runs at least once in this many ms, to find out whether the shortage is over. */
+/**
+ * While memory is short (`isShort`), a full collection runs at least once in this many ms, to find out whether the
+ * shortage is over.
+ */
 const SHORT_COLLECT_MS = 500
 
 /** The bytes of memory that the container (the cgroup) of this process allows, or Infinity if it sets no limit. */
 export function containerMemoryBytes(): number {
-  const bytes = process.constrainedMemory() ?? 0 // without a limit, versions of Node.js return undefined, 0 or a huge number
+  // Without a limit, versions of Node.js return undefined, 0 or a huge number.
+  const bytes = process.constrainedMemory() ?? 0
   return bytes > 0 && bytes < totalmem() ? bytes : Infinity
 }
 
@@ -40,9 +47,10 @@ export interface HeapLimits {
 }
 
 /**
- * Keeps the heap and its buffers within a budget by forcing garbage collections. V8 itself collects when its objects take too much space, but lets
- * dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does nothing while usage is within the budget. If a collection
- * does not free enough, the guard reports that memory is short, so that the node can shed load.
+ * Keeps the heap and its buffers within a budget by forcing garbage collections. V8 itself collects when its objects
+ * take too much space, but lets dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does
+ * nothing while usage is within the budget. If a collection does not free enough, the guard reports that memory is
+ * short, so that the node can shed load.
  */
 export class MemoryGuard implements MemoryGauge {
   readonly #heap: Heap
@@ -94,9 +102,12 @@ export class MemoryGuard implements MemoryGauge {
   }
 }
 
-/** Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it. */
+/**
+ * Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it.
+ */
 export function guardMemory(limits: HeapLimits): MemoryGauge {
-  setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
+  // Otherwise dead buffers are still counted when a collection returns.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping')
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard(

@@ -1,4 +1,7 @@
-/** Adds Promise.withResolvers (ES2024) to Node.js 20, because libp2p 3 calls it. This file has to be imported before any module of libp2p. */
+/**
+ * Adds Promise.withResolvers (ES2024) to Node.js 20, because libp2p 3 calls it. This file has to be imported before any
+ * module of libp2p.
+ */
 if (!Object.hasOwn(Promise, 'withResolvers')) Object.assign(Promise, { withResolvers })
 
 function withResolvers<Value>(): PromiseWithResolvers<Value> {

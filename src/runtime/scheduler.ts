@@ -6,15 +6,17 @@ import { nowMs } from './world.js'
 const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
- * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its deadline a little in every turn
- * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, the timer of an idle node sometimes fires before the
- * deadline. The timer is then simply set again. Such an early wake-up costs half as much processor time as a turn.
+ * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its
+ * deadline a little in every turn (pass of its main loop), so it would otherwise set a new timer each time. In
+ * exchange, the timer of an idle node sometimes fires before the deadline. The timer is then simply set again. Such an
+ * early wake-up costs half as much processor time as a turn.
  */
 const TIMER_SLACK_MS = 50
 
 /**
- * Runs the turns of the node's main loop. A turn runs in the check phase of the event loop (`setImmediate`), after the input of the same iteration
- * has been read. It never runs synchronously inside a method of this class. One timer serves all deadlines.
+ * Runs the turns of the node's main loop. A turn runs in the check phase of the event loop (`setImmediate`), after the
+ * input of the same iteration has been read. It never runs synchronously inside a method of this class. One timer
+ * serves all deadlines.
  */
 export class LoopScheduler implements Scheduler {
   readonly #turn: () => void
@@ -35,8 +37,8 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Suspends or resumes turns. While they are held, no turn runs, as if the process were paused. On release, a single turn replaces all those that
-   * were requested in the meantime.
+   * Suspends or resumes turns. While they are held, no turn runs, as if the process were paused. On release, a single
+   * turn replaces all those that were requested in the meantime.
    */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld
@@ -56,8 +58,9 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Calls `call` once the transport has written the frames of this turn. The transport joins and writes frames in microtasks, which may queue further
-   * microtasks. A `nextTick` callback that is queued from within a microtask runs only after all of them.
+   * Calls `call` once the transport has written the frames of this turn. The transport joins and writes frames in
+   * microtasks, which may queue further microtasks. A `nextTick` callback that is queued from within a microtask runs
+   * only after all of them.
    */
   whenSent(call: () => void): void {
     void Promise.resolve().then(() => {
@@ -66,7 +69,8 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Requests a turn at the time `deadlineMs` (by the clock `nowMs`), or never if it is Infinity. The deadline is cleared when its turn is requested.
+   * Requests a turn at the time `deadlineMs` (by the clock `nowMs`), or never if it is Infinity. The deadline is
+   * cleared when its turn is requested.
    */
   wakeAt(deadlineMs: number): void {
     this.#deadlineMs = deadlineMs
@@ -103,7 +107,8 @@ export class LoopScheduler implements Scheduler {
 }
 
 /**
- * Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any uncaught error.
+ * Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any
+ * uncaught error.
  * @param acceptedCount how many connections have been accepted so far. A turn waits briefly while that grows
  */
 export function createScheduler(turn: () => void, acceptedCount = (): number => 0): LoopScheduler {

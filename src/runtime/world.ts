@@ -1,15 +1,19 @@
 import { randomBytes } from 'node:crypto'
 import { createClock, createWallClock } from './clock.js'
 
-/** Monotonic clock: returns the time since the process started, in fractional ms. For deadlines and intervals only, never shown to people. */
+/**
+ * Monotonic clock: returns the time since the process started, in fractional ms. For deadlines and intervals only,
+ * never shown to people.
+ */
 export const nowMs = createClock()
 
 /** The system's wall clock, relative to `nowMs`. */
 export const wallClock = createWallClock(nowMs)
 
 /**
- * Returns a random number, called a mark. When a node starts, it normally appends a new mark to a list on its disk (see `Lineage`). A copy or an
- * older backup of the disk lacks the marks that were added later, so peers can distinguish it from the original.
+ * Returns a random number, called a mark. When a node starts, it normally appends a new mark to a list on its disk (see
+ * `Lineage`). A copy or an older backup of the disk lacks the marks that were added later, so peers can distinguish it
+ * from the original.
  */
 export const randomMark = (): number => randomBytes(6).readUIntBE(0, 6)
 

@@ -4,15 +4,17 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 const MIB = 1024 * 1024
 /**
- * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value, more objects of requests in
- * progress survive a collection, which costs processor time (`docs/measured.md`, "Memory settings").
+ * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value,
+ * more objects of requests in progress survive a collection, which costs processor time (`docs/measured.md`,
+ * "Memory settings").
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
 /** The size up to which they may double while young collections are costly. */
 export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
- * Young collections are costly if they take this share of the time, and each moves this many bytes to the old generation. With 64 writes in progress
- * they move under 200 KiB, and with a thousand, as deep pipelines bring them, over 500 (`docs/measured.md`, "Memory for deep pipelines").
+ * Young collections are costly if they take this share of the time, and each moves this many bytes to the old
+ * generation. With 64 writes in progress they move under 200 KiB, and with a thousand, as deep pipelines bring them,
+ * over 500 (`docs/measured.md`, "Memory for deep pipelines").
  */
 const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
 /** They are judged over this many ms, and have to be costly this often in a row. So a short burst costs no memory. */
@@ -59,15 +61,17 @@ export class YoungLimit {
 }
 
 /**
- * Keeps V8's young generation small until the process ends, unless Node.js was started with a size for it. V8 reads `--max-semi-space-size` only at
- * its start, but the growth factor at each growth. So the factor is set after collections, also because the generation shrinks in idle times.
- * This changes V8's flags, so only the owner of the process may call it.
+ * Keeps V8's young generation small until the process ends, unless Node.js was started with a size for it. V8 reads
+ * `--max-semi-space-size` only at its start, but the growth factor at each growth. So the factor is set after
+ * collections, also because the generation shrinks in idle times. This changes V8's flags, so only the owner of the
+ * process may call it.
  * @param heapBudgetBytes Infinity without a memory limit
  * @param hasAmpleMemory whether the generation may grow further while its collections are costly
  */
 export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: boolean): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
-  setFlagsFromString('--no-parallel-scavenge') // for so few objects, waking other threads costs more than their help saves
+  // For so few objects, waking other threads costs more than their help saves.
+  setFlagsFromString('--no-parallel-scavenge')
   let factor = 2
   const setFactor = (wanted: number): void => {
     if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`)

@@ -1,4 +1,6 @@
-/** The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges. */
+/**
+ * The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges.
+ */
 import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX } from '../disk-format/index.js'
 import { DiskError } from '../ports/index.js'
 import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../ports/index.js'
@@ -11,7 +13,9 @@ export interface Checkpoint extends Position {
   readonly salt: number
 }
 
-/** A key that took `sizeBytes`, with its value, at `offset` of a certain segment. It may have been overwritten since. */
+/**
+ * A key that took `sizeBytes`, with its value, at `offset` of a certain segment. It may have been overwritten since.
+ */
 export interface Referrer {
   readonly key: Uint8Array
   readonly offset: number

@@ -14,32 +14,47 @@ import { storedValue } from './snapshot.js'
 import type { LogWriter } from './writer.js'
 
 /**
- * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of new data: at most 0.5 under
- * load. Leaving it costs space: at worst 1 / s times the live data. A full disk pays that price for one round: partitions share all segments, so
- * deleting one of sixteen frees only a sixteenth of each.
+ * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of
+ * new data: at most 0.5 under load. Leaving it costs space: at worst 1 / s times the live data. A full disk pays that
+ * price for one round: partitions share all segments, so deleting one of sixteen frees only a sixteenth of each.
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
-/** How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8, the log grows by an eighth in a round. */
+/**
+ * How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8,
+ * the log grows by an eighth in a round.
+ */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
 const SAMPLE_COUNT = 64
 /** A step of emptying usually looks up this many keys, because each lookup blocks the event loop. */
 const LOOKUPS = 512
-/** To keep up, it goes through its segment this many times as fast as others fill one, but with at most `LOOKUPS_MAX` in a step. */
+/**
+ * To keep up, it goes through its segment this many times as fast as others fill one, but with at most `LOOKUPS_MAX` in
+ * a step.
+ */
 const KEEP_UP_FACTOR = 2
 const LOOKUPS_MAX = 4096
 /**
- * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a set waits for one step at
- * each of its hops.
+ * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a
+ * set waits for one step at each of its hops.
  */
 const DEAD_LOOKUPS = 32
-/** Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise it could fall behind. */
+/**
+ * Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise
+ * it could fall behind.
+ */
 const SHORT_STEPS_SHARE = 1 / 8
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
-/** A tick in which others append this share of a segment does not count: a slow machine at full load needs over `QUIET_TICKS` to fill one. */
+/**
+ * A tick in which others append this share of a segment does not count: a slow machine at full load needs over
+ * `QUIET_TICKS` to fill one.
+ */
 const BUSY_TICK_SHARE = 1 / 32
-/** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
+/**
+ * A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead
+ * segments may have that space.
+ */
 const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
 
@@ -68,11 +83,17 @@ const listsRead = (first: number, last: number, countMax: number): RangeRead => 
 })
 const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
 
-/** Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the log again. */
+/**
+ * Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the
+ * log again.
+ */
 export class Cleaner {
   readonly #writer: LogWriter
   readonly #database: Disk
-  /** Most keys that are looked up are dead. Their blocks would fill the database's cache, and push out those that clients read. */
+  /**
+   * Most keys that are looked up are dead. Their blocks would fill the database's cache, and push out those that
+   * clients read.
+   */
   readonly #lookups: Pick<Disk, 'get'>
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
@@ -88,12 +109,18 @@ export class Cleaner {
   /** The move that the writer has, and for how many ticks. */
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
-  /** How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need more. */
+  /**
+   * How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need
+   * more.
+   */
   #fullSurveysLeft = 0
   #quietTicks = 0
   /** `LogWriter.appendedBytes` at the last tick. */
   #tickAtBytes = 0
-  /** How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep itself busy. */
+  /**
+   * How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep
+   * itself busy.
+   */
   #filledCount = 0
   readonly #reported = new Set<number>()
 
@@ -157,8 +184,9 @@ export class Cleaner {
   }
 
   /**
-   * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are deleted. But if a key still
-   * needs the file, they stay, and that is reported: the file may be put back, and would look dead without its lists.
+   * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are
+   * deleted. But if a key still needs the file, they stay, and that is reported: the file may be put back, and would
+   * look dead without its lists.
    */
   #survey(segment: number, hasFile = true): void {
     const { segments, overlay } = this.#writer
@@ -192,7 +220,10 @@ export class Cleaner {
     })
   }
 
-  /** Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is never given up. */
+  /**
+   * Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is
+   * never given up.
+   */
   #continue(segment: number, work: () => boolean): void {
     const outcome = this.#writer.isRunning && attempt(work)
     if (outcome === true) return
@@ -209,7 +240,10 @@ export class Cleaner {
     this.#next()
   }
 
-  /** While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers end within milliseconds. */
+  /**
+   * While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers
+   * end within milliseconds.
+   */
   #mayMoveFrom(segment: number): boolean {
     const { segments } = this.#writer
     if (this.#move !== undefined) return false
@@ -237,7 +271,8 @@ export class Cleaner {
       else deadCount += sampleCount
       if (liveBytes > liveBytesMax) return false
     }
-    // Headers and references alone can take more than a full disk tolerates. Without dead keys, the same values would then be moved for ever.
+    // Headers and references alone can take more than a full disk tolerates. Without dead keys, the same values would
+    // then be moved for ever.
     return !isFull || deadCount > 0 || liveBytes <= LIVE_SHARE_MAX.short * liveBytesMax
   }
 
@@ -256,7 +291,10 @@ export class Cleaner {
     return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
   }
 
-  /** Reads and moves the next live values: as many bytes as others have appended since the last step. @throws {DiskError} */
+  /**
+   * Reads and moves the next live values: as many bytes as others have appended since the last step.
+   * @throws {DiskError}
+   */
   #step(emptying: Emptying): boolean {
     const { segment, keys } = emptying
     const { appendedBytes } = this.#writer
@@ -303,7 +341,10 @@ export class Cleaner {
     return true
   }
 
-  /** Calls neither function once the move is given up: its segment takes references again, so its values may be out of date. */
+  /**
+   * Calls neither function once the move is given up: its segment takes references again, so its values may be out of
+   * date.
+   */
   #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
     const move = (this.#move = { segment, tickCount: 0 })
     this.#writer.add({
@@ -320,7 +361,8 @@ export class Cleaner {
 
   /**
    * A key that was written meanwhile no longer refers to the segment, which takes no new references.
-   * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the clear has ended
+   * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the
+   * clear has ended
    */
   #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
     if (moves.some(({ key }) => this.#writer.isClearing(key))) return false

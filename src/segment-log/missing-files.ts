@@ -8,8 +8,9 @@ import { storedValue } from './snapshot.js'
 import type { LogWriter } from './writer.js'
 
 /**
- * Finds the segments that have no file although a key refers to them. A gap in the files' numbers does not show that, and neither does a list
- * without a file: a crash leaves those of segments that were just emptied. Takes one list at a time, because lookups block the event loop.
+ * Finds the segments that have no file although a key refers to them. A gap in the files' numbers does not show that,
+ * and neither does a list without a file: a crash leaves those of segments that were just emptied. Takes one list at a
+ * time, because lookups block the event loop.
  * @param found called once for each such segment, with one of its keys
  * @param done called at the end, perhaps at once. The search ends early if the writer is not running
  */

@@ -6,12 +6,15 @@ import { decodeOperations, encodeOperations } from './record.js'
 /** What a change costs besides its key and value, counted in bytes. */
 const CHANGE_OVERHEAD_BYTES = 64
 
-/** The operations of a record: encoded, or as they were given if it is a bulk record (`SegmentLogOptions.bulkCountMin`). */
+/**
+ * The operations of a record: encoded, or as they were given if it is a bulk record (`SegmentLogOptions.bulkCountMin`).
+ */
 type KeptRecord = Uint8Array | readonly DiskOperation[]
 
 /**
- * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep. The index holds only their
- * places, because every table that a `Map` has outgrown keeps its contents alive (`docs/measured.md`, "What survives a young collection").
+ * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep.
+ * The index holds only their places, because every table that a `Map` has outgrown keeps its contents alive
+ * (`docs/measured.md`, "What survives a young collection").
  */
 class Layer {
   /** The records that are not in the index yet. */
@@ -28,7 +31,10 @@ class Layer {
     return this.#indexWith(this.#records.length)
   }
 
-  /** The changes, to be written in this order. Overwritten ones are left out only up to the first bulk record, which would take ms to index. */
+  /**
+   * The changes, to be written in this order. Overwritten ones are left out only up to the first bulk record, which
+   * would take ms to index.
+   */
   get changes(): DiskOperation[] {
     const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
     const index = this.#indexWith(bulk < 0 ? this.#records.length : bulk)
@@ -141,7 +147,10 @@ export class FrozenOverlay {
       .map((text) => this.#changes.get(text) as DiskOperation)
   }
 
-  /** The entries of a range as readers get them. @param stored all that the database has in it, in ascending order, or with `reverse` descending */
+  /**
+   * The entries of a range as readers get them.
+   * @param stored all that the database has in it, in ascending order, or with `reverse` descending
+   */
   layOver(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {
     const changes = this.within(range)
     const merged: DiskEntry[] = []

@@ -69,7 +69,8 @@ class Progress {
 }
 
 /**
- * `Disk.readRanges` over a database and an overlay. References are not loaded yet, but count with the sizes of their values.
+ * `Disk.readRanges` over a database and an overlay. References are not loaded yet, but count with the sizes of their
+ * values.
  * @param readDatabase reads the same moment each time
  */
 export function readMerged(

@@ -1,6 +1,6 @@
 /**
- * A batch as it lies in a segment: header ‖ extents ‖ operations. The operations are those that the database will get, so with references. The
- * header has their checksum, and they have the checksums of the extents.
+ * A batch as it lies in a segment: header ‖ extents ‖ operations. The operations are those that the database will get,
+ * so with references. The header has their checksum, and they have the checksums of the extents.
  */
 import { Reader, Writer } from '../base/index.js'
 import { crc32 } from '../disk-format/index.js'
@@ -95,7 +95,10 @@ function claimedPosition(salt: number, file: Buffer, offset: number): Position |
   return { segment: file.readUInt32BE(offset + SEGMENT), offset: file.readUInt32BE(offset + OFFSET) }
 }
 
-/** The record at a position. Undefined if none is there, or it is incomplete, damaged, misplaced, or left from the file's earlier use. */
+/**
+ * The record at a position. Undefined if none is there, or it is incomplete, damaged, misplaced, or left from the
+ * file's earlier use.
+ */
 export function decodeRecord(salt: number, file: Buffer, at: Position): LogRecord | undefined {
   const claimed = claimedPosition(salt, file, at.offset)
   if (claimed === undefined || claimed.segment !== at.segment || claimed.offset !== at.offset) return undefined
@@ -103,7 +106,8 @@ export function decodeRecord(salt: number, file: Buffer, at: Position): LogRecor
   const end = start + file.readUInt32BE(at.offset + OPERATIONS_BYTES)
   if (end > file.length || crc32(file, 0, start, end) !== file.readUInt32BE(at.offset + OPERATIONS_CRC))
     return undefined
-  const encoded = Buffer.from(file.subarray(start, end)) // a copy, or the operations would keep the whole file in memory
+  // A copy, or the operations would keep the whole file in memory.
+  const encoded = Buffer.from(file.subarray(start, end))
   const operations = decodeOperations(encoded)
   const own = operations
     .flatMap(extentsOf)

@@ -25,8 +25,9 @@ export const isExtent = (piece: Piece): piece is Extent => !(piece instanceof Ui
 export const sizeOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0)
 
 /**
- * A reference is checksum(4) ‖ `MARK` ‖ pieces. Other records have a format byte or a protobuf tag after their checksum, and this is neither. So
- * other values need no mark. A value that has the mark by chance is stored as a reference, however small it is.
+ * A reference is checksum(4) ‖ `MARK` ‖ pieces. Other records have a format byte or a protobuf tag after their
+ * checksum, and this is neither. So other values need no mark. A value that has the mark by chance is stored as a
+ * reference, however small it is.
  */
 const MARK = 0x7f
 const MARK_AT = 4

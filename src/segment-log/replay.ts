@@ -12,8 +12,8 @@ function readWhole(files: SegmentFiles, segment: number): Buffer {
 }
 
 /**
- * The records that the database lacks, in order. They end where no intact record is. That is a torn write, which was never acknowledged, unless a
- * later record exists: none is begun before the previous one is durable.
+ * The records that the database lacks, in order. They end where no intact record is. That is a torn write, which was
+ * never acknowledged, unless a later record exists: none is begun before the previous one is durable.
  * @throws {DiskError} while iterating; `corrupt` with the name of the file
  */
 export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<LogRecord, void, undefined> {

@@ -36,8 +36,9 @@ export interface SegmentLogParts {
 }
 
 /**
- * A `Disk` on which a batch is durable after one append to a file. The database gets the keys and small values later; large values stay in the
- * files. Keys with the prefixes `KEY_PREFIX.checkpoint` and `KEY_PREFIX.referrers` must be neither written nor cleared.
+ * A `Disk` on which a batch is durable after one append to a file. The database gets the keys and small values later;
+ * large values stay in the files. Keys with the prefixes `KEY_PREFIX.checkpoint` and `KEY_PREFIX.referrers` must be
+ * neither written nor cleared.
  */
 export class SegmentLog implements Disk {
   readonly batchBytesMax: number
@@ -47,7 +48,8 @@ export class SegmentLog implements Disk {
   #tickCount = 0
 
   /**
-   * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new database.
+   * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new
+   * database.
    * @throws {DiskError} `corrupt` with the name of the damaged or missing file
    */
   constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
@@ -98,8 +100,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Loads an entry of `LogSnapshot.storedRange` for a node's start. A damaged value is reported, and comes back empty. No record is valid like that,
-   * so only the replica that it belongs to is given up.
+   * Loads an entry of `LogSnapshot.storedRange` for a node's start. A damaged value is reported, and comes back empty.
+   * No record is valid like that, so only the replica that it belongs to is given up.
    * @throws {DiskError} for other failures than damage
    */
   loadOrReport({ key, value }: DiskEntry): DiskEntry {
@@ -110,7 +112,10 @@ export class SegmentLog implements Disk {
     return { key, value: UNREADABLE }
   }
 
-  /** Logs an error for each file that is needed and was missing at the start. To be called after the first write; other work may go on meanwhile. */
+  /**
+   * Logs an error for each file that is needed and was missing at the start. To be called after the first write; other
+   * work may go on meanwhile.
+   */
   reportMissingFiles(done = (): void => {}): void {
     const { database, files, log } = this.#parts
     findMissingFiles(
@@ -150,7 +155,10 @@ export class SegmentLog implements Disk {
     this.#cleaner.tick(isShort, isShort && this.room() !== 'ample')
   }
 
-  /** Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that has failed. */
+  /**
+   * Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that
+   * has failed.
+   */
   finish(refusal: DiskError, done: DiskDone): void {
     this.#writer.close(refusal, done)
   }

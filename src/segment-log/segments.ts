@@ -4,7 +4,10 @@ import type { SegmentLogOptions } from './options.js'
 import { isBefore } from './reference.js'
 import type { Position } from './reference.js'
 
-/** A file is only recycled if a large last record has not made it longer than this share. Its old end would count as garbage for ever. */
+/**
+ * A file is only recycled if a large last record has not made it longer than this share. Its old end would count as
+ * garbage for ever.
+ */
 const OVERSIZE_SHARE = 1 / 4
 
 /** A snapshot or a range read. It may refer to every segment that was in use when it began. */
@@ -23,7 +26,10 @@ export class Segments {
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #ended: DiskDone
-  /** The segments in use, oldest first, each with the newest record that refers to it, if that was written by this process. */
+  /**
+   * The segments in use, oldest first, each with the newest record that refers to it, if that was written by this
+   * process.
+   */
   readonly #inUse = new Map<number, Position | undefined>()
   readonly #readers = new Set<Reader>()
   /** Emptied segments, and the readers that each is kept for. */
@@ -52,12 +58,18 @@ export class Segments {
     return [...this.#inUse.keys()]
   }
 
-  /** The offset from which a record ends its segment. No segment ends before the next file exists, so a missing file is always a loss. */
+  /**
+   * The offset from which a record ends its segment. No segment ends before the next file exists, so a missing file is
+   * always a loss.
+   */
   get endsAt(): number {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
   }
 
-  /** Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would let it outgrow its offsets. */
+  /**
+   * Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would
+   * let it outgrow its offsets.
+   */
   get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
   }
@@ -94,7 +106,10 @@ export class Segments {
     if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
   }
 
-  /** Whether no start would replay the segment, and the database had all its referrers, when its checkpoint was this one. */
+  /**
+   * Whether no start would replay the segment, and the database had all its referrers, when its checkpoint was this
+   * one.
+   */
   isSettled(segment: number, checkpoint: Position): boolean {
     const referredAt = this.#inUse.get(segment)
     return segment < checkpoint.segment && (referredAt === undefined || isBefore(referredAt, checkpoint))

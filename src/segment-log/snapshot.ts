@@ -116,7 +116,9 @@ export class LogSnapshot implements DiskSnapshot {
     )
   }
 
-  /** Once the snapshot is closed, its segments may be recycled. What is read there then must not be taken for damage. */
+  /**
+   * Once the snapshot is closed, its segments may be recycled. What is read there then must not be taken for damage.
+   */
   #load(loader: Loader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)
     else

@@ -28,7 +28,10 @@ export type Job =
   /** The cleaner's. `build` is called when all earlier batches can be read, and no other is in progress. */
   | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
 
-/** Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a checkpoint. */
+/**
+ * Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a
+ * checkpoint.
+ */
 export class LogWriter {
   readonly overlay: Overlay
   readonly segments: Segments
@@ -42,7 +45,10 @@ export class LogWriter {
   readonly #written = new WrittenMemory()
   /** In the order of the calls. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
-  /** The clears whose turn has come, each with the position that the database has to reach first, or undefined once the database is deleting. */
+  /**
+   * The clears whose turn has come, each with the position that the database has to reach first, or undefined once the
+   * database is deleting.
+   */
   readonly #clears = new Map<Clear, Position | undefined>()
   /** What has to be durable before the first job. Until that job comes, the disk is only read. */
   readonly #preparations: Array<(done: DiskDone) => void> = []
@@ -94,7 +100,8 @@ export class LogWriter {
       })
     for (const record of isNew ? [] : replay(files, checkpoint)) {
       this.#apply(record)
-      // The last record may be only in the page cache, if its process was killed or its write failed. After a failure, an fsync would skip it.
+      // The last record may be only in the page cache, if its process was killed or its write failed. After a failure,
+      // an fsync would skip it.
       this.#preparations[0] = (done) => {
         files.write(record.at.segment, record.at.offset, record.parts, done)
       }
@@ -131,7 +138,10 @@ export class LogWriter {
     this.#proceed()
   }
 
-  /** Refuses further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait for clears. */
+  /**
+   * Refuses further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
+   * for clears.
+   */
   close(refusal: DiskError, done: DiskDone): void {
     this.#refusal ??= refusal
     this.#whenClosed = done

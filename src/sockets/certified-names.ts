@@ -5,16 +5,20 @@ const certified = new WeakMap<Socket, { readonly name: string; readonly expiresA
 const refused = new WeakMap<Socket, string>()
 
 /**
- * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for a plain connection, for a
- * client without such a certificate, for a subject with no CN or several, and from the moment at which a certificate of its chain expires.
- * If an authority is taken out of `ca`, the connections with a name lose it and are closed.
+ * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for
+ * a plain connection, for a client without such a certificate, for a subject with no CN or several, and from the moment
+ * at which a certificate of its chain expires. If an authority is taken out of `ca`, the connections with a name lose
+ * it and are closed.
  */
 export function certifiedName(socket: Socket): string | undefined {
   const found = certified.get(socket)
   return found !== undefined && Date.now() <= found.expiresAtMs ? found.name : undefined
 }
 
-/** Why the certificate that a client has presented gives it no name, such as `CERT_HAS_EXPIRED`. Undefined if it has a name, or has presented none. */
+/**
+ * Why the certificate that a client has presented gives it no name, such as `CERT_HAS_EXPIRED`. Undefined if it has a
+ * name, or has presented none.
+ */
 export const certificateProblem = (socket: Socket): string | undefined =>
   refused.get(socket) ?? (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
 
@@ -33,7 +37,8 @@ export class CertifiedSockets {
 
   /** Notes the name of a client whose handshake has just ended, if it has one. */
   add(socket: TLSSocket): void {
-    // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20 would fail the next read.
+    // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20
+    // would fail the next read.
     const certificate = socket.getPeerCertificate(true) as Partial<DetailedPeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN
@@ -47,7 +52,10 @@ export class CertifiedSockets {
     })
   }
 
-  /** Closes them all. Node.js does not tell which authority has vouched for a client, so each has to prove its name again. */
+  /**
+   * Closes them all. Node.js does not tell which authority has vouched for a client, so each has to prove its name
+   * again.
+   */
   revokeAll(): void {
     for (const socket of this.#sockets) {
       certified.delete(socket)

@@ -1,6 +1,7 @@
 /**
- * The only file that reaches beneath a socket's stream. A TLS socket has a handle too, with the file descriptor of its TCP connection, and what is
- * written there is not encrypted. So handles are given out only for sockets that are known to be plain.
+ * The only file that reaches beneath a socket's stream. A TLS socket has a handle too, with the file descriptor of its
+ * TCP connection, and what is written there is not encrypted. So handles are given out only for sockets that are known
+ * to be plain.
  */
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -26,7 +27,10 @@ interface Inside extends Socket {
   [CARRIER]?: Inside
 }
 
-/** The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath one. */
+/**
+ * The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath
+ * one.
+ */
 export const plainHandleOf = (socket: Inside): Handle | undefined =>
   Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined
     ? (socket._handle ?? undefined)
@@ -47,28 +51,32 @@ export function setCarrier(secure: Inside, carrier: Socket): void {
 }
 
 /**
- * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A socket whose stream does gets the
- * methods of other streams, which read only while there is room in the stream. Its handle must not have been stopped by `pause`.
+ * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A
+ * socket whose stream does gets the methods of other streams, which read only while there is room in the stream. Its
+ * handle must not have been stopped by `pause`.
  */
 export function keepStreamMethods(socket: Socket): void {
   for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
 /**
- * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle. That of TLS also passes on all
- * records of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
+ * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle.
+ * That of TLS also passes on all records of one read even if the parser has paused after the first. The client would
+ * then get "Parse Error: Paused" in the middle of its pipeline.
  */
 export function keepFromHttpParser(socket: Inside): void {
   if (socket._handle == null) return
   socket._handle._consumed = true
   keepStreamMethods(socket)
   const resume = socket.resume.bind(socket)
-  socket.resume = () => (socket._paused === true ? socket : resume()) // node:http asserts that no input comes meanwhile, and resumes by itself
+  // node:http asserts that no input comes meanwhile, and resumes by itself.
+  socket.resume = () => (socket._paused === true ? socket : resume())
 }
 
 /**
- * A measure of the write under way, in bytes, which changes whenever the kernel takes a part of it. `writableLength` falls only at its end, and one
- * write may have all that was queued. TLS counts large pieces until they are wholly written, so the rest of the present piece is added.
+ * A measure of the write under way, in bytes, which changes whenever the kernel takes a part of it. `writableLength`
+ * falls only at its end, and one write may have all that was queued. TLS counts large pieces until they are wholly
+ * written, so the rest of the present piece is added.
  */
 export const restOfWriteBytes = (socket: Inside): number =>
   (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

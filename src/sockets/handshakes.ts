@@ -9,7 +9,10 @@ import { addressBlockOf } from './address-block.js'
 import { CertifiedSockets } from './certified-names.js'
 import { reserveForTls, setCarrier } from './handle.js'
 
-/** Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must not hold up heartbeats. */
+/**
+ * Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must
+ * not hold up heartbeats.
+ */
 const STARTS_PER_TURN_MAX = 4
 
 interface Handshake {
@@ -36,7 +39,10 @@ export class Handshakes {
     this.#server = this.#serverFor(credentials)
   }
 
-  /** Later handshakes use these credentials. No earlier session can be resumed, since a new server has new keys for its tickets. */
+  /**
+   * Later handshakes use these credentials. No earlier session can be resumed, since a new server has new keys for its
+   * tickets.
+   */
   use(credentials: Credentials): void {
     if (this.#authorities.some((authority) => !credentials.authorities.includes(authority))) {
       this.#certified.revokeAll()
@@ -89,7 +95,8 @@ export class Handshakes {
         requestCert: texts.ca !== undefined,
         rejectUnauthorized: false, // a client without a valid certificate may still have a token
         minVersion: 'TLSv1.2',
-        secureOptions: constants.SSL_OP_NO_RENEGOTIATION // it would cost a handshake each time, and could change the client's certificate
+        // It would cost a handshake each time, and could change the client's certificate.
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION
       },
       (socket) => {
         this.#finish(socket)

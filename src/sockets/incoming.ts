@@ -3,11 +3,14 @@ import { viewOf } from '../base/index.js'
 import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
 
 /**
- * The most that is read from a socket at a time. A client that has to wait keeps up to this much input in memory, and libuv reads a socket up to 32
- * times in one pass of the event loop.
+ * The most that is read from a socket at a time. A client that has to wait keeps up to this much input in memory, and
+ * libuv reads a socket up to 32 times in one pass of the event loop.
  */
 const READ_BYTES = 64 * 1024
-/** The same after `enlargeReads`. It is several noise messages, because one that arrives in two reads has to be copied together. */
+/**
+ * The same after `enlargeReads`. It is several noise messages, because one that arrives in two reads has to be copied
+ * together.
+ */
 const LARGE_READ_BYTES = 256 * 1024
 
 type Take = (bytes: Buffer) => void
@@ -15,8 +18,8 @@ type Take = (bytes: Buffer) => void
 /** The buffer into which all sockets are read, one after another. */
 let shared: Buffer | undefined
 /**
- * Size of a slab, a buffer that holds many small requests. Larger slabs need fewer allocations, but a request that waits for a long time keeps its
- * whole slab in memory.
+ * Size of a slab, a buffer that holds many small requests. Larger slabs need fewer allocations, but a request that
+ * waits for a long time keeps its whole slab in memory.
  */
 const SLAB_BYTES = 16 * 1024
 /** Small inputs are copied here from `shared`. */
@@ -42,9 +45,10 @@ function copyOf(buffer: Buffer, size: number): Buffer {
 }
 
 /**
- * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks it, which accounts for a
- * tenth of the cost of a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts.
- * So this class sets the socket's internal fields directly. If Node.js lacks those fields, it falls back to 'data' events.
+ * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks
+ * it, which accounts for a tenth of the cost of a small request. The socket option `onread` avoids that, but a server
+ * cannot set this option for the sockets that it accepts. So this class sets the socket's internal fields directly. If
+ * Node.js lacks those fields, it falls back to 'data' events.
  */
 export class Incoming {
   readonly #socket: Socket
@@ -69,8 +73,8 @@ export class Incoming {
   }
 
   /**
-   * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all records of one read, even if
-   * it is paused after the first.
+   * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all
+   * records of one read, even if it is paused after the first.
    */
   get usesStream(): boolean {
     return this.#usesStream
@@ -111,8 +115,8 @@ export function readBorrowed(socket: Socket, take: (buffer: Buffer, size: number
 }
 
 /**
- * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four times as long. It may be
- * called during a read, because both buffers begin at the same byte.
+ * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four
+ * times as long. It may be called during a read, because both buffers begin at the same byte.
  */
 export function enlargeReads(socket: Socket): void {
   const field = fields?.buffer
@@ -123,7 +127,10 @@ export function enlargeReads(socket: Socket): void {
   inputHandleOf(socket)?.useUserBuffer?.(shared)
 }
 
-/** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. @returns false if that is not possible */
+/**
+ * Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`.
+ * @returns false if that is not possible
+ */
 function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
   const handle = inputHandleOf(socket)
   if (typeof handle?.useUserBuffer !== 'function') return false
@@ -138,7 +145,10 @@ function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean
   return true
 }
 
-/** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */
+/**
+ * The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a
+ * connection for each request.
+ */
 let fields: ReturnType<typeof fieldsOf> | undefined
 
 function fieldsOf(socket: Socket): { readonly buffer: symbol | undefined; readonly callback: symbol | undefined } {

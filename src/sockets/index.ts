@@ -1,4 +1,7 @@
-/** Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads and writes with less work than Node.js's streams need. */
+/**
+ * Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads and writes with less work
+ * than Node.js's streams need.
+ */
 export { addressBlockOf } from './address-block.js'
 export { certificateProblem, certifiedName } from './certified-names.js'
 export { keepFromHttpParser, restOfWriteBytes } from './handle.js'

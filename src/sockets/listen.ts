@@ -32,12 +32,18 @@ const reasonByCode: ReadonlyMap<string, string> = new Map([
   ['ENOTFOUND', 'that host name is not known (ENOTFOUND)']
 ])
 
-/** Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for the next TCP retry. */
+/**
+ * Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for
+ * the next TCP retry.
+ */
 const BACKLOG = 4096
 
 let accepted = 0
 
-/** How many connections all servers that were given to `listen` have accepted. They share one event loop, even if they belong to several nodes. */
+/**
+ * How many connections all servers that were given to `listen` have accepted. They share one event loop, even if they
+ * belong to several nodes.
+ */
 export const acceptedCount = (): number => accepted
 
 /**

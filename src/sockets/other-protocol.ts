@@ -1,6 +1,9 @@
 import type { Socket } from 'node:net'
 
-/** A second protocol on a server's port. The first bytes of a connection decide for its whole life which of the two it speaks. */
+/**
+ * A second protocol on a server's port. The first bytes of a connection decide for its whole life which of the two it
+ * speaks.
+ */
 export interface OtherProtocol {
   /** How many connections it has. They count against the server's limit. */
   readonly connectionCount: number

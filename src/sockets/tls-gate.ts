@@ -9,11 +9,17 @@ import { isLoopbackAddress } from './loopback.js'
 /** The first byte of every TLS connection. No request of HTTP or Redis begins with it. */
 const TLS_HANDSHAKE = 0x16
 const NOTHING = Buffer.alloc(0)
-/** A refused client has this many ms to read its error. Its input is discarded meanwhile, since closing with unread input could lose the error. */
+/**
+ * A refused client has this many ms to read its error. Its input is discarded meanwhile, since closing with unread
+ * input could lose the error.
+ */
 const LINGER_MS = 1000
 
 export interface TlsGateOptions {
-  /** Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. As long as for the head of a request. */
+  /**
+   * Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. As long as
+   * for the head of a request.
+   */
   readonly handshakeTimeoutMs: number
   /** Milliseconds between two readings of the certificate's files. A change takes effect after two. */
   readonly reloadIntervalMs: number
@@ -32,8 +38,8 @@ export interface Destination {
   /** Takes a connection over: its TLS socket, or its plain socket with the input that was read from it. */
   open(socket: Socket, unread: Buffer): void
   /**
-   * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed to tell which that is, but
-   * only for a few KiB.
+   * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed
+   * to tell which that is, but only for a few KiB.
    */
   plainRefusal(bytes: Buffer): string | undefined
 }
@@ -66,7 +72,10 @@ export class TlsGate {
     this.#watcher.stop()
   }
 
-  /** Passes a new connection on to `destination`, or closes it. The caller counts it, listens for its errors, and may close it meanwhile. */
+  /**
+   * Passes a new connection on to `destination`, or closes it. The caller counts it, listens for its errors, and may
+   * close it meanwhile.
+   */
   admit(socket: Socket, destination: Destination): void {
     const mayBePlain = (): boolean => this.#options.mayBePlain(socket.remoteAddress ?? '')
     let received: Buffer = NOTHING

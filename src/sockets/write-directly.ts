@@ -2,13 +2,17 @@ import { writeSync, writevSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { plainHandleOf } from './handle.js'
 
-/** Longer data is left to the stream. It rarely fits into the kernel's buffer at once, and the stream's work is small beside copying it. */
+/**
+ * Longer data is left to the stream. It rarely fits into the kernel's buffer at once, and the stream's work is small
+ * beside copying it.
+ */
 const DIRECT_LENGTH_MAX = 64 * 1024
 
 /**
- * Writes bytes or Latin-1 text. If nothing is queued before it, the data goes straight to the file descriptor, which never blocks. That saves the objects
- * and the callback that a stream has for each write. What the kernel does not take is left to the stream, which also reports errors.
- * With TLS there is no descriptor to be had (`handle.ts`), so all goes through the stream.
+ * Writes bytes or Latin-1 text. If nothing is queued before it, the data goes straight to the file descriptor, which
+ * never blocks. That saves the objects and the callback that a stream has for each write. What the kernel does not take
+ * is left to the stream, which also reports errors. With TLS there is no descriptor to be had (`handle.ts`), so all
+ * goes through the stream.
  * @param onWritten is only called if some of the data had to be left to the stream, once that is written or has failed
  */
 export function writeDirectly(socket: Socket, data: string | Uint8Array, onWritten?: () => void): void {
@@ -17,7 +21,10 @@ export function writeDirectly(socket: Socket, data: string | Uint8Array, onWritt
     socket.write(typeof data === 'string' ? data.slice(writtenBytes) : data.subarray(writtenBytes), 'latin1', onWritten)
 }
 
-/** Like `writeDirectly`, with one system call for several buffers of any length. @returns false if the stream still needs some of them */
+/**
+ * Like `writeDirectly`, with one system call for several buffers of any length.
+ * @returns false if the stream still needs some of them
+ */
 export function writeAllDirectly(socket: Socket, buffers: Uint8Array[]): boolean {
   let writtenBytes = writeAtOnce(socket, buffers.length === 1 ? (buffers[0] as Uint8Array) : buffers)
   for (const buffer of buffers) {

@@ -6,15 +6,16 @@ import { PRIVATE_FILE_MODE } from '../base/index.js'
 const CHUNK_BYTES = 1024 * 1024
 
 /**
- * To make room for opening the database, the ballast file (see `Ballast`) is shrunk to this size, or further if opening needs more space. These bytes
- * are kept because LevelDB starts to compact as soon as it is open. If that compaction fills the disk, LevelDB accepts no more writes until the
- * database is reopened. The kept bytes can then be freed to make room for reopening it.
+ * To make room for opening the database, the ballast file (see `Ballast`) is shrunk to this size, or further if opening
+ * needs more space. These bytes are kept because LevelDB starts to compact as soon as it is open. If that compaction
+ * fills the disk, LevelDB accepts no more writes until the database is reopened. The kept bytes can then be freed to
+ * make room for reopening it.
  */
 const KEPT_BYTES = 2 * CHUNK_BYTES
 
 /**
- * A filler file that reserves disk space, so that other programs cannot take the last of it. The file is deleted when the space is needed, so that a
- * node on a full disk can still start, delete data and compact its database.
+ * A filler file that reserves disk space, so that other programs cannot take the last of it. The file is deleted when
+ * the space is needed, so that a node on a full disk can still start, delete data and compact its database.
  */
 export class Ballast {
   readonly #path: string
@@ -43,7 +44,9 @@ export class Ballast {
     return this.#sizeBytes
   }
 
-  /** The bytes by which the file is smaller than `fullSizeBytes`. The result is 0 or negative if the file is complete. */
+  /**
+   * The bytes by which the file is smaller than `fullSizeBytes`. The result is 0 or negative if the file is complete.
+   */
   get missingBytes(): number {
     return this.fullSizeBytes - this.#sizeBytes
   }
@@ -53,8 +56,8 @@ export class Ballast {
   }
 
   /**
-   * Extends the file in chunks of 1 MiB until it has at least `sizeBytes`. If a write fails, the disk is probably full, and the file is cut back to
-   * its previous size.
+   * Extends the file in chunks of 1 MiB until it has at least `sizeBytes`. If a write fails, the disk is probably full,
+   * and the file is cut back to its previous size.
    */
   async growTo(sizeBytes: number): Promise<void> {
     const beforeBytes = this.#sizeBytes

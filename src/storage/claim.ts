@@ -5,9 +5,10 @@ import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
 
 /**
- * The directories that this process has open. A second attempt to open such a directory is refused here, before LevelDB touches its LOCK file.
- * LevelDB would refuse the attempt too. But it would then close its second descriptor of the LOCK file, which also releases the POSIX lock taken
- * through the first descriptor. Another process could then open the same database (`docs/measured.md`, "How LevelDB's lock is lost").
+ * The directories that this process has open. A second attempt to open such a directory is refused here, before LevelDB
+ * touches its LOCK file. LevelDB would refuse the attempt too. But it would then close its second descriptor of the
+ * LOCK file, which also releases the POSIX lock taken through the first descriptor. Another process could then open the
+ * same database (`docs/measured.md`, "How LevelDB's lock is lost").
  */
 const claimed = new Set<string>()
 
@@ -26,7 +27,8 @@ export function claimDirectory(directory: string): { readonly release: () => voi
 const pidFile = (directory: string): string => join(directory, 'node.pid')
 
 /**
- * Stores this process's id, so that other processes can name it in their error messages. This file locks nothing: the lock is LevelDB's LOCK file.
+ * Stores this process's id, so that other processes can name it in their error messages. This file locks nothing: the
+ * lock is LevelDB's LOCK file.
  */
 export async function writePid(directory: string): Promise<void> {
   await writeFile(pidFile(directory), `${process.pid}\n`, { mode: PRIVATE_FILE_MODE })
@@ -37,7 +39,8 @@ export async function removePid(directory: string): Promise<void> {
 }
 
 /**
- * Names the process that has the directory open, for an error message. Returns `another process` if its id is unknown or no such process is alive.
+ * Names the process that has the directory open, for an error message. Returns `another process` if its id is unknown
+ * or no such process is alive.
  */
 export async function describeHolder(directory: string): Promise<string> {
   const pid = await livingHolder(directory)
@@ -56,6 +59,7 @@ function isAlive(pid: number): boolean {
     process.kill(pid, 0)
     return true
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM' // the process is alive, and belongs to another user
+    // The process is alive, and belongs to another user.
+    return error instanceof Error && 'code' in error && error.code === 'EPERM'
   }
 }

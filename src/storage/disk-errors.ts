@@ -34,7 +34,8 @@ export function toDiskError(thrown: unknown, otherwise: DiskErrorCode, action: s
   if (thrown instanceof DiskError) return thrown
   const all = causes(thrown)
   let code = otherwise
-  // Only the innermost cause is tested for `NOT_OPEN`. If opening the database fails, `level` wraps the real cause in a `NOT_OPEN` error.
+  // Only the innermost cause is tested for `NOT_OPEN`. If opening the database fails, `level` wraps the real cause in a
+  // `NOT_OPEN` error.
   if (all.some((cause) => cause.code === 'LEVEL_CORRUPTION')) code = 'corrupt'
   else if (NOT_OPEN.test(all.at(-1)?.code ?? '')) code = 'closed'
   else if (all.some((cause) => FULL.test(cause.code) || FULL.test(cause.message))) code = 'full'

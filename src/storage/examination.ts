@@ -48,8 +48,8 @@ export type Examination =
     }
 
 /**
- * Examines a data directory, or the directory in which it would be created. A node may be using it: none of the database's files is opened, since
- * that could release its lock (`claim.ts`), and nothing is left behind.
+ * Examines a data directory, or the directory in which it would be created. A node may be using it: none of the
+ * database's files is opened, since that could release its lock (`claim.ts`), and nothing is left behind.
  * @param keyFile the name of the file with the node's private key
  */
 export async function examineDirectory(directory: string, keyFile: string): Promise<Examination> {
@@ -87,7 +87,8 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
 /** It does not look into folders: LevelDB's files get their modes from the umask, and are hidden by their folder. */
 async function exposedIn(directory: string): Promise<string[]> {
   const names = ['.', ...(await readdir(directory)).sort()]
-  const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false))) // a node may just delete it
+  // A node may just delete it.
+  const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false)))
   return names.filter((_, index) => areOpen[index])
 }
 

@@ -5,13 +5,16 @@ import type { FirstLevels } from './first-levels.js'
 
 /** A query for the free space starts a new measurement if the last one is at least this many ms old. */
 const REFRESH_INTERVAL_MS = 1000
-/** The interval in ms between two measurements while the free space is not queried. It is long, so that an idle node causes little work. */
+/**
+ * The interval in ms between two measurements while the free space is not queried. It is long, so that an idle node
+ * causes little work.
+ */
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**
- * The reserve is space that is kept free for compactions and restarts. `FreeSpace.isShort` is true if the free space above the reserve is less than
- * both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted data is then freed more eagerly. This happens before `FreeSpace.room`
- * returns `short`.
+ * The reserve is space that is kept free for compactions and restarts. `FreeSpace.isShort` is true if the free space
+ * above the reserve is less than both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted data is
+ * then freed more eagerly. This happens before `FreeSpace.room` returns `short`.
  */
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
@@ -27,35 +30,44 @@ export async function measureRoom(path: string): Promise<Room> {
   return { availableBytes: bavail * bsize, capacityBytes: blocks * bsize }
 }
 
-/** The ballast, a file that keeps other programs from taking the reserve, is written once free space falls below this many times the reserve. */
+/**
+ * The ballast, a file that keeps other programs from taking the reserve, is written once free space falls below this
+ * many times the reserve.
+ */
 const BALLAST_BELOW = 4
 /** The ballast is deleted once free space exceeds this many times the reserve. */
 const NO_BALLAST_ABOVE = 6
 
 /**
- * The share of the reserve that writes may use. Once this share is used up, the node should only make writes that cannot wait. One half of the
- * remaining reserve is the ballast, and the other half is kept free for the next compaction.
+ * The share of the reserve that writes may use. Once this share is used up, the node should only make writes that
+ * cannot wait. One half of the remaining reserve is the ballast, and the other half is kept free for the next
+ * compaction.
  */
 const USABLE_SHARE = 0.2
 
-/** The space that is kept free, so that the database can be compacted and started even when no more data is accepted. */
+/**
+ * The space that is kept free, so that the database can be compacted and started even when no more data is accepted.
+ */
 export interface Reserve {
   /** The minimum size of the reserve. `FreeSpace.bytes` counts only free space above the reserve. */
   readonly reserveBytes: number
   /**
-   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of it is kept until the database
-   * is next opened.
+   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of
+   * it is kept until the database is next opened.
    */
   readonly startBytes: number
-  /** Measures how much space the next compaction may need. If a compaction needs more than planned, the reserve grows. */
+  /**
+   * Measures how much space the next compaction may need. If a compaction needs more than planned, the reserve grows.
+   */
   readonly firstLevels: FirstLevels
   readonly ballast: Ballast
 }
 
 /**
- * Tracks how much of a file system the node may still use. The free space is measured in the background, once a second while it is queried. Bytes
- * written since the last measurement are subtracted, so that a second of writing cannot use up the reserve unnoticed. If a measurement fails, the
- * last one remains in use. When free space falls below `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
+ * Tracks how much of a file system the node may still use. The free space is measured in the background, once a second
+ * while it is queried. Bytes written since the last measurement are subtracted, so that a second of writing cannot use
+ * up the reserve unnoticed. If a measurement fails, the last one remains in use. When free space falls below
+ * `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
  */
 export class FreeSpace {
   readonly #path: string
@@ -107,10 +119,10 @@ export class FreeSpace {
   }
 
   /**
-   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part (`USABLE_SHARE`). The result has
-   * hysteresis: `none` goes back to `short` only when the whole reserve is free again, and `short` goes back to `ample` only when free space exceeds
-   * the reserve plus the size of the usable part. Otherwise the result would change with every compaction, because each compaction takes some space
-   * temporarily.
+   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part
+   * (`USABLE_SHARE`). The result has hysteresis: `none` goes back to `short` only when the whole reserve is free again,
+   * and `short` goes back to `ample` only when free space exceeds the reserve plus the size of the usable part.
+   * Otherwise the result would change with every compaction, because each compaction takes some space temporarily.
    */
   room(pendingBytes: number): DiskRoom {
     const bytes = this.#aboveReserveBytes - pendingBytes
@@ -160,8 +172,8 @@ export class FreeSpace {
   }
 
   /**
-   * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is needed to open the database,
-   * and then measures again.
+   * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is
+   * needed to open the database, and then measures again.
    */
   async has(sizeBytes: number): Promise<boolean> {
     let isFree = false
@@ -183,7 +195,10 @@ export class FreeSpace {
     return this.#room.availableBytes + this.#ballastBytes
   }
 
-  /** Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as far as space allows. */
+  /**
+   * Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as
+   * far as space allows.
+   */
   async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
       await this.#measure()
@@ -208,7 +223,10 @@ export class FreeSpace {
     void this.#inSequence(() => this.#adjustBallast())
   }
 
-  /** Runs a step that measures space or changes the ballast. Such steps run one at a time. Errors are ignored, because the next step tries again. */
+  /**
+   * Runs a step that measures space or changes the ballast. Such steps run one at a time. Errors are ignored, because
+   * the next step tries again.
+   */
   #inSequence(step: () => Promise<void>): Promise<void> {
     const end = (): void => {
       if (this.#refreshing === running) this.#refreshing = undefined

@@ -1,7 +1,8 @@
 import type { DiskUse, KeyRange } from '../ports/index.js'
 
 /**
- * A range of keys, with the size of its current data (`neededBytes`) and the space that it takes on disk (`takenBytes`). The difference is garbage.
+ * A range of keys, with the size of its current data (`neededBytes`) and the space that it takes on disk
+ * (`takenBytes`). The difference is garbage.
  */
 export interface Stretch extends DiskUse {
   readonly takenBytes: number
@@ -15,8 +16,9 @@ const FIRST_KEY = Buffer.alloc(0)
 export const LAST_KEY = Buffer.alloc(8, 0xff)
 
 /**
- * Returns ranges that cover all possible keys, in order: the ranges in use, and the gaps between them, which should hold no data. If two ranges
- * overlap, the overlap goes to the range that begins first or, if both begin at the same key, to the one with the larger `neededBytes`.
+ * Returns ranges that cover all possible keys, in order: the ranges in use, and the gaps between them, which should
+ * hold no data. If two ranges overlap, the overlap goes to the range that begins first or, if both begin at the same
+ * key, to the one with the larger `neededBytes`.
  */
 export function withGaps(uses: readonly DiskUse[]): DiskUse[] {
   const all: DiskUse[] = []
@@ -37,7 +39,10 @@ const byFirstKey = (one: DiskUse, other: DiskUse): number =>
 
 const garbageBytesOf = ({ takenBytes, neededBytes }: Stretch): number => Math.max(0, takenBytes - neededBytes)
 
-/** The ranges that are worth compacting, with adjacent ones joined. The result is empty if their total garbage is less than `toleratedBytes`. */
+/**
+ * The ranges that are worth compacting, with adjacent ones joined. The result is empty if their total garbage is less
+ * than `toleratedBytes`.
+ */
 export function worthCompacting(stretches: readonly Stretch[], toleratedBytes: number): KeyRange[] {
   const chosen = stretches.filter((stretch) => garbageBytesOf(stretch) > GARBAGE_SHARE_MIN * stretch.takenBytes)
   if (chosen.reduce((sum, stretch) => sum + garbageBytesOf(stretch), 0) < toleratedBytes) return []

@@ -1,9 +1,11 @@
 /**
- * A closed iterator of `classic-level` keeps a native copy of its last chunk until a full garbage collection. V8 does not know of that memory, and
- * a node that only reads ranges gives it no other reason for such a collection. So the process would grow by about as much as it has read.
+ * A closed iterator of `classic-level` keeps a native copy of its last chunk until a full garbage collection. V8 does
+ * not know of that memory, and a node that only reads ranges gives it no other reason for such a collection. So the
+ * process would grow by about as much as it has read.
  *
- * JavaScript cannot report native memory to V8, but buffers count. For each MiB that iterators leave behind, a buffer is therefore allocated that is
- * never written and dies at the same collection. V8 starts one after about 64 MiB of buffers, and `MemoryGuard` sees them too.
+ * JavaScript cannot report native memory to V8, but buffers count. For each MiB that iterators leave behind, a buffer
+ * is therefore allocated that is never written and dies at the same collection. V8 starts one after about 64 MiB of
+ * buffers, and `MemoryGuard` sees them too.
  */
 const STAND_IN_BYTES = 1024 * 1024
 /** Several times as many as V8 lets pile up. */
@@ -12,7 +14,10 @@ const STAND_IN_COUNT_MAX = 256
 const ITERATOR_BYTES = 4096
 const ENTRY_BYTES = 96
 
-/** Only a full collection clears a `WeakRef`. They are never read, since that would keep a buffer alive through a collection in progress. */
+/**
+ * Only a full collection clears a `WeakRef`. They are never read, since that would keep a buffer alive through a
+ * collection in progress.
+ */
 const standIns: Array<WeakRef<Buffer>> = []
 let standInCount = 0
 let unreportedBytes = 0

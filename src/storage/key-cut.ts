@@ -5,8 +5,9 @@ import type { Database } from './level-entries.js'
 const CUT_BYTES = 64
 
 /**
- * Returns a key at which to cut a range, so that the part before the key takes about `sizeBytesMax` on the disk. That part can be larger if many keys
- * share their first 64 bytes. Returns `to` if the whole range takes at most `sizeBytesMax`.
+ * Returns a key at which to cut a range, so that the part before the key takes about `sizeBytesMax` on the disk. That
+ * part can be larger if many keys share their first 64 bytes. Returns `to` if the whole range takes at most
+ * `sizeBytesMax`.
  */
 export async function cutAfter(database: Database, { from, to }: KeyRange, sizeBytesMax: number): Promise<Uint8Array> {
   if ((await database.approximateSize(from, to)) <= sizeBytesMax) return to

@@ -29,16 +29,18 @@ const SCAN_CHUNK_BYTES = 256 * 1024
 const UNCACHED = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const
 
 /**
- * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many batches at once.
+ * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many
+ * batches at once.
  *
- * A batch becomes visible to `get` and `snapshot` at some moment between its fsync and its `done`. So all data that can be read are durable, but
- * before `done`, a read may or may not return the new data. Reads block the event loop for one lookup: 5–10 µs from memory, otherwise a disk access.
- * The caller has to check the records' checksums, because LevelDB does not verify its own when it reads.
+ * A batch becomes visible to `get` and `snapshot` at some moment between its fsync and its `done`. So all data that can
+ * be read are durable, but before `done`, a read may or may not return the new data. Reads block the event loop for one
+ * lookup: 5–10 µs from memory, otherwise a disk access. The caller has to check the records' checksums, because LevelDB
+ * does not verify its own when it reads.
  */
 export class LevelDisk implements Disk {
   /**
-   * Maximum bytes of a batch: half of LevelDB's write buffer. If a batch exceeded the buffer, LevelDB would write it to a single table, and might
-   * then compact up to twelve such oversized tables together.
+   * Maximum bytes of a batch: half of LevelDB's write buffer. If a batch exceeded the buffer, LevelDB would write it to
+   * a single table, and might then compact up to twelve such oversized tables together.
    */
   readonly batchBytesMax: number
   readonly #opened: OpenedDirectory
@@ -79,8 +81,9 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Deletes everything in the range, after all earlier writes are durable. A later write into the range waits for the deletion; a later write outside
-   * the range may be completed before the deletion. After a crash or `close`, any part of the range may have been deleted.
+   * Deletes everything in the range, after all earlier writes are durable. A later write into the range waits for the
+   * deletion; a later write outside the range may be completed before the deletion. After a crash or `close`, any part
+   * of the range may have been deleted.
    */
   clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
     this.#clearing.add(range)
@@ -101,7 +104,8 @@ export class LevelDisk implements Disk {
    */
   reclaim(uses: () => readonly DiskUse[]): void {
     if (this.#closed !== undefined) return
-    // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is about to be deleted.
+    // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is
+    // about to be deleted.
     const all = (): DiskUse[] => [
       ...uses(),
       ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))
@@ -110,8 +114,8 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written until the database is
-   * reopened, and only a write notices that this is needed.
+   * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written
+   * until the database is reopened, and only a write notices that this is needed.
    */
   writeSomething(): Promise<void> {
     return new Promise((resolve) => {
@@ -122,9 +126,10 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * From now on, writes do not fail if the disk is full. They wait until there is space, and the database is then reopened. While they wait, the
-   * caller gets no result, as if the disk did not respond.
-   * @param away called with true before the database is closed, and with false once it is open again; nothing can be read in between
+   * From now on, writes do not fail if the disk is full. They wait until there is space, and the database is then
+   * reopened. While they wait, the caller gets no result, as if the disk did not respond.
+   * @param away called with true before the database is closed, and with false once it is open again; nothing can be
+   * read in between
    */
   reopenWhenFull(away: (isAway: boolean) => void): void {
     this.#target.reopening ??= new Reopening(this.#opened)
@@ -162,7 +167,11 @@ export class LevelDisk implements Disk {
     return this.#opened.backlog.isLarge
   }
 
-  /** Reads a range in bounded chunks, and returns all its entries at once. Meant for data that has to be in memory anyway. @throws {DiskError} */
+  /**
+   * Reads a range in bounded chunks, and returns all its entries at once. Meant for data that has to be in memory
+   * anyway.
+   * @throws {DiskError}
+   */
   async scan(range: KeyRange): Promise<DiskEntry[]> {
     const found: DiskEntry[] = []
     for await (const chunk of readChunks(this.#database, range, SCAN_CHUNK_BYTES)) {
@@ -177,7 +186,8 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Waits for earlier writes, then closes the database and releases the directory. Later reads and writes fail. A second call has no further effect.
+   * Waits for earlier writes, then closes the database and releases the directory. Later reads and writes fail. A
+   * second call has no further effect.
    */
   async close(): Promise<void> {
     this.#closed ??= this.#close()
@@ -190,7 +200,8 @@ export class LevelDisk implements Disk {
     await this.#queue.close(new DiskError('write_failed', `the disk in ${directory} is closed`))
     await this.#reclaimer?.close()
     await free.stop()
-    await removePid(directory) // before the lock is released, because the next process will then write a file of the same name
+    // Before the lock is released, because the next process will then write a file of the same name.
+    await removePid(directory)
     await this.#database.close()
     release()
   }

@@ -5,19 +5,21 @@ import { reportClosedIterator } from './iterator-memory.js'
 
 export type Database = ClassicLevel<Uint8Array, Uint8Array>
 
-/** Maximum number of entries in a chunk: converting 1000 into JavaScript objects blocks the event loop for about 1 ms. */
+/**
+ * Maximum number of entries in a chunk: converting 1000 into JavaScript objects blocks the event loop for about 1 ms.
+ */
 export const CHUNK_ENTRIES_MAX = 1000
 
 /**
- * A range of keys is deleted in steps of this many keys. With fewer keys, the fsync would be a large part of each step's cost. With more keys, writes
- * would have to wait noticeably for a step.
+ * A range of keys is deleted in steps of this many keys. With fewer keys, the fsync would be a large part of each
+ * step's cost. With more keys, writes would have to wait noticeably for a step.
  */
 const CLEAR_KEYS_MAX = 500
 const CLEAR_CHUNK_BYTES = 256 * 1024
 
 /**
- * Reads the entries of a range in key order. LevelDB skips a damaged block and reports the damage only at the end of the iteration. So the caller
- * must not rely on the entries before the iteration has ended without an error.
+ * Reads the entries of a range in key order. LevelDB skips a damaged block and reports the damage only at the end of
+ * the iteration. So the caller must not rely on the entries before the iteration has ended without an error.
  * @throws {DiskError} while iterating
  */
 export async function* readChunks(
@@ -41,7 +43,8 @@ export async function* readChunks(
         if (entries.length === 0) return
         lastChunk = entries
         next = iterator.nextv(CHUNK_ENTRIES_MAX) // read while the caller works with the current entries
-        next.catch(() => {}) // the error is thrown where `next` is awaited; if the caller stops before that, it does not matter
+        // The error is thrown where `next` is awaited; if the caller stops before that, it does not matter.
+        next.catch(() => {})
         yield entries.map(([key, value]) => ({ key, value }))
       }
     } finally {
@@ -57,8 +60,9 @@ export async function* readChunks(
 }
 
 /**
- * Returns the next keys of a range that is being deleted. `after` is the last key that was deleted. The result is empty if no keys are left. No
- * iterator stays open between two calls, because LevelDB cannot delete the files of compacted tables while an iterator is open.
+ * Returns the next keys of a range that is being deleted. `after` is the last key that was deleted. The result is empty
+ * if no keys are left. No iterator stays open between two calls, because LevelDB cannot delete the files of compacted
+ * tables while an iterator is open.
  */
 export async function nextKeys(
   database: Database,

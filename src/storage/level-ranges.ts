@@ -7,8 +7,9 @@ import { CHUNK_ENTRIES_MAX } from './level-entries.js'
 import type { Database } from './level-entries.js'
 
 /**
- * How many reads of one call are in progress together. Each read waits for at least one pass of the event loop, so with fewer, 1,024 reads take long
- * on a busy node. With more, a write waits longer for a thread of the pool, and the limit on bytes is exceeded by more.
+ * How many reads of one call are in progress together. Each read waits for at least one pass of the event loop, so with
+ * fewer, 1,024 reads take long on a busy node. With more, a write waits longer for a thread of the pool, and the limit
+ * on bytes is exceeded by more.
  */
 const LANE_COUNT = 8
 
@@ -19,7 +20,10 @@ interface NativeIterator {
   _nextv(size: number, options: unknown): Promise<unknown>
 }
 
-/** Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never rejects. */
+/**
+ * Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never
+ * rejects.
+ */
 export async function readRanges(
   database: Database,
   reads: readonly RangeRead[],
@@ -48,8 +52,8 @@ export async function readRanges(
 }
 
 /**
- * LevelDB skips a damaged block, and `classic-level` reports that only when an iterator runs into its end. A read that stopped before the end would
- * leave keys out silently. So every read here makes its iterator run into an end.
+ * LevelDB skips a damaged block, and `classic-level` reports that only when an iterator runs into its end. A read that
+ * stopped before the end would leave keys out silently. So every read here makes its iterator run into an end.
  */
 async function readRange(
   database: Database,
@@ -91,8 +95,8 @@ async function readRange(
 }
 
 /**
- * `abstract-level` never asks for more entries than the iterator's limit leaves, so the native iterator would stop just before its end. Asking for
- * one more makes it reach the end without a second trip to the thread pool.
+ * `abstract-level` never asks for more entries than the iterator's limit leaves, so the native iterator would stop just
+ * before its end. Asking for one more makes it reach the end without a second trip to the thread pool.
  */
 function askBeyondLimit(iterator: NativeIterator): void {
   const next = iterator._nextv.bind(iterator)

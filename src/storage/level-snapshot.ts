@@ -5,7 +5,10 @@ import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
 import { readRanges } from './level-ranges.js'
 
-/** A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress fail when it is closed. */
+/**
+ * A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress
+ * fail when it is closed.
+ */
 export class LevelSnapshot implements DiskSnapshot {
   readonly #database: Database
   readonly #snapshot: Snapshot

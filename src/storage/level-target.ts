@@ -12,23 +12,30 @@ import { ReusedBatch } from './reused-batch.js'
 import type { WriteTarget } from './write-queue.js'
 
 /**
- * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if the operations have at most
- * this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of a large
- * chained batch, which is not reused, is only freed by the garbage collector, which does not know its size.
+ * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if
+ * the operations have at most this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread,
+ * and an array takes 7–14 µs. But the native memory of a large chained batch, which is not reused, is only freed by the
+ * garbage collector, which does not know its size.
  */
 const CHAINED_BYTES_PER_OPERATION_MAX = 4096
 
-/** On a nearly full disk, a write may have to wait for space. It checks every `CHECK_INTERVAL_MS`, and proceeds anyway after `WAIT_MS_MAX`. */
+/**
+ * On a nearly full disk, a write may have to wait for space. It checks every `CHECK_INTERVAL_MS`, and proceeds anyway
+ * after `WAIT_MS_MAX`.
+ */
 const CHECK_INTERVAL_MS = 20
 const WAIT_MS_MAX = 30_000
-/** Batches smaller than this never wait, because they do not make a compaction noticeably larger. Most of them are deletions. */
+/**
+ * Batches smaller than this never wait, because they do not make a compaction noticeably larger. Most of them are
+ * deletions.
+ */
 const SMALL_BYTES = 64 * 1024
 /** A write first checks that the database's files still exist, unless that was checked less than this many ms ago. */
 const EXISTENCE_CHECK_MS = 1000
 
 /**
- * Writes the batches of the write queue to LevelDB. Every batch is synced. LevelDB does not sync a log file when it switches to the next one, so an
- * unsynced batch could be lost although later batches are durable.
+ * Writes the batches of the write queue to LevelDB. Every batch is synced. LevelDB does not sync a log file when it
+ * switches to the next one, so an unsynced batch could be lost although later batches are durable.
  */
 export class LevelTarget implements WriteTarget {
   readonly #opened: OpenedDirectory
@@ -38,7 +45,8 @@ export class LevelTarget implements WriteTarget {
   #marked: boolean
   #checkAtMs = -Infinity
   /**
-   * Recovers the database after a write has failed because the disk was full. If undefined, such a write is not repeated, and its error is thrown.
+   * Recovers the database after a write has failed because the disk was full. If undefined, such a write is not
+   * repeated, and its error is thrown.
    */
   reopening: Reopening | undefined
 
@@ -50,8 +58,8 @@ export class LevelTarget implements WriteTarget {
   }
 
   /**
-   * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first attempt was written either
-   * completely or not at all, and no other batch was written after it.
+   * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first
+   * attempt was written either completely or not at all, and no other batch was written after it.
    */
   async write(operations: readonly DiskOperation[]): Promise<void> {
     for (let isRepeated = false; ; isRepeated = true) {
@@ -79,8 +87,8 @@ export class LevelTarget implements WriteTarget {
   }
 
   /**
-   * @param isRepeated whether the batch is written again after the database was reopened. If so, the write does not wait for a compaction to free
-   * space: the disk has just been full, so the compaction might fail too
+   * @param isRepeated whether the batch is written again after the database was reopened. If so, the write does not
+   * wait for a compaction to free space: the disk has just been full, so the compaction might fail too
    */
   async #write(operations: readonly DiskOperation[], isRepeated: boolean): Promise<void> {
     let sizeBytes = 0
@@ -90,7 +98,8 @@ export class LevelTarget implements WriteTarget {
     this.#opened.free.spend(sizeBytes)
     this.#opened.backlog.wrote(sizeBytes, operations.length)
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
-    // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop is over.
+    // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop
+    // is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX)
       await this.#chained.write(operations, sizeBytes)
@@ -102,14 +111,16 @@ export class LevelTarget implements WriteTarget {
   }
 
   /**
-   * On a disk that is nearly full, waits until there is space for the new data and a compaction. LevelDB frees space by compacting its first levels,
-   * one table at a time. Does not wait if no compaction of these levels is running or due, or if the batch is small.
+   * On a disk that is nearly full, waits until there is space for the new data and a compaction. LevelDB frees space by
+   * compacting its first levels, one table at a time. Does not wait if no compaction of these levels is running or due,
+   * or if the batch is small.
    */
   async #awaitRoom(writtenBytes: number): Promise<void> {
     const { free, firstLevels } = this.#opened
     for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
       const { compactionBytes, isShrinking } = firstLevels.measure()
-      // New data needs twice its size in free space: first in a log file, and then also in a table, which the next compaction reads.
+      // New data needs twice its size in free space: first in a log file, and then also in a table, which the next
+      // compaction reads.
       if ((await free.has(compactionBytes + 2 * writtenBytes)) || !isShrinking || writtenBytes < SMALL_BYTES) return
       await this.#database.del(LAST_KEY) // throws if the compaction has failed
     }

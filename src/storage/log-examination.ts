@@ -12,11 +12,16 @@ export interface LogExamination {
   readonly fileCount: number
   /** The paths of the files that do not begin with their own first record. */
   readonly damaged: readonly string[]
-  /** The log is on another file system than the data directory, whose free space is the only one that a node watches. */
+  /**
+   * The log is on another file system than the data directory, whose free space is the only one that a node watches.
+   */
   readonly isElsewhere: boolean
 }
 
-/** Changes nothing, and a node may be using the files. @throws the system's error if one cannot be opened for reading and writing */
+/**
+ * Changes nothing, and a node may be using the files.
+ * @throws the system's error if one cannot be opened for reading and writing
+ */
 export async function examineLog(dataDirectory: string): Promise<LogExamination> {
   const directory = logDirectory(dataDirectory)
   const names = ((await readdir(directory).catch(unlessMissing)) ?? [])

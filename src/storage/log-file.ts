@@ -1,6 +1,6 @@
 /**
- * The format of LevelDB's write-ahead logs (https://github.com/google/leveldb/blob/main/doc/log_format.md). A batch is stored as one record of type
- * `full`, or as a `first`, any number of `middle` and a `last` record.
+ * The format of LevelDB's write-ahead logs (https://github.com/google/leveldb/blob/main/doc/log_format.md). A batch is
+ * stored as one record of type `full`, or as a `first`, any number of `middle` and a `last` record.
  */
 const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
@@ -9,8 +9,9 @@ const FIRST = 2
 const LAST = 4
 
 /**
- * Whether a damaged record is followed by another batch. If so, data is lost: each batch is durable before the next one is written, so the damaged
- * batch must once have been complete. A damaged record at the very end does not prove a loss, because its batch may never have been completed.
+ * Whether a damaged record is followed by another batch. If so, data is lost: each batch is durable before the next one
+ * is written, so the damaged batch must once have been complete. A damaged record at the very end does not prove a
+ * loss, because its batch may never have been completed.
  * @param logs in the order in which they were written
  */
 export function isBatchMissing(logs: readonly Buffer[]): boolean {

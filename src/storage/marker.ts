@@ -22,9 +22,9 @@ export const databaseDirectory = (directory: string): string => join(directory, 
 export const logDirectory = (directory: string): string => join(directory, 'log')
 
 /**
- * Writes the marker, a file beside the database which says that the database contains a durable batch. The marker is written after the first batch
- * has become durable, and before that batch is acknowledged. So if the marker exists and the database is missing or empty, data was lost, no matter
- * when the process crashed.
+ * Writes the marker, a file beside the database which says that the database contains a durable batch. The marker is
+ * written after the first batch has become durable, and before that batch is acknowledged. So if the marker exists and
+ * the database is missing or empty, data was lost, no matter when the process crashed.
  */
 export async function writeMarker(directory: string): Promise<void> {
   await writeFileDurably(markerFile(directory), MARKER_TEXT)
@@ -74,8 +74,8 @@ export async function inspectDirectory(directory: string): Promise<DirectoryStat
 }
 
 /**
- * Whether the files of an open database were deleted or moved. LevelDB would not notice for a long time: it continues to write to its open log file,
- * which no later process can find.
+ * Whether the files of an open database were deleted or moved. LevelDB would not notice for a long time: it continues
+ * to write to its open log file, which no later process can find.
  */
 export function isDatabaseGone(directory: string): Promise<boolean> {
   return access(join(databaseDirectory(directory), 'CURRENT')).then(

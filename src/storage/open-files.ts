@@ -9,7 +9,10 @@ export interface OpenFile {
   readonly release: () => void
 }
 
-/** Keeps the files open that were used last. A descriptor is never closed while it is in use, because its number could then mean another file. */
+/**
+ * Keeps the files open that were used last. A descriptor is never closed while it is in use, because its number could
+ * then mean another file.
+ */
 export class OpenFiles {
   readonly #flags: number
   readonly #countMax: number

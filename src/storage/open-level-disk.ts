@@ -20,9 +20,9 @@ import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
 import type { LevelDiskOptions } from './options.js'
 
 /**
- * Opens a node's database in `directory`, exclusively for this process. Creates the directory and the database if the directory never contained data.
- * While the database is open, nothing else in this process may open LevelDB's LOCK file, not even to copy the directory: closing any
- * descriptor of that file releases the process's lock.
+ * Opens a node's database in `directory`, exclusively for this process. Creates the directory and the database if the
+ * directory never contained data. While the database is open, nothing else in this process may open LevelDB's LOCK
+ * file, not even to copy the directory: closing any descriptor of that file releases the process's lock.
  * @throws {DiskError} `locked`, `lost`, `corrupt`, `full`, or `read_failed` if the file system reported another error
  */
 export async function openLevelDisk(
@@ -76,12 +76,14 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
     )
   if (!hasFormat) await writeFormat(directory)
   const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
-  // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no more writes.
+  // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no
+  // more writes.
   const { availableBytes } = await measureRoom(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
     await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
   const logs = await ReplayedLogs.keep(directory)
-  await makeDirectory(databaseDirectory(directory)) // LevelDB takes no mode, so only this folder keeps its files private
+  // LevelDB takes no mode, so only this folder keeps its files private.
+  await makeDirectory(databaseDirectory(directory))
   const database = makeDatabase(directory, options, !marked)
   await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => {
     throw await toOpenError(directory, thrown)
@@ -121,8 +123,8 @@ async function openClaimed(directory: string, options: LevelDiskOptions, release
 }
 
 /**
- * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The result has the type from
- * `classic-level`, because the declarations of `level` lack `getSync` and some options.
+ * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The
+ * result has the type from `classic-level`, because the declarations of `level` lack `getSync` and some options.
  */
 function makeDatabase(directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
   const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {
@@ -148,7 +150,8 @@ async function toOpenError(directory: string, thrown: unknown): Promise<DiskErro
     )
   }
   if (/does not exist/.test(describeCause(thrown))) return lost(directory, describeCause(thrown), thrown)
-  // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the database is damaged.
+  // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the
+  // database is damaged.
   if (hasCode(thrown, 'LEVEL_CORRUPTION') || /no such file/i.test(describeCause(thrown))) {
     return damaged(directory, thrown)
   }

@@ -12,7 +12,10 @@ export interface OpenedDirectory {
   readonly backlog: Backlog
   readonly reclaimIntervalMs: number
   readonly batchBytesMax: number
-  /** Whether the marker file exists. That file records that the database contains data, so that a lost database can be told from a new one. */
+  /**
+   * Whether the marker file exists. That file records that the database contains data, so that a lost database can be
+   * told from a new one.
+   */
   readonly marked: boolean
   /** Releases this process's claim on the directory. */
   readonly release: () => void

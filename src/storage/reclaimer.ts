@@ -10,9 +10,9 @@ import type { OpenedDirectory } from './opened-directory.js'
 const MEBIBYTE = 1024 * 1024
 
 /**
- * The longest interval between two searches for garbage (deleted or overwritten data), in ms. The interval doubles whenever compacting frees little
- * space. That happens if an open LevelDB snapshot still needs the data, or if the live data was underestimated. A lower maximum applies if disk space
- * is short.
+ * The longest interval between two searches for garbage (deleted or overwritten data), in ms. The interval doubles
+ * whenever compacting frees little space. That happens if an open LevelDB snapshot still needs the data, or if the live
+ * data was underestimated. A lower maximum applies if disk space is short.
  */
 const SEARCH_INTERVAL_MS_MAX = 600_000
 const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
@@ -21,39 +21,44 @@ const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
 const QUIET_BYTES_MAX = MEBIBYTE
 
 /**
- * If the node was idle since the last search, the next search comes after this many intervals. Searches continue even without writes: a search
- * sees only data in table files (SSTables), and LevelDB may have moved more data there since the previous search.
+ * If the node was idle since the last search, the next search comes after this many intervals. Searches continue even
+ * without writes: a search sees only data in table files (SSTables), and LevelDB may have moved more data there since
+ * the previous search.
  */
 const IDLE_FACTOR = 6
-/** A node counts as idle if it wrote at most this many bytes. Even then it tests its disk with a small write every ten seconds. */
+/**
+ * A node counts as idle if it wrote at most this many bytes. Even then it tests its disk with a small write every ten
+ * seconds.
+ */
 const IDLE_BYTES_MAX = 1024
 
 /**
- * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of its garbage anyway,
- * especially obsolete Raft log entries.
+ * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of
+ * its garbage anyway, especially obsolete Raft log entries.
  */
 const TOLERATED_BYTES_QUIET = 16 * MEBIBYTE
 const TOLERATED_BYTES_BUSY = 256 * MEBIBYTE
 
 /**
- * A range is compacted in slices of this many bytes. While it compacts a slice, LevelDB does no other background work, except flushing memtables.
- * Larger slices leave fewer small tables behind. Smaller slices block LevelDB's own compactions and `close` for a shorter time.
+ * A range is compacted in slices of this many bytes. While it compacts a slice, LevelDB does no other background work,
+ * except flushing memtables. Larger slices leave fewer small tables behind. Smaller slices block LevelDB's own
+ * compactions and `close` for a shorter time.
  */
 const SLICE_BYTES = 32 * MEBIBYTE
 
 /**
- * After each slice, compacting pauses to leave the disk and the processor to clients' requests. The pause is the time that the slice took, multiplied
- * by this factor. The pause is shorter if space is short.
+ * After each slice, compacting pauses to leave the disk and the processor to clients' requests. The pause is the time
+ * that the slice took, multiplied by this factor. The pause is shorter if space is short.
  */
 const REST_FACTOR = 4
 const REST_FACTOR_SHORT = 0.5
 const REST_MS_MAX = 10_000
 
 /**
- * Frees the space of deleted and overwritten data. LevelDB compacts a range of keys when much is written to it. Deletions write too few bytes to
- * trigger that, so the database's files would keep their size even if every key were deleted. Therefore this class regularly compares the space that
- * each range takes with the size of the data that should be in it. Ranges with a large difference are compacted in LevelDB's own thread, one slice at
- * a time.
+ * Frees the space of deleted and overwritten data. LevelDB compacts a range of keys when much is written to it.
+ * Deletions write too few bytes to trigger that, so the database's files would keep their size even if every key were
+ * deleted. Therefore this class regularly compares the space that each range takes with the size of the data that
+ * should be in it. Ranges with a large difference are compacted in LevelDB's own thread, one slice at a time.
  */
 export class Reclaimer {
   readonly #database: Database
@@ -74,8 +79,9 @@ export class Reclaimer {
 
   /**
    * @param uses returns the key ranges that should contain data; all other ranges should be empty
-   * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while space is short. If an earlier
-   * compaction failed for lack of space, the error only shows when the next write fails. The dummy write thus triggers the recovery of the database.
+   * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while
+   * space is short. If an earlier compaction failed for lack of space, the error only shows when the next write fails.
+   * The dummy write thus triggers the recovery of the database.
    */
   constructor(
     { database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory,
@@ -128,7 +134,10 @@ export class Reclaimer {
       })
   }
 
-  /** Compares the space that each range takes with the size of the data that should be in it, and compacts ranges with much garbage. */
+  /**
+   * Compares the space that each range takes with the size of the data that should be in it, and compacts ranges with
+   * much garbage.
+   */
   async #search(): Promise<void> {
     const { spentBytes } = this.#free
     const writtenBytes = spentBytes - this.#seenBytes
@@ -164,8 +173,8 @@ export class Reclaimer {
 
   /**
    * Compacts a range in slices.
-   * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some space: they work on one table
-   * at a time, so they need less free space
+   * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some
+   * space: they work on one table at a time, so they need less free space
    */
   async #compact({ from, to }: KeyRange): Promise<boolean> {
     for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {

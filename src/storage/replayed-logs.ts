@@ -9,15 +9,16 @@ import { databaseDirectory } from './marker.js'
 const LEFT_OUT = /dropping \d+ bytes/
 
 /**
- * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and for the tables' indexes.
+ * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and
+ * for the tables' indexes.
  */
 const OPENING_BYTES = 256 * 1024
 
 const isLog = (file: string): boolean => file.endsWith('.log')
 
 /**
- * The space that LevelDB needs to open the database in a node's data directory. It includes the size of the logs, which are only deleted after their
- * contents are in tables.
+ * The space that LevelDB needs to open the database in a node's data directory. It includes the size of the logs, which
+ * are only deleted after their contents are in tables.
  */
 export async function measureOpeningBytes(directory: string): Promise<number> {
   const database = databaseDirectory(directory)
@@ -27,9 +28,10 @@ export async function measureOpeningBytes(directory: string): Promise<number> {
 }
 
 /**
- * The write-ahead logs that LevelDB replays and deletes when it opens a database. If a log is damaged, LevelDB skips batches and continues with later
- * ones. Acknowledged keys and Raft votes would then be missing. So each log gets a hard link, which preserves it until it has been checked. The check
- * tolerates damage only in the last batch, because a power failure may have interrupted that batch before it was acknowledged.
+ * The write-ahead logs that LevelDB replays and deletes when it opens a database. If a log is damaged, LevelDB skips
+ * batches and continues with later ones. Acknowledged keys and Raft votes would then be missing. So each log gets a
+ * hard link, which preserves it until it has been checked. The check tolerates damage only in the last batch, because a
+ * power failure may have interrupted that batch before it was acknowledged.
  */
 export class ReplayedLogs {
   readonly #directory: string
@@ -58,7 +60,10 @@ export class ReplayedLogs {
     return new ReplayedLogs(kept, database, before.length > 0)
   }
 
-  /** Whether a batch is missing in the logs although later ones are there. Has to be called after LevelDB has opened the database. */
+  /**
+   * Whether a batch is missing in the logs although later ones are there. Has to be called after LevelDB has opened the
+   * database.
+   */
   async lackBatches(): Promise<boolean> {
     const isDoubtful =
       this.#isOverdue ||

@@ -1,7 +1,10 @@
 import type { DiskOperation } from '../ports/index.js'
 import type { Database } from './level-entries.js'
 
-/** The methods that abstract-level asks of an implementation's chained batch. In classic-level, each is one call of LevelDB's `WriteBatch`. */
+/**
+ * The methods that abstract-level asks of an implementation's chained batch. In classic-level, each is one call of
+ * LevelDB's `WriteBatch`.
+ */
 interface NativeBatch {
   _put(key: Uint8Array, value: Uint8Array): void
   _del(key: Uint8Array): void
@@ -13,8 +16,8 @@ interface NativeBatch {
 const KEPT_BYTES_MAX = 2 * 1024 * 1024
 
 /**
- * Writes one batch after another through the same native one. With the public methods, each needs a new one, whose memory stays until the next full
- * garbage collection, and each operation is copied to an object first.
+ * Writes one batch after another through the same native one. With the public methods, each needs a new one, whose
+ * memory stays until the next full garbage collection, and each operation is copied to an object first.
  */
 export class ReusedBatch {
   readonly #database: Database

@@ -14,15 +14,22 @@ import { OpenFiles } from './open-files.js'
 
 const [readAt, writeAt, syncData] = [promisify(read), promisify(writev), promisify(fdatasync)]
 
-/** With O_DSYNC, a durable write is one trip to the thread pool instead of two. On macOS it would not empty the drive's cache, as `fdatasync` does. */
+/**
+ * With O_DSYNC, a durable write is one trip to the thread pool instead of two. On macOS it would not empty the drive's
+ * cache, as `fdatasync` does.
+ */
 const WRITES_ARE_DURABLE = process.platform === 'linux'
 /**
- * A write that makes a file longer also waits for the file system's journal. So a small one preallocates this much after itself. Node.js has no
- * fallocate(2), and zeroing whole segments would write every byte of a growing database twice.
+ * A write that makes a file longer also waits for the file system's journal. So a small one preallocates this much
+ * after itself. Node.js has no fallocate(2), and zeroing whole segments would write every byte of a growing database
+ * twice.
  */
 const ZEROS = Buffer.alloc(128 * 1024)
 const SMALL_WRITE_BYTES = 32 * 1024
-/** How many reads of one call are in progress together. With fewer, a busy node needs many passes of its event loop. With more, writes wait longer. */
+/**
+ * How many reads of one call are in progress together. With fewer, a busy node needs many passes of its event loop.
+ * With more, writes wait longer.
+ */
 const LANE_COUNT = 16
 /** On a full disk, a write is tried again after this many ms. */
 const RETRY_MS = 100
@@ -155,7 +162,10 @@ export class SegmentDirectory implements SegmentFiles {
     )
   }
 
-  /** A write that is cut short reports no error, and need not be durable. Writing all of it again, in one piece, either succeeds or gives the reason. */
+  /**
+   * A write that is cut short reports no error, and need not be durable. Writing all of it again, in one piece, either
+   * succeeds or gives the reason.
+   */
   async #writeAll(path: string, offset: number, parts: readonly Uint8Array[], sizeBytes: number): Promise<void> {
     const { descriptor, release } = this.#forWriting.use(path)
     try {
@@ -218,7 +228,10 @@ export class SegmentDirectory implements SegmentFiles {
     return path
   }
 
-  /** Repeats a change while the disk is full. That is safe, because each attempt writes all of its bytes to the same place. */
+  /**
+   * Repeats a change while the disk is full. That is safe, because each attempt writes all of its bytes to the same
+   * place.
+   */
   async #withSpace(sizeBytes: number, change: (isRepeated: boolean) => Promise<void>): Promise<void> {
     for (let isRepeated = false; ; isRepeated = true) {
       try {

@@ -4,28 +4,33 @@ import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../ports/inde
 import { toDiskError } from './disk-errors.js'
 
 /**
- * At most this many calls of `write` and `clear` may wait at the same time. A node has one batch in progress, and a few more while it installs
- * snapshots. Thousands of calls would be a bug.
+ * At most this many calls of `write` and `clear` may wait at the same time. A node has one batch in progress, and a few
+ * more while it installs snapshots. Thousands of calls would be a bug.
  */
 const JOBS_WAITING_MAX = 4096
 
 /**
- * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. It pauses after each chunk, unless something waits for the clear to end.
- * The pause lasts `REST_PER_CHUNK` times as long as the chunk took. Most clears delete the data of a replica that has moved to another node. This is
- * not urgent, and clients' requests need the disk and the processor. With a higher value, the space is freed later. With a lower one, latencies rise
- * while replicas move.
+ * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. It pauses after each chunk, unless
+ * something waits for the clear to end. The pause lasts `REST_PER_CHUNK` times as long as the chunk took. Most clears
+ * delete the data of a replica that has moved to another node. This is not urgent, and clients' requests need the disk
+ * and the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas
+ * move.
  */
 const REST_PER_CHUNK = 8
 /**
- * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer there. Long pauses hurt, because
- * the node cannot take on a new replica for a range of keys until it has finished clearing that range.
+ * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer
+ * there. Long pauses hurt, because the node cannot take on a new replica for a range of keys until it has finished
+ * clearing that range.
  */
 const REST_MS_MAX = 50
 
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
   write(operations: readonly DiskOperation[]): Promise<void>
-  /** The next keys of a range after the key `after`, or from the beginning of the range. The result is empty if there are none. */
+  /**
+   * The next keys of a range after the key `after`, or from the beginning of the range. The result is empty if there
+   * are none.
+   */
   nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]>
 }
 
@@ -50,29 +55,35 @@ interface RunningClear {
 }
 
 /**
- * Runs one write at a time, in the order of the calls. Without this queue, batches could overtake each other, because LevelDB runs them on a thread
- * pool.
+ * Runs one write at a time, in the order of the calls. Without this queue, batches could overtake each other, because
+ * LevelDB runs them on a thread pool.
  *
- * A clear (the deletion of a key range) is split into chunks, each of which is a synced batch of deletions. Between two chunks, a waiting write may
- * run if none of its keys are in the range. So the deletion of a large replica does not delay writes of other replicas. After each chunk the clear
- * pauses, unless a write or the caller waits for the clear to end.
+ * A clear (the deletion of a key range) is split into chunks, each of which is a synced batch of deletions. Between two
+ * chunks, a waiting write may run if none of its keys are in the range. So the deletion of a large replica does not
+ * delay writes of other replicas. After each chunk the clear pauses, unless a write or the caller waits for the clear
+ * to end.
  *
- * A failed write may leave a torn record in LevelDB's log, and LevelDB itself would keep appending after that record. So after the first failure, all
- * waiting and all later calls fail with the same error.
+ * A failed write may leave a torn record in LevelDB's log, and LevelDB itself would keep appending after that record.
+ * So after the first failure, all waiting and all later calls fail with the same error.
  */
 export class WriteQueue {
   readonly #target: WriteTarget
   readonly #restMsMax: number
   readonly #waiting: Array<WriteJob | ClearJob> = []
   readonly #whenIdle: Array<() => void> = []
-  /** Clears that have not ended, in the order of the calls. A later write may run before them if none of its keys are in their ranges. */
+  /**
+   * Clears that have not ended, in the order of the calls. A later write may run before them if none of its keys are in
+   * their ranges.
+   */
   readonly #clears: RunningClear[] = []
   #busy = false
   /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
   #rest: NodeJS.Timeout | undefined
   /** Whether the last step was a chunk of a clear. If so, a waiting write goes next. */
   #hasCleared = false
-  /** The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then. */
+  /**
+   * The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then.
+   */
   #refusal: DiskError | undefined
 
   constructor(target: WriteTarget, restMsMax = REST_MS_MAX) {
@@ -85,16 +96,16 @@ export class WriteQueue {
   }
 
   /**
-   * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead of clears that nobody waits
-   * for.
+   * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead
+   * of clears that nobody waits for.
    */
   clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#add({ kind: 'clear', range, done, isAwaited })
   }
 
   /**
-   * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for them. A clear may take minutes,
-   * and the node will continue it after a restart. Resolves once nothing is running.
+   * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for
+   * them. A clear may take minutes, and the node will continue it after a restart. Resolves once nothing is running.
    */
   async close(refusal: DiskError): Promise<void> {
     this.#refusal ??= refusal
@@ -125,8 +136,9 @@ export class WriteQueue {
     const head = this.#waiting[0]
     const blocking =
       head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
-    // A clear that has not begun goes before those that have. The reason: installing a Raft snapshot starts with a clear, usually of an empty range,
-    // and the installation should not have to wait until a large range has been cleared.
+    // A clear that has not begun goes before those that have. The reason: installing a Raft snapshot starts with a
+    // clear, usually of an empty range, and the installation should not have to wait until a large range has been
+    // cleared.
     const clear =
       blocking ??
       (this.#refusal === undefined
@@ -162,7 +174,9 @@ export class WriteQueue {
     }
   }
 
-  /** Runs one step. Its callbacks are called before the next step starts, and an exception in them stops the process. */
+  /**
+   * Runs one step. Its callbacks are called before the next step starts, and an exception in them stops the process.
+   */
   #run<Result>(step: Promise<Result>, succeed: (result: Result) => void, writing?: WriteJob): void {
     this.#busy = true
     step.then(

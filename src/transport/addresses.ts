@@ -24,7 +24,10 @@ export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
 /** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
 
-/** Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host name, or the lookup fails. */
+/**
+ * Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host
+ * name, or the lookup fails.
+ */
 export async function resolvedHost(address: Libp2pMultiaddr): Promise<string | undefined> {
   const [host] = address.getComponents()
   const name = host !== undefined && /^dns[46]?$/.test(host.name) ? host.value : undefined
@@ -63,15 +66,16 @@ export function addressesOfPeer(peer: string, texts: readonly string[], countMax
 
 const isLoopback = (text: string): boolean => /^\/ip4\/127\.|^\/ip6\/::1\//.test(text)
 /**
- * Addresses that other machines can seldom reach: those of Docker and Kubernetes networks in 172.16.0.0/12, and link-local ones, which can only be
- * dialled together with an interface name.
+ * Addresses that other machines can seldom reach: those of Docker and Kubernetes networks in 172.16.0.0/12, and
+ * link-local ones, which can only be dialled together with an interface name.
  */
 const isRarelyReachable = (text: string): boolean =>
   /^\/ip4\/(172\.(1[6-9]|2\d|3[01])|169\.254)\.|^\/ip6\/fe80:/.test(text)
 
 /**
- * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback comes first, because users are
- * shown only the first address, and a loopback address lets other nodes on the same machine join.
+ * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback
+ * comes first, because users are shown only the first address, and a loopback address lets other nodes on the same
+ * machine join.
  */
 export function addressesToAnnounce(addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
   const rank = (address: Libp2pMultiaddr): number =>

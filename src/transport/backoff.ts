@@ -1,4 +1,7 @@
-/** Exponential backoff: the pause doubles with each consecutive failure. Jitter is added so that peers do not all retry at the same time. */
+/**
+ * Exponential backoff: the pause doubles with each consecutive failure. Jitter is added so that peers do not all retry
+ * at the same time.
+ */
 export class Backoff {
   readonly #msMin: number
   readonly #msMax: number

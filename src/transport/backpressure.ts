@@ -2,16 +2,17 @@ import type { Stream } from '@libp2p/interface'
 import type { Chunks } from './frame-decoder.js'
 
 /**
- * js-libp2p 3's own back-pressure is incomplete (`docs/measured.md`, "Back-pressure on streams"): `stream.onDrain()` stays resolved after its first
- * use, async iteration buffers without limit, and the muxer goes on reading if `pause()` is called during `resume()`. So the transport waits for
- * events (`drain`, `idle`, `message`) instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
+ * js-libp2p 3's own back-pressure is incomplete (`docs/measured.md`, "Back-pressure on streams"): `stream.onDrain()`
+ * stays resolved after its first use, async iteration buffers without limit, and the muxer goes on reading if `pause()`
+ * is called during `resume()`. So the transport waits for events (`drain`, `idle`, `message`) instead, and never calls
+ * `pause()` or `resume()` while a call to `resume()` is in progress.
  */
 
 /**
- * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag, they fill exactly one message
- * of the Noise encryption protocol.
- * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput (`docs/measured.md`, "Many messages in one
- * send").
+ * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag,
+ * they fill exactly one message of the Noise encryption protocol.
+ * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput
+ * (`docs/measured.md`, "Many messages in one send").
  */
 export const PIECE_BYTES = 65_519 - 12
 /** Number of unsent bytes that a stream may hold before a writer waits. */
@@ -25,15 +26,16 @@ const READ_LOW_BYTES = 64 * 1024
 const READ_LOW_CHUNKS = 4
 
 /**
- * Whether a writer should wait for the stream's `drain` event before sending more. A writer that passes 0 as `unsentBytesMax` should wait for the
- * `idle` event instead, which means that all bytes are sent.
+ * Whether a writer should wait for the stream's `drain` event before sending more. A writer that passes 0 as
+ * `unsentBytesMax` should wait for the `idle` event instead, which means that all bytes are sent.
  */
 export const isFull = (stream: Stream, unsentBytesMax = UNSENT_BYTES_MAX): boolean =>
   stream.writableNeedsDrain || stream.writeBufferLength > unsentBytesMax
 
 /**
- * An it-pipe source that reads a stream only on demand, and buffers at most about `READ_HIGH_BYTES` plus the stream's window. It listens as soon as
- * it is created, so that no data accumulate in the stream before the first read. Call `detach` when done.
+ * An it-pipe source that reads a stream only on demand, and buffers at most about `READ_HIGH_BYTES` plus the stream's
+ * window. It listens as soon as it is created, so that no data accumulate in the stream before the first read. Call
+ * `detach` when done.
  */
 export class StreamSource implements AsyncIterable<Chunks> {
   readonly #stream: Stream
@@ -94,7 +96,8 @@ export class StreamSource implements AsyncIterable<Chunks> {
   }
 
   readonly #onClose = (event: { readonly error?: Error }): void => {
-    // when a connection ends, its streams close without an error, so the data are complete only if the writer closed its end before
+    // when a connection ends, its streams close without an error, so the data are complete only if the writer closed
+    // its end before
     if (event.error !== undefined || !this.#ended)
       this.#error = event.error ?? new Error('the connection closed before the end')
     this.#notify()

@@ -7,9 +7,10 @@ interface SocketConnection {
 }
 
 /**
- * Lets the fault lab cut a node off from all peers. While it is cut, every byte of every connection is dropped at the socket, in both directions and
- * below the encryption, so handshakes, snapshots and the DHT are lost as well. Neither side is told: both have to find out by their timeouts. Only
- * the opening and closing of a TCP connection still gets through, which is the kernel's work. Until the first cut, no byte passes through this class.
+ * Lets the fault lab cut a node off from all peers. While it is cut, every byte of every connection is dropped at the
+ * socket, in both directions and below the encryption, so handshakes, snapshots and the DHT are lost as well. Neither
+ * side is told: both have to find out by their timeouts. Only the opening and closing of a TCP connection still gets
+ * through, which is the kernel's work. Until the first cut, no byte passes through this class.
  */
 export class Cable {
   readonly #connections = new Set<MessageStream>()

@@ -29,5 +29,8 @@ export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
 
 export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
 
-/** The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay out of the routing table. */
+/**
+ * The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay
+ * out of the routing table.
+ */
 export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'

@@ -4,15 +4,16 @@ import { DHT_PROTOCOL } from './channel-table.js'
 import { limitRecords } from './stored-records.js'
 
 /**
- * Lengthens the interval of a periodic search by up to a half, at random. Nodes that were started together would otherwise all query each other
- * at the same moment, and clients would wait for that (`docs/measured.md`, "An hour of sets").
+ * Lengthens the interval of a periodic search by up to a half, at random. Nodes that were started together would
+ * otherwise all query each other at the same moment, and clients would wait for that (`docs/measured.md`,
+ * "An hour of sets").
  */
 export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math.random() / 2)
 
 /**
  * Creates the private DHT.
- * @param intervalMs the least time between two of its searches for this node's id, which maintain its routing table. They can be rare, because every
- * peer that connects is offered to that table anyway
+ * @param intervalMs the least time between two of its searches for this node's id, which maintain its routing table.
+ * They can be rare, because every peer that connects is offered to that table anyway
  */
 export function createDht(components: KadDHTComponents, intervalMs: number): KadDHT {
   limitRecords(components.datastore)

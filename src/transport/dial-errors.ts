@@ -23,7 +23,9 @@ export class DialError extends Error {
   }
 }
 
-/** Why an attempt to connect failed. The error can come from the dial itself, or from a step before or after the dial. */
+/**
+ * Why an attempt to connect failed. The error can come from the dial itself, or from a step before or after the dial.
+ */
 export const dialFailureOf = (error: unknown): DialFailure => ({
   reason: messageOf(error),
   refused: error instanceof DialError && error.refused

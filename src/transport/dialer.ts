@@ -22,8 +22,8 @@ interface PendingDial {
 }
 
 /**
- * How long a peer's first address is tried alone, in ms, before its other addresses are tried too. The first address is the one at which the peer
- * was last reached.
+ * How long a peer's first address is tried alone, in ms, before its other addresses are tried too. The first address is
+ * the one at which the peer was last reached.
  */
 const HEAD_START_MS = 250
 
@@ -49,9 +49,9 @@ export class Dialer {
   }
 
   /**
-   * Connects to a peer at the first address that answers. If a dial to one of these addresses is already in progress and may lead to the same peer,
-   * this call waits for that dial. If it did not wait, libp2p would open a second connection, and might then close the first one although it still
-   * has unsent frames.
+   * Connects to a peer at the first address that answers. If a dial to one of these addresses is already in progress
+   * and may lead to the same peer, this call waits for that dial. If it did not wait, libp2p would open a second
+   * connection, and might then close the first one although it still has unsent frames.
    * @throws {DialError}
    */
   async dial(addresses: Libp2pMultiaddr[]): Promise<Connection> {
@@ -86,8 +86,8 @@ export class Dialer {
   }
 
   /**
-   * A dial in progress that may lead to the same peer. Dials that expect a different peer do not count, because different machines can have the same
-   * address (such as Docker's 172.17.0.1).
+   * A dial in progress that may lead to the same peer. Dials that expect a different peer do not count, because
+   * different machines can have the same address (such as Docker's 172.17.0.1).
    */
   #pendingTo(expectedPeer: string | undefined, addresses: ReadonlySet<string>): PendingDial | undefined {
     for (const dial of this.#pending) {
@@ -144,9 +144,9 @@ export class Dialer {
   }
 
   /**
-   * Dials the first address. If that takes too long, the other addresses are probed with plain TCP connections (`ReachableAddresses`). When one of
-   * them accepts, the dial to the first address is aborted and the reachable address is dialled. The addresses are not passed to libp2p in one
-   * call, because libp2p would try them one by one.
+   * Dials the first address. If that takes too long, the other addresses are probed with plain TCP connections
+   * (`ReachableAddresses`). When one of them accepts, the dial to the first address is aborted and the reachable
+   * address is dialled. The addresses are not passed to libp2p in one call, because libp2p would try them one by one.
    */
   async #connect([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
@@ -177,8 +177,8 @@ export class Dialer {
         if (address === undefined) break
         connection = await attempt(address, signal)
       }
-      // The dial to the first address was aborted because other addresses were reachable. None of those led to the peer, so the first address is
-      // dialled again.
+      // The dial to the first address was aborted because other addresses were reachable. None of those led to the
+      // peer, so the first address is dialled again.
       if (connection === undefined && headStart.signal.aborted && !signal.aborted)
         connection = await attempt(first, signal)
       if (connection === undefined)
@@ -192,8 +192,8 @@ export class Dialer {
   }
 
   /**
-   * If the peer rejects the cluster secret and this node has a fallback secret, redials immediately. The handshake (`encrypter.ts`) switches to the
-   * other secret by itself.
+   * If the peer rejects the cluster secret and this node has a fallback secret, redials immediately. The handshake
+   * (`encrypter.ts`) switches to the other secret by itself.
    */
   async #dialAddress(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
     try {

@@ -21,15 +21,18 @@ export interface DiscoveryHost {
   storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
 }
 
-/** The time of each peer's last address lookup is remembered, to avoid repeating the lookup too soon. At most this many peers are remembered. */
+/**
+ * The time of each peer's last address lookup is remembered, to avoid repeating the lookup too soon. At most this many
+ * peers are remembered.
+ */
 const LOOKUPS_REMEMBERED_MAX = 1024
 /** Maximum number of answers for one `findAddresses`. More would only come from faulty or malicious peers. */
 const ANSWERS_MAX = 8
 
 /**
- * Finds the cluster's nodes in the DHT. All nodes of a cluster publish a provider record under the same key: the hash of the cluster's id, here
- * called the rendezvous. This class publishes this node's record, searches for the records of other nodes, and looks up the addresses of peers. Only
- * successes are reported, as `peer-found`.
+ * Finds the cluster's nodes in the DHT. All nodes of a cluster publish a provider record under the same key: the hash
+ * of the cluster's id, here called the rendezvous. This class publishes this node's record, searches for the records of
+ * other nodes, and looks up the addresses of peers. Only successes are reported, as `peer-found`.
  */
 export class Discovery {
   readonly #host: DiscoveryHost
@@ -43,7 +46,10 @@ export class Discovery {
   #roundTimer: NodeJS.Timeout | undefined
   /** The time at which a peer last accepted our provider record, or undefined if no peer has accepted it yet. */
   #providedAtMs: number | undefined
-  /** Whether another round of searching and publishing must follow, because something has changed since the current round began. */
+  /**
+   * Whether another round of searching and publishing must follow, because something has changed since the current
+   * round began.
+   */
   #isRoundDue = false
   #isStopped = false
 
@@ -52,8 +58,8 @@ export class Discovery {
   }
 
   /**
-   * Searches for members. This can be called repeatedly. If this node has connections and its record is published, it searches at most once every
-   * `discoverySpacingMs`.
+   * Searches for members. This can be called repeatedly. If this node has connections and its record is published, it
+   * searches at most once every `discoverySpacingMs`.
    */
   discover(rendezvous: string): void {
     const { node, limits } = this.#host
@@ -97,8 +103,8 @@ export class Discovery {
   }
 
   /**
-   * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single one for the node's
-   * lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
+   * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single
+   * one for the node's lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
    */
   async *#limited<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
     const controller = new AbortController()

@@ -3,21 +3,31 @@ import type { NoiseComponents } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
 import { isWrongSecret } from './dial-errors.js'
 
-/** A node's Noise handshake prologues, each derived from a cluster secret (`derivePrologue`). An empty prologue means "no secret". */
+/**
+ * A node's Noise handshake prologues, each derived from a cluster secret (`derivePrologue`). An empty prologue means
+ * "no secret".
+ */
 export interface Prologues {
   /** Used for every inbound connection. Outbound connections try it before `fallback`. */
   readonly own: Uint8Array
-  /** Used for outbound connections to addresses at which `own` was refused. Undefined unless the secret is being changed. */
+  /**
+   * Used for outbound connections to addresses at which `own` was refused. Undefined unless the secret is being
+   * changed.
+   */
   readonly fallback: Uint8Array | undefined
 }
 
-/** Maximum number of addresses that are remembered as needing the fallback prologue. A forgotten address costs one more handshake. */
+/**
+ * Maximum number of addresses that are remembered as needing the fallback prologue. A forgotten address costs one more
+ * handshake.
+ */
 const ADDRESSES_MAX = 4096
 
 /**
- * A Noise encrypter that uses the cluster's secret, plus a fallback secret during a rotation. The listener must choose its prologue before it has
- * learnt anything from the other side, so only the side that dials can try both. A failed handshake closes the connection, so the encrypter remembers
- * the address and uses the other prologue the next time the `Dialer` dials that address.
+ * A Noise encrypter that uses the cluster's secret, plus a fallback secret during a rotation. The listener must choose
+ * its prologue before it has learnt anything from the other side, so only the side that dials can try both. A failed
+ * handshake closes the connection, so the encrypter remembers the address and uses the other prologue the next time the
+ * `Dialer` dials that address.
  */
 export function encrypter({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
   return (components) => {
@@ -46,6 +56,8 @@ export function encrypter({ own, fallback }: Prologues): (components: NoiseCompo
   }
 }
 
-/** libp2p's types declare a plain stream, but at run time it passes the transport's connection, which has an address. */
+/**
+ * libp2p's types declare a plain stream, but at run time it passes the transport's connection, which has an address.
+ */
 const addressOf = (connection: MessageStream): string =>
   'remoteAddr' in connection ? String(connection.remoteAddr) : ''

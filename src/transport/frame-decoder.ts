@@ -1,7 +1,10 @@
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
-/** By default, a long frame's buffer starts with this size and doubles as bytes arrive, so a forged length cannot force a large allocation. */
+/**
+ * By default, a long frame's buffer starts with this size and doubles as bytes arrive, so a forged length cannot force
+ * a large allocation.
+ */
 const FIRST_ALLOCATION_BYTES = 64 * 1024
 
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
@@ -20,8 +23,9 @@ export class FrameTooLongError extends Error {
 }
 
 /**
- * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on without copying. A frame that
- * spans chunks is copied to a buffer, or skipped if it is longer than `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the `allows` callback refuses it.
+ * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on
+ * without copying. A frame that spans chunks is copied to a buffer, or skipped if it is longer than
+ * `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the `allows` callback refuses it.
  */
 export class FrameDecoder {
   readonly #frameBytesMax: number
@@ -36,8 +40,10 @@ export class FrameDecoder {
   #skips = false
 
   /**
-   * @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers; returns false to skip it
-   * @param firstAllocationBytes frames up to this size get their whole buffer with their first byte, and so are copied only once
+   * @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers;
+   * returns false to skip it
+   * @param firstAllocationBytes frames up to this size get their whole buffer with their first byte, and so are copied
+   * only once
    */
   constructor(
     frameBytesMax: number,

@@ -2,12 +2,15 @@ import { assert, joinBytes } from '../base/index.js'
 import type { ByteParts, Bytes } from '../base/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
-/** The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed. */
+/**
+ * The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed.
+ */
 const COMPACT_AT = 1024
 
 /**
- * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take` returns many frames at once,
- * or a piece of a long one, so that no frame fills the stream multiplexer's buffer. It copies nothing.
+ * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take`
+ * returns many frames at once, or a piece of a long one, so that no frame fills the stream multiplexer's buffer. It
+ * copies nothing.
  */
 export class FrameQueue {
   /** Taken frames are replaced by undefined, so that their memory can be freed. */
@@ -34,8 +37,8 @@ export class FrameQueue {
   }
 
   /**
-   * Drops the oldest frame whose sending has not begun. Frames that `keeps` selects are dropped only if there are no others. Returns false if no
-   * frame can be dropped.
+   * Drops the oldest frame whose sending has not begun. Frames that `keeps` selects are dropped only if there are no
+   * others. Returns false if no frame can be dropped.
    */
   dropOldest(keeps: (frame: Uint8Array) => boolean = () => false): boolean {
     const first = this.#headTaken === 0 ? this.#head : this.#head + 1
@@ -75,8 +78,8 @@ export class FrameQueue {
   }
 
   /**
-   * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at most `bytesMax` bytes, and
-   * `bytesMax` must be greater than 4.
+   * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at
+   * most `bytesMax` bytes, and `bytesMax` must be greater than 4.
    */
   take(bytesMax: number): ByteParts {
     const size = this.#measure(bytesMax)

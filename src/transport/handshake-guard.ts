@@ -1,14 +1,18 @@
 import type { AbortOptions, ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { Cable } from './cable.js'
 
-/** A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one protocol proposal. */
+/**
+ * A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one
+ * protocol proposal.
+ */
 const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 
 /**
- * Rejects connections that do not start like those of a libp2p node. libp2p's own reader parses a length prefix one byte at a time, without yielding
- * to the event loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one megabyte of 0xff from an unknown client blocked the process for
- * five seconds, and no timeout could fire. After the 28 bytes of `HANDSHAKE_START`, the noise layer takes over. Its length prefixes always have two
- * bytes, so they cannot block the process. This class plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
+ * Rejects connections that do not start like those of a libp2p node. libp2p's own reader parses a length prefix one
+ * byte at a time, without yielding to the event loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one
+ * megabyte of 0xff from an unknown client blocked the process for five seconds, and no timeout could fire. After the 28
+ * bytes of `HANDSHAKE_START`, the noise layer takes over. Its length prefixes always have two bytes, so they cannot
+ * block the process. This class plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
   readonly #cable: Cable | undefined
@@ -26,7 +30,10 @@ export class HandshakeGuard implements ConnectionProtector {
   }
 }
 
-/** @libp2p/tcp 11 makes one system call for each chunk of a list, and the handshake sends the length of a message as a separate chunk. */
+/**
+ * @libp2p/tcp 11 makes one system call for each chunk of a list, and the handshake sends the length of a message as a
+ * separate chunk.
+ */
 function writeInOnePiece(connection: MessageStream): void {
   const send = connection.send.bind(connection)
   connection.send = (data) => send(data.subarray())

@@ -13,7 +13,10 @@ import { messageOf, TransportError } from './errors.js'
 export interface Identity {
   readonly privateKey: PrivateKey
   readonly peer: PeerId
-  /** Whether the identity file was missing. The identity is then new, or was created by a first start that was interrupted. */
+  /**
+   * Whether the identity file was missing. The identity is then new, or was created by a first start that was
+   * interrupted.
+   */
   readonly created: boolean
   /** Moves a new identity to its final file, durably. Must be called only after the node's first record is durable. */
   makePermanent(): Promise<void>
@@ -28,11 +31,13 @@ const SEED_BYTES = 32
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
- * Reads the identity in `file`. If there is none, creates one and writes it durably to a temporary file that only the owner can read. Once the node's
- * first database record is durable, `makePermanent` renames the temporary file to `file`. So if `file` exists but the database is empty, the node's
- * data were lost. An interrupted first start is continued by the next start, with the same peer id. If others can access `file`, its permissions are
- * tightened and a warning is logged.
- * @throws {TransportError} `identity_broken` if the file cannot be read or written, or is invalid; the file is then left as it is
+ * Reads the identity in `file`. If there is none, creates one and writes it durably to a temporary file that only the
+ * owner can read. Once the node's first database record is durable, `makePermanent` renames the temporary file to
+ * `file`. So if `file` exists but the database is empty, the node's data were lost. An interrupted first start is
+ * continued by the next start, with the same peer id. If others can access `file`, its permissions are tightened and a
+ * warning is logged.
+ * @throws {TransportError} `identity_broken` if the file cannot be read or written, or is invalid; the file is then
+ * left as it is
  */
 export async function loadOrCreateIdentity(file: string, logger: Logger = silentLogger): Promise<Identity> {
   const content = await read(file)
@@ -42,7 +47,10 @@ export async function loadOrCreateIdentity(file: string, logger: Logger = silent
   return { privateKey, peer: peerOf(privateKey), created: false, makePermanent: ALREADY_PERMANENT }
 }
 
-/** Reads an identity, and changes nothing. Undefined if there is no such file. @throws {TransportError} `identity_broken` */
+/**
+ * Reads an identity, and changes nothing. Undefined if there is no such file.
+ * @throws {TransportError} `identity_broken`
+ */
 export async function readIdentity(file: string): Promise<Pick<Identity, 'privateKey' | 'peer'> | undefined> {
   const content = await read(file)
   const privateKey = content && parse(file, content)
@@ -67,8 +75,8 @@ const ALREADY_PERMANENT = (): Promise<void> => Promise.resolve()
 const temporaryFile = (file: string): string => `${file}.new`
 
 /**
- * Returns the identity left behind by an interrupted first start. Returns undefined if there is none, or if its file is incomplete. An incomplete
- * identity can be discarded, because it was never used.
+ * Returns the identity left behind by an interrupted first start. Returns undefined if there is none, or if its file is
+ * incomplete. An incomplete identity can be discarded, because it was never used.
  */
 async function resume(file: string): Promise<Identity | undefined> {
   const content = await read(temporaryFile(file))
@@ -118,7 +126,8 @@ function parse(file: string, content: Buffer): PrivateKey {
   }
   try {
     const privateKey = privateKeyFromProtobuf(content)
-    // libp2p does not check that the two keys match, so this code does: otherwise a flipped bit would give this node a different or invalid identity
+    // libp2p does not check that the two keys match, so this code does: otherwise a flipped bit would give this node a
+    // different or invalid identity
     const derived = derivePublicKey(privateKey.raw.subarray(0, SEED_BYTES))
     if (derived.equals(privateKey.raw.subarray(SEED_BYTES)) && content.equals(privateKeyToProtobuf(privateKey)))
       return privateKey

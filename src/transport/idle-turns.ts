@@ -5,17 +5,20 @@ export interface Loop {
   nextTurn(call: () => void): void
 }
 
-/** A turn of the event loop that takes at most this many ms counts as empty (measured here: an empty turn takes 0.02 ms). */
+/**
+ * A turn of the event loop that takes at most this many ms counts as empty (measured here: an empty turn takes 0.02
+ * ms).
+ */
 const EMPTY_TURN_MS = 0.2
 /**
- * The longest wait for an empty turn, in ms. This is a trade-off for a node that is always busy: a higher value protects its clients better from
- * background work, and a lower value lets it send snapshots faster.
+ * The longest wait for an empty turn, in ms. This is a trade-off for a node that is always busy: a higher value
+ * protects its clients better from background work, and a lower value lets it send snapshots faster.
  */
 const WAIT_MS_MAX = 10
 
 /**
- * Delays background work until the node is idle: after each empty turn of the event loop, one waiting caller continues. So under load, clients are
- * served first. On an idle node, the delay is only two empty turns.
+ * Delays background work until the node is idle: after each empty turn of the event loop, one waiting caller continues.
+ * So under load, clients are served first. On an idle node, the delay is only two empty turns.
  */
 export class IdleTurns {
   readonly #loop: Loop
@@ -42,7 +45,8 @@ export class IdleTurns {
       this.#waiting.push(resolve)
       if (this.#waiting.length > 1) return
       this.#untilMs = this.#loop.nowMs() + WAIT_MS_MAX
-      this.#turnMs = NaN // the current turn may have begun long ago, and may already have read its input: it does not count as empty
+      // The current turn may have begun long ago, and may already have read its input: it does not count as empty.
+      this.#turnMs = NaN
       this.#loop.nextTurn(() => {
         this.#check()
       })

@@ -9,18 +9,22 @@ import { copyOf } from './free-buffers.js'
 import { toYamuxStream } from './yamux/stream.js'
 
 /**
- * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such frames (see `trust`) but are not
- * listed in the cluster map. It is large enough for any frame that such a peer needs to send.
+ * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such
+ * frames (see `trust`) but are not listed in the cluster map. It is large enough for any frame that such a peer needs
+ * to send.
  */
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * Enough for a frame with the largest value. Only members can make this node allocate it unchecked: long frames of untrusted peers are skipped, and
- * those of other peers count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
+ * Enough for a frame with the largest value. Only members can make this node allocate it unchecked: long frames of
+ * untrusted peers are skipped, and those of other peers count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
  */
 const FIRST_ALLOCATION_BYTES = 1280 * 1024
 
-/** Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be larger than they are. */
+/**
+ * Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be
+ * larger than they are.
+ */
 const UNPOOLED_FRAME_BYTES_MIN = 64
 
 /** A member that sends a piece of this size has its connection read in larger steps from then on. */
@@ -44,13 +48,17 @@ export interface InboundHost {
 }
 
 /**
- * The receiving half of a peer's channels: each channel has one stream, which the peer opens. A newer stream replaces and resets the older one,
- * because a peer opens a second stream only if it has lost the first. Idle streams cost nothing.
+ * The receiving half of a peer's channels: each channel has one stream, which the peer opens. A newer stream replaces
+ * and resets the older one, because a peer opens a second stream only if it has lost the first. Idle streams cost
+ * nothing.
  */
 export class InboundChannels {
   readonly #host: InboundHost
   readonly #streams = new Map<ChannelName, Stream>()
-  /** Whether a warning about invalid data was logged. There is only one warning per peer, because a hostile peer could otherwise fill the log. */
+  /**
+   * Whether a warning about invalid data was logged. There is only one warning per peer, because a hostile peer could
+   * otherwise fill the log.
+   */
   #hasWarned = false
   #isTrusted = false
   #isMember = false

@@ -27,20 +27,23 @@ export interface NodeOptions {
   readonly prologues: Prologues
   readonly limits: TransportLimits
   readonly cable?: Cable | undefined
-  /** Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified. */
+  /**
+   * Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified.
+   */
   readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
 }
 
 const CLOSE_TIMEOUT_MS = 500
 /**
- * By default, libp2p forgets a peer's addresses an hour after the peer connected, even if the peer is still connected. The DHT would then know no
- * peers. The addresses are only kept in memory, so a restart deletes them anyway.
+ * By default, libp2p forgets a peer's addresses an hour after the peer connected, even if the peer is still connected.
+ * The DHT would then know no peers. The addresses are only kept in memory, so a restart deletes them anyway.
  */
 const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
 
 /**
- * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The options are rebuilt for each
- * call, because `createLibp2p` changes the object that it gets (`docs/measured.md`, "Options that libp2p changes").
+ * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The
+ * options are rebuilt for each call, because `createLibp2p` changes the object that it gets (`docs/measured.md`,
+ * "Options that libp2p changes").
  */
 export async function createNode(options: NodeOptions): Promise<Node> {
   const { limits, prologues } = options
@@ -76,7 +79,10 @@ export async function createNode(options: NodeOptions): Promise<Node> {
   })
 }
 
-/** Starts the node. @throws {TransportError} if it cannot listen on an address; the message names the address and the reason */
+/**
+ * Starts the node.
+ * @throws {TransportError} if it cannot listen on an address; the message names the address and the reason
+ */
 export async function startLibp2p(node: Node): Promise<void> {
   try {
     await node.start()
@@ -85,7 +91,10 @@ export async function startLibp2p(node: Node): Promise<void> {
   }
 }
 
-/** Parses libp2p's error, which lists all failed addresses in one text: `  /ip4/…/tcp/9080: Error: listen EADDRINUSE: …`. */
+/**
+ * Parses libp2p's error, which lists all failed addresses in one text:
+ * `  /ip4/…/tcp/9080: Error: listen EADDRINUSE: …`.
+ */
 function listenError(cause: unknown): TransportError {
   const text = messageOf(cause)
   const failed = [...text.matchAll(/^\s*(\/\S+): (?:Error: )?(.*)$/gm)].map(([, address = '', reason = '']) => ({

@@ -1,6 +1,9 @@
 const RESOLVED = Promise.resolve()
 
-/** Like `queueMicrotask`, without the `AsyncResource` that Node.js makes for each call. If `task` throws, that is an unhandled rejection. */
+/**
+ * Like `queueMicrotask`, without the `AsyncResource` that Node.js makes for each call. If `task` throws, that is an
+ * unhandled rejection.
+ */
 export function inMicrotask(task: () => void): void {
   void RESOLVED.then(task)
 }

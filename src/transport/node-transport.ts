@@ -32,8 +32,9 @@ import { sendSnapshot } from './snapshot-sender.js'
 import { awaitPeersRead, closeConnection, stopLibp2p } from './stop-node.js'
 
 /**
- * An incoming snapshot pauses while the disk has a backlog. But a stream that makes no progress for `snapshotStallMs` is aborted, so each pause lasts
- * at most this fraction of that time. After it, a few more frames are read even if the backlog remains.
+ * An incoming snapshot pauses while the disk has a backlog. But a stream that makes no progress for `snapshotStallMs`
+ * is aborted, so each pause lasts at most this fraction of that time. After it, a few more frames are read even if the
+ * backlog remains.
  */
 const DISK_WAIT_SHARE = 1 / 30
 
@@ -46,8 +47,8 @@ export interface Libp2pTransport extends Transport {
   /** The number of peers for which this transport keeps any data, and the number of peers in libp2p's peer store. */
   remembered(): Promise<{ readonly peers: number; readonly stored: number }>
   /**
-   * Sends queued frames, closes all connections and frees the port, within 1.5 s even if peers do not respond. After the call no more
-   * inputs are delivered.
+   * Sends queued frames, closes all connections and frees the port, within 1.5 s even if peers do not respond. After
+   * the call no more inputs are delivered.
    */
   stop(): Promise<void>
 }
@@ -75,8 +76,9 @@ export class NodeTransport implements Libp2pTransport {
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
   /**
-   * For each dialled address (without its `/p2p/…` part): the peer that answered, and what the host name resolved to then. While that peer is
-   * connected and the name still resolves to the same host, dialling the address again would only add a second connection.
+   * For each dialled address (without its `/p2p/…` part): the peer that answered, and what the host name resolved to
+   * then. While that peer is connected and the name still resolves to the same host, dialling the address again would
+   * only add a second connection.
    */
   readonly #peerByAddress = new Map<string, { readonly peer: string; readonly host: Promise<string | undefined> }>()
   /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
@@ -288,7 +290,9 @@ export class NodeTransport implements Libp2pTransport {
     if (link.announcement <= before) link.announce()
   }
 
-  /** The connected peer that answered at this address, unless the address's host name now resolves to another machine. */
+  /**
+   * The connected peer that answered at this address, unless the address's host name now resolves to another machine.
+   */
   async #connectedPeerAt(address: Libp2pMultiaddr): Promise<string | undefined> {
     const earlier = this.#peerByAddress.get(bareText(address))
     if (earlier === undefined || this.#links.get(earlier.peer)?.connected !== true) return undefined
@@ -320,9 +324,9 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * Accepts a stream as soon as its connection is in use. If a peer is already connected, a second connection with its peer id may come from another
-   * process, so this node does not use the new connection until it knows which process is at the other end. If the connection is closed instead, its
-   * waiting streams are reset.
+   * Accepts a stream as soon as its connection is in use. If a peer is already connected, a second connection with its
+   * peer id may come from another process, so this node does not use the new connection until it knows which process is
+   * at the other end. If the connection is closed instead, its waiting streams are reset.
    */
   #accept(stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())
@@ -349,7 +353,10 @@ export class NodeTransport implements Libp2pTransport {
     for (const input of early) this.#deliver(input)
   }
 
-  /** An exception in a callback passed to this transport is a bug. It is rethrown outside libp2p's event handlers, to terminate the process. */
+  /**
+   * An exception in a callback passed to this transport is a bug. It is rethrown outside libp2p's event handlers, to
+   * terminate the process.
+   */
   #guard(call: () => void): void {
     try {
       call()

@@ -9,12 +9,15 @@ const LENGTH_BYTES = 2
 const TAG_BYTES = 16
 const MESSAGE_BYTES_MAX = 65_535
 /**
- * From this size on, @chainsafe/libp2p-noise 17 uses node:crypto, which allocates its results itself. Given a list, it then returns ciphertext and
- * tag without joining them. Only speed depends on this number.
+ * From this size on, @chainsafe/libp2p-noise 17 uses node:crypto, which allocates its results itself. Given a list, it
+ * then returns ciphertext and tag without joining them. Only speed depends on this number.
  */
 const NATIVE_BYTES_MIN = 1200
 
-/** The result of the library's handshake. Keys, nonces and the choice of the cipher stay in there. Both methods return new memory, or `into`. */
+/**
+ * The result of the library's handshake. Keys, nonces and the choice of the cipher stay in there. Both methods return
+ * new memory, or `into`.
+ */
 export interface Ciphers {
   /** @throws {Error} if the nonces are used up */
   encrypt(plaintext: Uint8Array | Uint8ArrayList): Uint8Array | Uint8ArrayList
@@ -22,12 +25,19 @@ export interface Ciphers {
   decrypt(message: Uint8Array, into?: Uint8Array): Uint8Array
 }
 
-/** Each message of any connection is put together here. A copy to memory that is in the cache costs less than a call of the cipher for each part. */
+/**
+ * Each message of any connection is put together here. A copy to memory that is in the cache costs less than a call of
+ * the cipher for each part.
+ */
 const plaintext = Buffer.allocUnsafeSlow(MESSAGE_BYTES_MAX - TAG_BYTES)
 /** Short messages of any connection are decrypted into this buffer. */
 const shortContent = Buffer.allocUnsafeSlow(NATIVE_BYTES_MIN)
 
-/** Encrypts the parts in as few messages as possible. @returns the bytes for the socket @throws {Error} if the nonces are used up */
+/**
+ * Encrypts the parts in as few messages as possible.
+ * @returns the bytes for the socket
+ * @throws {Error} if the nonces are used up
+ */
 export function seal(ciphers: Ciphers, parts: readonly Uint8Array[]): Uint8Array[] {
   const sealed: Uint8Array[] = []
   let size = 0

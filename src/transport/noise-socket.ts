@@ -28,8 +28,9 @@ export interface SocketListener {
 }
 
 /**
- * Reads and writes the socket of a connection once libp2p has finished the handshake. The bytes no longer pass through libp2p's streams for TCP and
- * noise, each of which has lists of buffers and events of its own. libp2p still closes the connection, and reports its end.
+ * Reads and writes the socket of a connection once libp2p has finished the handshake. The bytes no longer pass through
+ * libp2p's streams for TCP and noise, each of which has lists of buffers and events of its own. libp2p still closes the
+ * connection, and reports its end.
  */
 export class NoiseSocket {
   readonly #connection: NoiseConnection
@@ -49,7 +50,10 @@ export class NoiseSocket {
     return this.#isFull
   }
 
-  /** Takes the socket over, and passes on what has arrived since the handshake. @throws {Error} if the connection cannot be used */
+  /**
+   * Takes the socket over, and passes on what has arrived since the handshake.
+   * @throws {Error} if the connection cannot be used
+   */
   start(): void {
     const { readBuffer, decoder, stream: tcp } = this.#connection
     if (tcp.writableNeedsDrain || this.#connection.writeBufferLength > 0)
@@ -72,7 +76,10 @@ export class NoiseSocket {
     enlargeReads(this.#connection.stream.socket)
   }
 
-  /** Encrypts and writes the parts, even if the socket is full. Does nothing if it is closed. @throws {Error} if the nonces are used up */
+  /**
+   * Encrypts and writes the parts, even if the socket is full. Does nothing if it is closed.
+   * @throws {Error} if the nonces are used up
+   */
   write(parts: readonly Uint8Array[]): void {
     const {
       handshake,

@@ -1,4 +1,7 @@
-/** A queue to a peer that is not a member may always hold this many bytes. That is enough for handshakes, probes and small answers. */
+/**
+ * A queue to a peer that is not a member may always hold this many bytes. That is enough for handshakes, probes and
+ * small answers.
+ */
 const OWN_BYTES = 64 * 1024
 /** All longer queues to such peers may hold this many bytes together. Every frame that these peers need fits. */
 const SHARED_BYTES_MAX = 8 * 1024 * 1024
@@ -8,11 +11,14 @@ interface Queue {
 }
 
 /**
- * Limits the frames that wait to be sent to peers that are not members. Without a secret, anyone can claim to belong to the cluster, ask for large
- * values or maps, and never read the answers.
+ * Limits the frames that wait to be sent to peers that are not members. Without a secret, anyone can claim to belong to
+ * the cluster, ask for large values or maps, and never read the answers.
  */
 export class NonMemberQueues {
-  /** The queues that have grown beyond `OWN_BYTES`. Those that have shrunk since then are removed by the next call that needs the total. */
+  /**
+   * The queues that have grown beyond `OWN_BYTES`. Those that have shrunk since then are removed by the next call that
+   * needs the total.
+   */
   readonly #long = new Set<Queue>()
 
   /** Whether a frame may be added to a queue. If so, the caller has to add it at once. */

@@ -9,13 +9,16 @@ export interface TransportOptions {
   readonly privateKey: PrivateKey
   /** Multiaddrs to listen on; port 0 takes any free port. If empty, the node only dials. */
   readonly listen: readonly string[]
-  /** Addresses that are announced instead of the listen addresses (behind a NAT or a load balancer). If empty, the listen addresses are announced. */
+  /**
+   * Addresses that are announced instead of the listen addresses (behind a NAT or a load balancer). If empty, the
+   * listen addresses are announced.
+   */
   readonly announce?: readonly string[]
   /** `cluster.secret`: only nodes with the same secret can complete the handshake. If undefined, any node can. */
   readonly secret: string | undefined
   /**
-   * While the secret is being changed: the secret to dial with if a peer refuses `secret`. If `fallback.secret` is undefined, that second dial uses
-   * no secret.
+   * While the secret is being changed: the secret to dial with if a peer refuses `secret`. If `fallback.secret` is
+   * undefined, that second dial uses no secret.
    */
   readonly fallback?: { readonly secret: string | undefined } | undefined
   /** Only for log lines. */
@@ -24,7 +27,8 @@ export interface TransportOptions {
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
   /**
-   * Whether the disk has a backlog of work (`NodeDisk.isBehind`). Incoming Raft snapshots wait while this returns true. By default they never wait.
+   * Whether the disk has a backlog of work (`NodeDisk.isBehind`). Incoming Raft snapshots wait while this returns true.
+   * By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
   /** Set if the fault lab may cut this node off. */
@@ -36,15 +40,22 @@ export interface TransportOptions {
 /** The transport's limits. */
 export interface TransportLimits {
   /**
-   * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199. In larger clusters, where a
-   * node only watches a few neighbours, each node needs about 25, and more for replication. When a cluster is first formed, all N nodes in its
-   * configuration file join through the same seed node and connect to each other. For a minute, each node then has N - 1 connections, or twice as
-   * many if all nodes dial each other at the same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
+   * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199.
+   * In larger clusters, where a node only watches a few neighbours, each node needs about 25, and more for replication.
+   * When a cluster is first formed, all N nodes in its configuration file join through the same seed node and connect
+   * to each other. For a minute, each node then has N - 1 connections, or twice as many if all nodes dial each other at
+   * the same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
    */
   readonly connectionsMax: number
-  /** Maximum number of inbound connections per second from one host. libp2p's default of 5 would refuse nodes that start together on one machine. */
+  /**
+   * Maximum number of inbound connections per second from one host. libp2p's default of 5 would refuse nodes that start
+   * together on one machine.
+   */
   readonly inboundPerSecondMax: number
-  /** Maximum number of inbound handshakes in progress. A client that connects and sends nothing occupies one for `handshakeTimeoutMs`. */
+  /**
+   * Maximum number of inbound handshakes in progress. A client that connects and sends nothing occupies one for
+   * `handshakeTimeoutMs`.
+   */
   readonly inboundPendingMax: number
   /** Timeout of an inbound handshake. A lower value frees silent sockets sooner; a higher one helps slow links. */
   readonly handshakeTimeoutMs: number
@@ -53,8 +64,8 @@ export interface TransportLimits {
   /** Addresses kept per peer. */
   readonly addressesPerPeerMax: number
   /**
-   * Maximum number of simultaneous dials; further ones wait in a queue. With a higher value, a node joins a large cluster faster, but makes many
-   * handshakes at once (10–40 ms CPU each).
+   * Maximum number of simultaneous dials; further ones wait in a queue. With a higher value, a node joins a large
+   * cluster faster, but makes many handshakes at once (10–40 ms CPU each).
    */
   readonly dialsMax: number
   /** Maximum number of dials that wait because `dialsMax` others are in progress. Further dials fail at once. */
@@ -65,7 +76,10 @@ export interface TransportLimits {
   readonly addressDialTimeoutMs: number
   /** The backoff after the first failed dial, in ms. It doubles with each consecutive failure. */
   readonly backoffMsMin: number
-  /** The longest backoff between two dials of a peer, in ms. It bounds how long this node takes to notice that the peer is back. */
+  /**
+   * The longest backoff between two dials of a peer, in ms. It bounds how long this node takes to notice that the peer
+   * is back.
+   */
   readonly backoffMsMax: number
   /** Timeout for opening a stream on an open connection. */
   readonly streamOpenTimeoutMs: number
@@ -78,22 +92,30 @@ export interface TransportLimits {
   /** Maximum number of inbound snapshot streams of all peers together. */
   readonly snapshotsMax: number
   /**
-   * How long this node waits after a new connection, in ms, before it publishes its provider record (the DHT entry through which other members find
-   * this node). The delay lets the newly connected peer enter the DHT's routing table first.
+   * How long this node waits after a new connection, in ms, before it publishes its provider record (the DHT entry
+   * through which other members find this node). The delay lets the newly connected peer enter the DHT's routing table
+   * first.
    */
   readonly discoveryDelayMs: number
   /** How long to wait before publishing the provider record again if no peer accepted it, in ms. */
   readonly discoveryRetryMs: number
   /** Time in ms between two searches for members if this node already has connections. */
   readonly discoverySpacingMs: number
-  /** Least ms between two publications of the provider record, which expires after 48 h, and between two of the DHT's own searches. */
+  /**
+   * Least ms between two publications of the provider record, which expires after 48 h, and between two of the DHT's
+   * own searches.
+   */
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number
-  /** Minimum ms between two lookups of one peer. Also the minimum between two searches for members when `discoverySpacingMs` does not apply. */
+  /**
+   * Minimum ms between two lookups of one peer. Also the minimum between two searches for members when
+   * `discoverySpacingMs` does not apply.
+   */
   readonly lookupSpacingMs: number
   /**
-   * Maximum unsent bytes per peer and channel (kind of traffic). If the channel's own limit (`ChannelLimit.queueBytesMax`) is lower, that applies.
+   * Maximum unsent bytes per peer and channel (kind of traffic). If the channel's own limit
+   * (`ChannelLimit.queueBytesMax`) is lower, that applies.
    */
   readonly sendQueueBytesMax: number
   /** Maximum number of simultaneous DHT lookups; further ones are ignored. */

@@ -27,7 +27,8 @@ export interface ChannelHost {
 
 /**
  * The sending half of one channel to one peer: a bounded queue in front of one stream, which is opened once there are
- * frames and a connection. `send` only queues a frame; queued frames are written in batches when the `WriteScheduler` picks this channel.
+ * frames and a connection. `send` only queues a frame; queued frames are written in batches when the `WriteScheduler`
+ * picks this channel.
  */
 export class OutboundChannel implements Writer {
   readonly #host: ChannelHost
@@ -63,7 +64,10 @@ export class OutboundChannel implements Writer {
     return this.#rules.queueBytesMax
   }
 
-  /** Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides which frames are dropped. */
+  /**
+   * Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides
+   * which frames are dropped.
+   */
   send(frame: Bytes): void {
     assert(
       frame.length <= this.#rules.frameBytesMax,
@@ -105,7 +109,10 @@ export class OutboundChannel implements Writer {
     return true
   }
 
-  /** To be called when a connection has opened. Sends the waiting frames right away, ignoring any backoff from earlier failures. */
+  /**
+   * To be called when a connection has opened. Sends the waiting frames right away, ignoring any backoff from earlier
+   * failures.
+   */
   reconnected(): void {
     this.#backoff.reset()
     clearTimeout(this.#reopenTimer)

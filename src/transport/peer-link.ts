@@ -31,21 +31,24 @@ export interface LinkHost {
   deliver(input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
   storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
-  /** Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1. */
+  /**
+   * Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1.
+   */
   nextAnnouncement(): number
   /** Removes the link of a peer. */
   forget(link: PeerLink): void
 }
 
 /**
- * A connection that lasts less than this many ms counts as a failed dial, which delays the next dial. Otherwise, two nodes could dial each other in a
- * tight loop.
+ * A connection that lasts less than this many ms counts as a failed dial, which delays the next dial. Otherwise, two
+ * nodes could dial each other in a tight loop.
  */
 const STABLE_AFTER_MS = 1000
 
 /**
- * The state of one peer: its connections (two if both sides dialled at the same time), its addresses, its channels, and when it may be dialled again.
- * Two processes can have the same peer id, if one runs on a copy of the other's disk. The link uses connections to only one process at a time.
+ * The state of one peer: its connections (two if both sides dialled at the same time), its addresses, its channels, and
+ * when it may be dialled again. Two processes can have the same peer id, if one runs on a copy of the other's disk. The
+ * link uses connections to only one process at a time.
  */
 export class PeerLink implements ChannelHost {
   readonly peer: PeerId
@@ -59,8 +62,8 @@ export class PeerLink implements ChannelHost {
   /** The connections in use, the oldest first. */
   readonly #connections = new Set<Connection>()
   /**
-   * Connections that are not in use yet, because they might lead to a second process with this peer id. Each has callbacks that run when it is taken
-   * into use.
+   * Connections that are not in use yet, because they might lead to a second process with this peer id. Each has
+   * callbacks that run when it is taken into use.
    */
   readonly #waiting = new Map<Connection, Array<() => void>>()
   readonly #channels = new Map<ChannelName, OutboundChannel>()
@@ -150,8 +153,8 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Adds an open connection. If the peer is already connected, the new connection is not used until this node knows which process it leads to. Closed
-   * connections are ignored, because their 'close' event has already fired.
+   * Adds an open connection. If the peer is already connected, the new connection is not used until this node knows
+   * which process it leads to. Closed connections are ignored, because their 'close' event has already fired.
    */
   add(connection: Connection): void {
     if (connection.status !== 'open') return
@@ -162,15 +165,17 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both sides dialled at the same time. It
-   * may also be a new process, if the previous one died unnoticed. If there are two processes and both are alive, one of them runs on a copy of the
-   * other's disk. In that case, the process that is already connected stays, and the other one is refused.
+   * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both
+   * sides dialled at the same time. It may also be a new process, if the previous one died unnoticed. If there are two
+   * processes and both are alive, one of them runs on a copy of the other's disk. In that case, the process that is
+   * already connected stays, and the other one is refused.
    */
   async #identify(connection: Connection): Promise<void> {
     const { processes, deliver } = this.#host
     const [incumbent] = this.#connections
     const relation = incumbent === undefined ? 'same' : await processes.compare(incumbent, connection)
-    if (!this.#waiting.has(connection)) return // the first connection has ended in the meantime, and `#remove` has admitted this one
+    // The first connection has ended in the meantime, and `#remove` has admitted this one.
+    if (!this.#waiting.has(connection)) return
     if (incumbent !== undefined && !this.#connections.has(incumbent)) {
       // the first connection has ended, and the one that is now in use may lead to another process
       await this.#identify(connection)
@@ -202,8 +207,8 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is broken, for
-   * example after a firewall dropped it.
+   * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is
+   * broken, for example after a firewall dropped it.
    */
   async #dropIfSilent(connection: Connection): Promise<void> {
     if (
@@ -226,7 +231,10 @@ export class PeerLink implements ChannelHost {
     for (const accept of streams) accept()
   }
 
-  /** Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to be used. */
+  /**
+   * Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to
+   * be used.
+   */
   whenInUse(connection: Connection, accept: () => void): boolean {
     if (this.#connections.has(connection)) accept()
     else if (this.#waiting.get(connection)?.push(accept) === undefined) return false
@@ -247,7 +255,10 @@ export class PeerLink implements ChannelHost {
     for (const channel of this.#channels.values()) channel.reconnected()
   }
 
-  /** Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already connected. */
+  /**
+   * Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already
+   * connected.
+   */
   announce(): void {
     const connection = this.#announcedConnection
     if (connection === undefined) return
@@ -262,7 +273,8 @@ export class PeerLink implements ChannelHost {
     const stream = await connection.newStream(protocol, {
       signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
     })
-    // a peer at its stream limit just resets the new stream, and `newStream` does not throw (docs/measured.md, "Streams beyond a limit")
+    // a peer at its stream limit just resets the new stream, and `newStream` does not throw (docs/measured.md,
+    // "Streams beyond a limit")
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }

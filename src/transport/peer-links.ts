@@ -19,8 +19,9 @@ import { Processes } from './processes.js'
 
 const FLUSH_POLL_MS = 5
 /**
- * After its `PeerLink` is removed, a peer stays in libp2p's peer store for at least this many ms, and at most twice as long. The delay is needed
- * because libp2p reads the peer's protocols from the store after the disconnection, in order to notify the services that use those protocols.
+ * After its `PeerLink` is removed, a peer stays in libp2p's peer store for at least this many ms, and at most twice as
+ * long. The delay is needed because libp2p reads the peer's protocols from the store after the disconnection, in order
+ * to notify the services that use those protocols.
  */
 const FORGET_STORED_AFTER_MS = 5000
 
@@ -79,8 +80,8 @@ export class PeerLinks implements LinkHost {
   }
 
   /**
-   * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle one (not connected
-   * and not being dialled). If no link is idle then, returns undefined.
+   * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle
+   * one (not connected and not being dialled). If no link is idle then, returns undefined.
    */
   getOrAdd(peer: PeerId): PeerLink | undefined {
     let link = this.#links.get(peer)
@@ -147,8 +148,8 @@ export class PeerLinks implements LinkHost {
   }
 
   /**
-   * Removes a peer from libp2p's peer store after a while, unless it has a link again. Otherwise the store would keep some 8 KiB for every peer that
-   * ever connected.
+   * Removes a peer from libp2p's peer store after a while, unless it has a link again. Otherwise the store would keep
+   * some 8 KiB for every peer that ever connected.
    */
   #forgetStored(peer: PeerId): void {
     this.#unlinked.set(peer, performance.now() + FORGET_STORED_AFTER_MS)
@@ -165,8 +166,8 @@ export class PeerLinks implements LinkHost {
   }
 
   /**
-   * Deletes a peer from libp2p's peer store. The id may be invalid, because it may come from another node's request to probe a member. In this case,
-   * `peerIdFromString` throws.
+   * Deletes a peer from libp2p's peer store. The id may be invalid, because it may come from another node's request to
+   * probe a member. In this case, `peerIdFromString` throws.
    */
   async #deleteStored(peer: PeerId): Promise<void> {
     try {

@@ -7,33 +7,41 @@ import type { Node } from './libp2p-node.js'
 import type { TransportLimits } from './options.js'
 import { answersWithin, awaitPeersRead, closeConnection } from './stop-node.js'
 
-/** How long, in ms, the process on an older connection has to answer a ping. Without an answer, the newer connection replaces the older one. */
+/**
+ * How long, in ms, the process on an older connection has to answer a ping. Without an answer, the newer connection
+ * replaces the older one.
+ */
 const INCUMBENT_ANSWER_MS = 1500
 /** How long, in ms, a refused process has to read the reason before its connection is closed. */
 const REFUSAL_READ_MS = 500
 
 /**
- * Whether a peer's second connection leads to the same process as the first. `same`: it does. `successor`: it leads to a later process, because the
- * first process is dead. `rival`: it leads to another process, and both are alive. `silent`: unknown, because one of the two processes does not
- * identify itself.
+ * Whether a peer's second connection leads to the same process as the first. `same`: it does. `successor`: it leads to
+ * a later process, because the first process is dead. `rival`: it leads to another process, and both are alive.
+ * `silent`: unknown, because one of the two processes does not identify itself.
  */
 export type Relation = 'same' | 'successor' | 'rival' | 'silent'
 
-/** The process at the other end of a connection, as reported by libp2p's identify protocol, which runs on every connection anyway. */
+/**
+ * The process at the other end of a connection, as reported by libp2p's identify protocol, which runs on every
+ * connection anyway.
+ */
 interface Identity {
   readonly agent: string
   readonly listening: Multiaddr | undefined
 }
 
 /**
- * Tells apart processes with the same libp2p private key, by the random number at the end of each process's user agent. The key alone is not enough,
- * because a process that is started from a copy of a node's disk has the same key as that node.
+ * Tells apart processes with the same libp2p private key, by the random number at the end of each process's user agent.
+ * The key alone is not enough, because a process that is started from a copy of a node's disk has the same key as that
+ * node.
  */
 export class Processes {
   readonly #limits: TransportLimits
   readonly #identities = new WeakMap<Connection, Identity>()
   /**
-   * One callback for each pending call of `#agentOf`. Whenever a process identifies itself, every callback is called with that process's connection.
+   * One callback for each pending call of `#agentOf`. Whenever a process identifies itself, every callback is called
+   * with that process's connection.
    */
   readonly #waiting = new Set<(connection: Connection) => void>()
 
@@ -56,7 +64,8 @@ export class Processes {
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
     const isAlive = await this.answers(incumbent)
     if (!isAlive) return 'successor'
-    const known = await this.#agentOf(incumbent) // identify runs only once per connection, so wait for it: a busy process can answer late
+    // Identify runs only once per connection, so wait for it: a busy process can answer late.
+    const known = await this.#agentOf(incumbent)
     return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
   }
 
@@ -70,7 +79,10 @@ export class Processes {
     return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
   }
 
-  /** Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the connection without further use. */
+  /**
+   * Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
+   * connection without further use.
+   */
   async refuse(connection: Connection, frame: Uint8Array): Promise<void> {
     const { protocol } = channelTable.cluster
     try {

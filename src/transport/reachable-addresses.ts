@@ -16,9 +16,9 @@ function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly
 }
 
 /**
- * Finds out which of a machine's addresses can be reached from here. A machine in several networks announces all its addresses, but other machines
- * cannot reach most of them. Trying them one after the other would take seconds for each. So all addresses are tried in parallel, and each one that
- * answers is returned at once.
+ * Finds out which of a machine's addresses can be reached from here. A machine in several networks announces all its
+ * addresses, but other machines cannot reach most of them. Trying them one after the other would take seconds for each.
+ * So all addresses are tried in parallel, and each one that answers is returned at once.
  */
 export class ReachableAddresses {
   readonly #sockets = new Set<Socket>()
@@ -33,7 +33,8 @@ export class ReachableAddresses {
     this.#onReachable = onReachable
     for (const address of addresses) {
       const endpoint = endpointOf(address)
-      if (endpoint === undefined) this.#found.push(address) // a plain TCP connection cannot test it, so `next` returns it untested
+      // A plain TCP connection cannot test it, so `next` returns it untested.
+      if (endpoint === undefined) this.#found.push(address)
       else this.#tryAddress(address, endpoint)
     }
   }

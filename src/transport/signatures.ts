@@ -5,19 +5,23 @@ import type { PrivateKey } from '@libp2p/interface'
 import { assert } from '../base/index.js'
 import type { PeerId, Signatures } from '../base/index.js'
 
-/** The DER prefixes of a raw 32-byte Ed25519 key: PKCS #8 for a private key, SPKI for a public one (RFC 8410 sections 4 and 7). */
+/**
+ * The DER prefixes of a raw 32-byte Ed25519 key: PKCS #8 for a private key, SPKI for a public one (RFC 8410 sections 4
+ * and 7).
+ */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 const SPKI_HEAD = Buffer.from('302a300506032b6570032100', 'hex')
 const SEED_SIZE_BYTES = 32
 /**
- * Maximum number of cached keys: one for each member of the largest possible cluster. A higher value needs more memory; with a lower one, keys are
- * parsed again more often (some 20 µs each).
+ * Maximum number of cached keys: one for each member of the largest possible cluster. A higher value needs more memory;
+ * with a lower one, keys are parsed again more often (some 20 µs each).
  */
 const KEY_COUNT_MAX = 1024
 
 /**
- * Ed25519 (RFC 8032) through node:crypto, because libp2p's own implementation is asynchronous. A peer's id contains its public key, so signatures of
- * unknown peers can be verified too. If a peer's id contains only a hash of its key, verification always fails.
+ * Ed25519 (RFC 8032) through node:crypto, because libp2p's own implementation is asynchronous. A peer's id contains its
+ * public key, so signatures of unknown peers can be verified too. If a peer's id contains only a hash of its key,
+ * verification always fails.
  */
 export function createSignatures(privateKey: PrivateKey): Signatures {
   assert(privateKey.type === 'Ed25519', "a node's identity is an Ed25519 key")

@@ -2,8 +2,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { IdleTurns } from './idle-turns.js'
 
 /**
- * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and a turn takes milliseconds if
- * the machine is short of CPU time. With a higher value, snapshots are faster under load; with a lower one, clients of a busy node wait less.
+ * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and
+ * a turn takes milliseconds if the machine is short of CPU time. With a higher value, snapshots are faster under load;
+ * with a lower one, clients of a busy node wait less.
  */
 const BYTES_PER_WAIT = 192 * 1024
 /** How often a stream polls the disk while the disk is behind with its writes, in ms. */
@@ -11,15 +12,18 @@ const DISK_CHECK_MS = 20
 
 /** The disk to which incoming snapshots are written. */
 export interface ReceivingDisk {
-  /** Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those of clients. */
+  /**
+   * Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those
+   * of clients.
+   */
   isBehind(): boolean
   /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender gives up. */
   readonly waitMsMax: number
 }
 
 /**
- * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction are counted together, so
- * concurrent snapshots share one rate.
+ * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction
+ * are counted together, so concurrent snapshots share one rate.
  */
 export class SnapshotPace {
   readonly #idleTurns: Pick<IdleTurns, 'wait'>

@@ -27,8 +27,9 @@ interface InboundSnapshot {
 const CLOSE_GRACE_MS = 5000
 
 /**
- * Receives snapshots on streams that peers have opened. Each call of `next` delivers one frame. This side buffers only a bounded amount of
- * unrequested data; back-pressure holds the rest at the sender. Calls for streams that have ended are ignored.
+ * Receives snapshots on streams that peers have opened. Each call of `next` delivers one frame. This side buffers only
+ * a bounded amount of unrequested data; back-pressure holds the rest at the sender. Calls for streams that have ended
+ * are ignored.
  */
 export class InboundSnapshots {
   readonly #limits: TransportLimits
@@ -50,7 +51,10 @@ export class InboundSnapshots {
     this.#deliver = deliver
   }
 
-  /** @param isTrusted whether this node trusts the peer. If not, the stream is refused, and none of its data is buffered. */
+  /**
+   * @param isTrusted whether this node trusts the peer. If not, the stream is refused, and none of its data is
+   * buffered.
+   */
   accept(stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
     if (!isTrusted) {
@@ -86,8 +90,8 @@ export class InboundSnapshots {
   }
 
   /**
-   * Requests one frame, which is delivered as a `snapshot-frame` input. If no frames are left, `snapshot-closed` is delivered instead, without an
-   * error.
+   * Requests one frame, which is delivered as a `snapshot-frame` input. If no frames are left, `snapshot-closed` is
+   * delivered instead, without an error.
    */
   next(number: number): void {
     const snapshot = this.#snapshots.get(number)
@@ -97,7 +101,10 @@ export class InboundSnapshots {
     if (!snapshot.pumping) void this.#pump(snapshot)
   }
 
-  /** Confirms to the sender that everything was received and stored, or sends it the error. Nothing is delivered afterwards. */
+  /**
+   * Confirms to the sender that everything was received and stored, or sends it the error. Nothing is delivered
+   * afterwards.
+   */
   close(number: number, error: string | undefined): void {
     const snapshot = this.#snapshots.get(number)
     if (snapshot === undefined) return
@@ -167,7 +174,9 @@ export class InboundSnapshots {
   }
 }
 
-/** Sends the reason, then resets the stream. The reason arrives before the reset, unless the connection is congested. */
+/**
+ * Sends the reason, then resets the stream. The reason arrives before the reset, unless the connection is congested.
+ */
 function refuse(stream: Stream, reason: string): void {
   try {
     const text = Buffer.from(reason).subarray(0, REASON_BYTES_MAX)

@@ -10,8 +10,9 @@ import type { WriteScheduler } from './write-scheduler.js'
 import { Watchdog } from './watchdog.js'
 
 /**
- * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one byte, followed by the reason in
- * case of an error, and closes its own end. If the stream ends without an answer, the sender treats the transfer as failed.
+ * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one
+ * byte, followed by the reason in case of an error, and closes its own end. If the stream ends without an answer, the
+ * sender treats the transfer as failed.
  */
 export const ANSWER_OK = 0
 export const ANSWER_FAILED = 1
@@ -20,7 +21,8 @@ export const REASON_BYTES_MAX = 512
 
 /**
  * Sends frames over a fresh stream with back-pressure and resolves once the receiver has confirmed the end.
- * @throws {Error} if either side gave up, with the receiver's reason if it gave one; the stream is then reset, and `frames` is closed
+ * @throws {Error} if either side gave up, with the receiver's reason if it gave one; the stream is then reset, and
+ * `frames` is closed
  */
 export async function sendSnapshot(
   stream: Stream,
@@ -40,7 +42,8 @@ export async function sendSnapshot(
       }),
       toSink(stream, writeScheduler, stallMs)
     )
-    // an answer before the last frame is a refusal; its reason says more than the error from the stream reset that follows
+    // an answer before the last frame is a refusal; its reason says more than the error from the stream reset that
+    // follows
     await Promise.race([sent, answer.failure])
     watchdog.touch()
     await answer.received
@@ -53,7 +56,9 @@ export async function sendSnapshot(
   }
 }
 
-/** An it-pipe transform: prefixes each frame with its length, and cuts the result into pieces that each fit in one send. */
+/**
+ * An it-pipe transform: prefixes each frame with its length, and cuts the result into pieces that each fit in one send.
+ */
 function lengthPrefixed(
   onProgress: () => void
 ): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {

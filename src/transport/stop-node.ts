@@ -11,8 +11,8 @@ const ANSWER_MS_MAX = 10_000
 const ANSWER_CHECK_INTERVAL_MS = 100
 
 /**
- * Closes every connection and stops the node within `CLOSE_TIMEOUT_MS + STOP_TIMEOUT_MS`, even if peers do not respond. Connections are closed first,
- * because `node.stop()` destroys inbound sockets even if they have unsent bytes.
+ * Closes every connection and stops the node within `CLOSE_TIMEOUT_MS + STOP_TIMEOUT_MS`, even if peers do not respond.
+ * Connections are closed first, because `node.stop()` destroys inbound sockets even if they have unsent bytes.
  */
 export async function stopLibp2p(node: Node): Promise<void> {
   await Promise.all(node.getConnections().map(closeConnection))
@@ -21,9 +21,9 @@ export async function stopLibp2p(node: Node): Promise<void> {
 }
 
 /**
- * Waits for at most `timeoutMs` until the peers have read everything that was sent to them. If this node closes a socket while the peer is still
- * sending on it (for example the stream muxer's window updates), this node's kernel resets the connection. The peer then loses all data that it has
- * not read yet.
+ * Waits for at most `timeoutMs` until the peers have read everything that was sent to them. If this node closes a
+ * socket while the peer is still sending on it (for example the stream muxer's window updates), this node's kernel
+ * resets the connection. The peer then loses all data that it has not read yet.
  */
 export async function awaitPeersRead(connections: readonly Connection[], timeoutMs: number): Promise<void> {
   const written = connections.filter(({ streams }) =>
@@ -41,8 +41,8 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
 }
 
 /**
- * Whether the other end answers a ping in time. Time in which this process was blocked does not count, because an answer may already be
- * waiting to be read.
+ * Whether the other end answers a ping in time. Time in which this process was blocked does not count, because an
+ * answer may already be waiting to be read.
  */
 export async function answersWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
   let outcome: 'answered' | 'failed' | undefined

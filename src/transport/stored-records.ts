@@ -9,13 +9,16 @@ const DHT_PREFIX = '/dht/'
 export const DHT_RECORDS_MAX = 4096
 /** Maximum size of one DHT record, including its key. A node's record takes about 150 bytes. */
 const DHT_RECORD_SIZE_BYTES_MAX = 512
-/** Maximum size of one peer store record, including its key. The record of a peer with many addresses takes a few thousand bytes. */
+/**
+ * Maximum size of one peer store record, including its key. The record of a peer with many addresses takes a few
+ * thousand bytes.
+ */
 const PEER_RECORD_SIZE_BYTES_MAX = 64 * 1024
 
 /**
- * Limits what other nodes can store in libp2p's datastore, which is in memory. kad-dht 16 accepts any number of records from every peer that can
- * connect, and keeps them for 48 hours. With this limit, the oldest DHT record is deleted when there are too many, and a record that is too large is
- * not stored.
+ * Limits what other nodes can store in libp2p's datastore, which is in memory. kad-dht 16 accepts any number of records
+ * from every peer that can connect, and keeps them for 48 hours. With this limit, the oldest DHT record is deleted when
+ * there are too many, and a record that is too large is not stored.
  */
 export function limitRecords(datastore: Datastore): void {
   /** The keys of the DHT's records, the oldest first. */

@@ -13,8 +13,8 @@ import type { TransportOptions } from './options.js'
 import { derivePrologue } from './secret.js'
 
 /**
- * Creates a transport and starts to listen. `onInput` gets events such as a received frame, one after another, from libp2p's event handlers. It is
- * called for the first time after the returned promise has settled.
+ * Creates a transport and starts to listen. `onInput` gets events such as a received frame, one after another, from
+ * libp2p's event handlers. It is called for the first time after the returned promise has settled.
  * @throws {TransportError} if an address is not a multiaddr, or this node cannot listen on it
  */
 export async function createTransport(
@@ -61,8 +61,8 @@ export async function createTransport(
 }
 
 /**
- * The addresses to announce, taken directly from the listeners. libp2p's own list is not used, because it omits public addresses that AutoNAT
- * (libp2p's reachability check) has not verified.
+ * The addresses to announce, taken directly from the listeners. libp2p's own list is not used, because it omits public
+ * addresses that AutoNAT (libp2p's reachability check) has not verified.
  */
 const listeningAt = (listeners: ReadonlySet<Listener>, self: string): Libp2pMultiaddr[] =>
   addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) =>

@@ -1,4 +1,7 @@
-/** Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens exist, and everybody needs one. */
+/**
+ * Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens
+ * exist, and everybody needs one.
+ */
 import { Gate, Limits, newSecret } from '../../src/access/index.js'
 import type { ClientQuota, GateOptions } from '../../src/access/index.js'
 import { silentLogger } from '../../src/base/index.js'

@@ -1,4 +1,7 @@
-/** Turns the samples of `fuzz-samples.ts` into bytes, as they are or mutated. Most mutants keep their framing, so that they reach the code behind it. */
+/**
+ * Turns the samples of `fuzz-samples.ts` into bytes, as they are or mutated. Most mutants keep their framing, so that
+ * they reach the code behind it.
+ */
 import type { Prng } from '../../src/base/index.js'
 import { crc32 } from '../../src/disk-format/index.js'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../src/ports/index.js'
@@ -278,7 +281,10 @@ export class Mutator {
     return this.pick([odd, odd, old + odd, odd + old, old.replace(/\d{1,20}$/, () => odd)])
   }
 
-  /** Damages base64url. A scan's cursor ends with a checksum of four bytes, and a watch's position with one of two. Any client can compute those. */
+  /**
+   * Damages base64url. A scan's cursor ends with a checksum of four bytes, and a watch's position with one of two. Any
+   * client can compute those.
+   */
   #forged(old: string): string {
     const bytes = Buffer.from(old, 'base64url')
     const checksumOf = (content: Buffer, size: number): Buffer =>

@@ -1,4 +1,7 @@
-/** The valid requests that `fuzz.test.ts` mutates. Texts are Latin-1: one character is one byte. `$name` stands for a value that the test fills in. */
+/**
+ * The valid requests that `fuzz.test.ts` mutates. Texts are Latin-1: one character is one byte. `$name` stands for a
+ * value that the test fills in.
+ */
 import { SUMS } from '../redis/script-sums.js'
 
 export interface HttpSample {
@@ -63,7 +66,10 @@ const checks = [
   { key: 'x', revision: 0 }
 ]
 
-/** The test adds `HEAD` for each `GET` that has one. Changes of the cluster come last, because their mutants leave it in any state. */
+/**
+ * The test adds `HEAD` for each `GET` that has one. Changes of the cluster come last, because their mutants leave it in
+ * any state.
+ */
 export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /set', [FORM], 'key=k&value=a+b%FF'),
   http(

@@ -1,6 +1,7 @@
 /**
- * Bad input is never an internal error. Each round starts a cluster, checks that every sample is valid, and sends mutants of it to one node.
- * `FUZZ_SEED` is the seed of the first round, a number, and `FUZZ_ROUNDS` says how many there are. Each has the next seed.
+ * Bad input is never an internal error. Each round starts a cluster, checks that every sample is valid, and sends
+ * mutants of it to one node. `FUZZ_SEED` is the seed of the first round, a number, and `FUZZ_ROUNDS` says how many
+ * there are. Each has the next seed.
  */
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
@@ -29,7 +30,10 @@ const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
 const MUTANT_COUNT = 20
 /** After this many turns of the event loop, the node has read the first piece of a request. */
 const CUT_TURNS = 3
-/** A client that has no answer after this many turns says that it will send no more. Incomplete requests then have to end. */
+/**
+ * A client that has no answer after this many turns says that it will send no more. Incomplete requests then have to
+ * end.
+ */
 const PATIENCE_TURNS = 20
 /** Long enough for any machine: it only ends a request that hangs. */
 const HANG_MS = 30_000
@@ -172,7 +176,8 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
   process.on('uncaughtException', onUncaught)
   try {
     await withGuarded(options, async (guarded) => {
-      const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex') // of fixed secrets, so that a seed has the same bytes
+      // Of fixed secrets, so that a seed has the same bytes.
+      const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
       guarded.grant('admin', { hash: hashOf(TOKENS.admin), isAdmin: true })
       guarded.grant('limited', { hash: hashOf(TOKENS.limited), read: ['k*', 'n'], write: ['k*'], databases: [0, 1] })
       const target = new Target(guarded, faults, seed)

@@ -243,7 +243,10 @@ suite('a Redis client over its rate', ({ test }) => {
     }))
 })
 
-/** Makes each piece of work use up a slice, and adds two other clients that always have work, until the returned function is called. */
+/**
+ * Makes each piece of work use up a slice, and adds two other clients that always have work, until the returned
+ * function is called.
+ */
 function crowd(slice: TimeSlice): () => void {
   const spend = slice.spend.bind(slice)
   let isCrowded = true

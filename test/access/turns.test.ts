@@ -1,7 +1,8 @@
 /**
- * No token can stall a node. Each route and command that needs no administrator is sent 128 times in a pipeline, with its costliest arguments, while
- * another client writes. Nothing here depends on the machine's speed: the clock moves only when the node reads it, so work that the node does not time
- * costs nothing, and shows as a whole pipeline in one turn.
+ * No token can stall a node. Each route and command that needs no administrator is sent 128 times in a pipeline, with
+ * its costliest arguments, while another client writes. Nothing here depends on the machine's speed: the clock moves
+ * only when the node reads it, so work that the node does not time costs nothing, and shows as a whole pipeline in one
+ * turn.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { needOf, paths } from '../../src/http/router.js'
@@ -118,7 +119,9 @@ const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
   [['AUTH', 'gkdb_wrong']]
 ]
 
-/** Counts what the greedy client makes the node do. The other client's write is a call of `write` for the key `mine`. */
+/**
+ * Counts what the greedy client makes the node do. The other client's write is a call of `write` for the key `mine`.
+ */
 class CountingNode extends GatedNode {
   readonly calls = new Map<string, number>()
   workCount = 0

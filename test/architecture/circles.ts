@@ -7,8 +7,8 @@ export function targetOf(path: string, specifier: string, files: ReadonlyMap<str
 }
 
 /**
- * Finds import cycles. Repeatedly removes each file that imports no remaining file, or that no remaining file imports. What is left are the cycles,
- * and the files on a path from one cycle to another.
+ * Finds import cycles. Repeatedly removes each file that imports no remaining file, or that no remaining file imports.
+ * What is left are the cycles, and the files on a path from one cycle to another.
  * @param imports for each file, the files that it imports, including type-only imports
  * @returns for each remaining file, the remaining files that it imports
  */

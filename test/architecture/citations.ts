@@ -4,8 +4,9 @@ import { posix } from 'node:path'
 const CITATION = /(?<![\w./-])([\w./-]+\.md)`?((?:,? (?:and )?"[^"]+")*)/g
 
 /**
- * All wrong citations in the texts, one line for each. A citation is wrong if its path leads to no document, either from the citing text's
- * directory or from the root, or if the document lacks the quoted heading. Web addresses are ignored.
+ * All wrong citations in the texts, one line for each. A citation is wrong if its path leads to no document, either
+ * from the citing text's directory or from the root, or if the document lacks the quoted heading. Web addresses are
+ * ignored.
  * @param texts all texts, including the documents, by path from the root
  */
 export function wrongCitations(texts: ReadonlyMap<string, string>): string[] {
@@ -29,7 +30,10 @@ export function wrongCitations(texts: ReadonlyMap<string, string>): string[] {
 /** A source file that is named in backquotes, such as `src/node/driver.ts` or `driver.ts`. */
 const SOURCE_FILE = /`([\w.][\w./-]*\.(?:tsx?|proto))`/g
 
-/** All source files that the texts name but that do not exist, one line for each. A name is a path from the text's directory, or the end of a path. */
+/**
+ * All source files that the texts name but that do not exist, one line for each. A name is a path from the text's
+ * directory, or the end of a path.
+ */
 export function missingSources(texts: ReadonlyMap<string, string>): string[] {
   const endings = new Set(
     [...texts.keys()].flatMap((path) => path.split('/').map((_, index, parts) => parts.slice(index).join('/')))

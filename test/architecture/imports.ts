@@ -25,7 +25,10 @@ export interface Violation {
   readonly message: string
 }
 
-/** Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root (`src/kv/index.ts`), values are the sources. */
+/**
+ * Checks the imports of every file against the rules in `layers.ts`. Keys are paths from the root (`src/kv/index.ts`),
+ * values are the sources.
+ */
 export function checkImports(files: ReadonlyMap<string, string>): Violation[] {
   return [...[...files].flatMap(([path, source]) => checkFile(path, source, files)), ...checkCircles(files)]
 }
@@ -114,7 +117,10 @@ function checkSpecifier(
   }
 }
 
-/** The subdirectories (rooms) of src/node are layered as in `NODE_ROOMS`. A file may import only from its own room and from lower ones. */
+/**
+ * The subdirectories (rooms) of src/node are layered as in `NODE_ROOMS`. A file may import only from its own room and
+ * from lower ones.
+ */
 function checkFloor(path: string, target: string, line: number, report: Report): void {
   const from = floorOf(path)
   const to = floorOf(target)
@@ -137,7 +143,10 @@ function checkPackage(path: string, text: string, line: number, rules: RoomRules
   if (!allowed) report(line, 'package', `"${text}" does not belong into this room`)
 }
 
-/** Finds names that give access to the clock, randomness, timers, promises or the process, unless they are properties or keys. */
+/**
+ * Finds names that give access to the clock, randomness, timers, promises or the process, unless they are properties or
+ * keys.
+ */
 function checkPurity(tokens: readonly Token[], exceptions: readonly string[], report: Report): void {
   for (const [index, { kind, text, line }] of tokens.entries()) {
     if (kind !== 'word') continue

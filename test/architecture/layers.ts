@@ -143,8 +143,9 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. The time of day jumps
- * when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is written in dates.
+ * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. The time
+ * of day jumps when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is
+ * written in dates.
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',
@@ -160,7 +161,10 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/backup/progress.ts'
 ])
 
-/** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */
+/**
+ * The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are
+ * above all of them.
+ */
 export const NODE_ROOMS: readonly string[] = [
   'persistence',
   'connections',
@@ -178,7 +182,10 @@ export const NODE_ROOMS: readonly string[] = [
   'status'
 ]
 
-/** The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room there. */
+/**
+ * The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room
+ * there.
+ */
 export function floorOf(path: string): number | undefined {
   const [, room = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
   if (file === undefined) return NODE_ROOMS.length

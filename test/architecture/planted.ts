@@ -11,7 +11,10 @@ export interface PlantedRun {
 
 const HARNESS = new URL('../harness.js', import.meta.url).href
 
-/** Writes `body` to a temporary test file and runs it in a child process. `body` is JavaScript that can use `suite` and `expect`. */
+/**
+ * Writes `body` to a temporary test file and runs it in a child process. `body` is JavaScript that can use `suite` and
+ * `expect`.
+ */
 export function runPlanted(body: string): PlantedRun {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-planted-'))
   try {

@@ -15,7 +15,10 @@ const LEAK =
   "import { spawn } from 'node:child_process'\nconst c = spawn('sleep', ['60'], { stdio: 'inherit' }); c.unref()\n"
 const PASSING = "suite('p', (s) => { s.test('a', () => {}); s.test('b', () => {}) })"
 
-/** Creates a fake checkout with a test file for each entry of `files`. If the entry is null, the test has a source but no compiled file. */
+/**
+ * Creates a fake checkout with a test file for each entry of `files`. If the entry is null, the test has a source but
+ * no compiled file.
+ */
 function plant(files: Readonly<Record<string, string | null>>, fill = 10): string {
   const root = mkdtempSync(join(tmpdir(), 'gokeydb-runner-'))
   const fillers = Object.fromEntries(Array.from({ length: fill }, (_, index) => [`fill/f${index}`, PASSING]))
@@ -38,7 +41,10 @@ function plant(files: Readonly<Record<string, string | null>>, fill = 10): strin
   return root
 }
 
-/** The path of `node_modules`. It is beside `dist`. If this file runs in a renamed copy of `dist`, that copy has a link to `node_modules`. */
+/**
+ * The path of `node_modules`. It is beside `dist`. If this file runs in a renamed copy of `dist`, that copy has a link
+ * to `node_modules`.
+ */
 function nearestModules(): string {
   return MODULES.replace(/\/dist\/node_modules$/, '/node_modules')
 }
@@ -58,7 +64,9 @@ function run(
   return { code: status, lines: stdout.trimEnd().split('\n') }
 }
 
-/** Ways in which a test file can fail. In the runner's output, the line after the file's result must give the reason. */
+/**
+ * Ways in which a test file can fail. In the runner's output, the line after the file's result must give the reason.
+ */
 const FAILING: ReadonlyArray<{ name: string; body: string | null; says: string; score: string }> = [
   {
     name: 'a-failed-case',

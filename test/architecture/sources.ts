@@ -5,7 +5,10 @@ const TOPS = ['src', 'protocols', 'sim', 'test']
 /** All TypeScript files of the project, keyed by their path relative to the working directory. */
 export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts', '.tsx'])
 
-/** All TypeScript files, protobuf schemas, YAML files and documents, keyed by their path relative to the working directory. */
+/**
+ * All TypeScript files, protobuf schemas, YAML files and documents, keyed by their path relative to the working
+ * directory.
+ */
 export function readTexts(): ReadonlyMap<string, string> {
   const inRoot = ['README.md', 'config.yaml'].map((path) => [path, readFileSync(path, 'utf8')] as const)
   return new Map([...readFiles([...TOPS, 'docs'], ['.ts', '.tsx', '.proto', '.yaml', '.md']), ...inRoot])

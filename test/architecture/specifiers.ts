@@ -19,7 +19,10 @@ export function specifiersOf(tokens: readonly Token[]): Specifier[] {
   return found
 }
 
-/** Whether a word is a property (`a.import`, `{ import: 1 }`). The definition of a method named `import` is mistaken for an import. */
+/**
+ * Whether a word is a property (`a.import`, `{ import: 1 }`). The definition of a method named `import` is mistaken for
+ * an import.
+ */
 const isMember = (tokens: readonly Token[], index: number): boolean =>
   is(tokens[index - 1], '.') || is(tokens[index + 1], ':')
 
@@ -51,7 +54,8 @@ const isFrom = (tokens: readonly Token[], index: number): boolean =>
 function fromClause(tokens: readonly Token[], start: number): string | undefined {
   for (let i = start; i < tokens.length; i++) {
     if (isFrom(tokens, i)) return tokens[i + 1]?.text
-    if (is(tokens[i], '=') || is(tokens[i], ';')) return undefined // import x = require('…'): forbidden by erasableSyntaxOnly
+    // Import x = require('…'): forbidden by erasableSyntaxOnly.
+    if (is(tokens[i], '=') || is(tokens[i], ';')) return undefined
   }
   return undefined
 }

@@ -1,4 +1,6 @@
-/** One token of TypeScript source, with just enough detail to check the project's import rules. Comments are not tokens. */
+/**
+ * One token of TypeScript source, with just enough detail to check the project's import rules. Comments are not tokens.
+ */
 export interface Token {
   readonly kind: 'word' | 'string' | 'template' | 'number' | 'regex' | 'punctuation'
   /** The value of a string without quotes; otherwise the text itself. */

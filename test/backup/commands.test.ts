@@ -1,4 +1,7 @@
-/** `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in which nodes are killed. */
+/**
+ * `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in
+ * which nodes are killed.
+ */
 import {
   copyFileSync,
   existsSync,
@@ -172,7 +175,8 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  // Data directories may change without a migration, so these files are the way from one version to the next. Never write them anew.
+  // Data directories may change without a migration, so these files are the way from one version to the next. Never
+  // write them anew.
   test('restore also if commit 1724f00f has written them, full and incremental', async () => {
     const [full, incremental] = [
       'test/backup/fixtures/format-1-full.backup',

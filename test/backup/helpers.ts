@@ -32,7 +32,10 @@ export async function meddled<Result>(
   }
 }
 
-/** Calls `use` with a line for each key of the databases. It reads them by scans, which share no code with backups above the disk. */
+/**
+ * Calls `use` with a line for each key of the databases. It reads them by scans, which share no code with backups above
+ * the disk.
+ */
 export async function scanLines(
   client: Client,
   databases: readonly number[],
@@ -46,7 +49,9 @@ export async function scanLines(
   }
 }
 
-/** An atomic batch, which must succeed. Unlike `Client.transact`, it takes `expiresAt`, and operations as JSON has them. */
+/**
+ * An atomic batch, which must succeed. Unlike `Client.transact`, it takes `expiresAt`, and operations as JSON has them.
+ */
 export async function batch(client: Client, db: number, operations: readonly object[]): Promise<void> {
   await client.batch(JSON.stringify({ db, operations }), 'repeatable')
 }

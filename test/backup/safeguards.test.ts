@@ -1,4 +1,7 @@
-/** What a healthy cluster and a healthy disk never show, so the cluster is made up. Each case has caught a planted mistake that no other test did. */
+/**
+ * What a healthy cluster and a healthy disk never show, so the cluster is made up. Each case has caught a planted
+ * mistake that no other test did.
+ */
 import { truncateSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { createServer } from 'node:http'

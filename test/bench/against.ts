@@ -1,7 +1,8 @@
 /**
- * Compares this build's plain sets and gets with another build's, precisely enough to see a few per cent. Two things are in the way of that. The
- * speed of a shared machine changes from second to second, so the two loads alternate several times a second. And two clusters of the same build
- * differ, so many pairs of clusters are started, and each pair counts as one measurement.
+ * Compares this build's plain sets and gets with another build's, precisely enough to see a few per cent. Two things
+ * are in the way of that. The speed of a shared machine changes from second to second, so the two loads alternate
+ * several times a second. And two clusters of the same build differ, so many pairs of clusters are started, and each
+ * pair counts as one measurement.
  */
 import type { ChildProcess } from 'node:child_process'
 import { resolve } from 'node:path'

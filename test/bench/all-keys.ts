@@ -26,8 +26,8 @@ interface KeyRequests {
 const allKeys = ({ keyCount }: Ledger): number[] => Array.from({ length: keyCount }, (_, key) => key)
 
 /**
- * Writes every key once, through all nodes, while there are no other writes. Requests are pipelined, because a million keys one at a time would take
- * ten minutes.
+ * Writes every key once, through all nodes, while there are no other writes. Requests are pipelined, because a million
+ * keys one at a time would take ten minutes.
  */
 export async function writeKeys(urls: readonly string[], ledger: Ledger): Promise<void> {
   const writes = new Map<number, number>()
@@ -57,7 +57,10 @@ export async function writeKeys(urls: readonly string[], ledger: Ledger): Promis
   })
 }
 
-/** Sends one request for each key, over several connections to each node. @returns keys that were not requested because all connections had closed */
+/**
+ * Sends one request for each key, over several connections to each node.
+ * @returns keys that were not requested because all connections had closed
+ */
 async function askForAll(
   urls: readonly string[],
   keys: readonly number[],
@@ -71,7 +74,10 @@ async function askForAll(
   return keys.slice(next)
 }
 
-/** Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get no answer. */
+/**
+ * Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get
+ * no answer.
+ */
 async function askThrough(base: string, { take, requestOf, answered }: KeyRequests): Promise<void> {
   const { hostname, port } = new URL(base)
   const socket = connect({ host: hostname, port: Number(port), noDelay: true })
@@ -112,8 +118,8 @@ async function askThrough(base: string, { take, requestOf, answered }: KeyReques
 }
 
 /**
- * Retries a request, through another node each time, until it is answered. The request is not part of the measured load, so a refusal or a closed
- * connection does not count as a failure.
+ * Retries a request, through another node each time, until it is answered. The request is not part of the measured
+ * load, so a refusal or a closed connection does not count as a failure.
  */
 async function answerOf(
   urls: readonly string[],
@@ -131,8 +137,9 @@ async function answerOf(
 }
 
 /**
- * Finds keys that have lost a write: their value is neither that of the last acknowledged write nor that of a write with an unknown result. All keys
- * are read with pipelined requests, which takes minutes for a million keys. Those with a wrong value are then read once more, without pipelining.
+ * Finds keys that have lost a write: their value is neither that of the last acknowledged write nor that of a write
+ * with an unknown result. All keys are read with pipelined requests, which takes minutes for a million keys. Those with
+ * a wrong value are then read once more, without pipelining.
  * @returns one line for each lost key, with the value that was found
  */
 export async function findLost(

@@ -1,6 +1,7 @@
 /**
- * Compares two loads on one running cluster, to a percent or two. Both generators keep their connections, and are stopped and continued in turn,
- * several times a second. So whatever slows the machine for longer slows both, and no slice pays for starting a process or for handshakes.
+ * Compares two loads on one running cluster, to a percent or two. Both generators keep their connections, and are
+ * stopped and continued in turn, several times a second. So whatever slows the machine for longer slows both, and no
+ * slice pays for starting a process or for handshakes.
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'

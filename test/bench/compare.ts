@@ -23,7 +23,10 @@ export interface Measurement extends Load {
   readonly failures: number
   /** The resources that all server processes used, per request. */
   readonly used: Usage
-  /** What the disk itself was given per request, by any program, or NaN. `Usage.diskBytes` counts a whole folio of the page cache for each append to it. */
+  /**
+   * What the disk itself was given per request, by any program, or NaN. `Usage.diskBytes` counts a whole folio of the
+   * page cache for each append to it.
+   */
   readonly deviceBytes: number
   /** The resident memory of each server process after the last round. */
   readonly residentMib: readonly number[]
@@ -32,7 +35,8 @@ export interface Measurement extends Load {
 }
 
 /**
- * Runs the same load on every contender in turn, round after round, so that other programs on the machine affect all of them.
+ * Runs the same load on every contender in turn, round after round, so that other programs on the machine affect all of
+ * them.
  * @param say is called with the reason if a contender is left out
  * @returns one measurement for each contender that can run the load, in the same order
  */

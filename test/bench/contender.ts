@@ -13,8 +13,8 @@ export interface Load extends Pick<ClosedLoopOptions, 'onStart'> {
   readonly workload: string
   readonly connections: number
   /**
-   * For an open loop: how many requests are sent each second, however slow the answers are. Undefined for a closed loop, in which each connection
-   * sends the next request after an answer.
+   * For an open loop: how many requests are sent each second, however slow the answers are. Undefined for a closed
+   * loop, in which each connection sends the next request after an answer.
    */
   readonly perSecond?: number | undefined
 }
@@ -41,7 +41,10 @@ export interface System extends Readonly<Record<Kind, Work>> {
 
 const PRELOAD_WIDTH = 64
 
-/** Wraps an HTTP system as a contender. All values have `valueBytes` bytes. The load generator keeps its files in `directory`. */
+/**
+ * Wraps an HTTP system as a contender. All values have `valueBytes` bytes. The load generator keeps its files in
+ * `directory`.
+ */
 export function httpContender(system: System, valueBytes: number, directory: string): Contender {
   const keyCount = keyCountOf(valueBytes)
   const prepared = new Map<string, { readonly requests: Requests; readonly closed: ClosedLoop }>()

@@ -6,7 +6,8 @@ interface Line {
 }
 
 /**
- * For how many seconds after `fromMs` at least one node was installing a snapshot. Snapshots that failed are not counted.
+ * For how many seconds after `fromMs` at least one node was installing a snapshot. Snapshots that failed are not
+ * counted.
  * @param logs the JSON logs of the nodes, at level `info`
  * @param fromMs a Unix time, in ms
  */

@@ -25,14 +25,20 @@ const HEADINGS = {
 } as const
 export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
 
-/** By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches are still filling. */
+/**
+ * By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches
+ * are still filling.
+ */
 const RISES_MAX = [
   ['diskMib', 0.15],
   ['memoryMib', 0.1],
   ['p50Ms', 0.25],
   ['p99Ms', 0.5]
 ] as const
-/** By how much the slowest request of an interval may exceed the slowest two flushes in a row. A set waits for the batch before it, and its own. */
+/**
+ * By how much the slowest request of an interval may exceed the slowest two flushes in a row. A set waits for the batch
+ * before it, and its own.
+ */
 const STALL_MS_MAX = 100
 const FLUSH_EVERY_MS = 20
 /** On two cores, V8 is busy optimizing three nodes for some 20 s. */

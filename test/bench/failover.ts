@@ -6,10 +6,16 @@ import { quantile } from './statistics.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 
-/** What happens to the master (Raft leader). With `kill -9` its connections close. With `SIGSTOP` it is suspended, and no other node is notified. */
+/**
+ * What happens to the master (Raft leader). With `kill -9` its connections close. With `SIGSTOP` it is suspended, and
+ * no other node is notified.
+ */
 export type Fault = 'kill -9' | 'SIGSTOP'
 
-/** Measures the time from the master's fault to the next successful write through a slave. Returns one time per round, in ms, sorted. */
+/**
+ * Measures the time from the master's fault to the next successful write through a slave. Returns one time per round,
+ * in ms, sorted.
+ */
 export async function measureFailover(fault: Fault, rounds: number): Promise<number[]> {
   const directory = temporaryDirectory()
   const port = await freePorts(8)

@@ -9,7 +9,10 @@ import { describeEffort, effortOf, gokeydbContender, measureWith } from './sessi
 import type { Say } from './session.js'
 import { LAYOUT_DEFAULT } from './systems.js'
 
-/** `npm run bench -- front`: what a whole local get costs, beside a fixed answer on bare sockets. The difference bounds the cost of HTTP. */
+/**
+ * `npm run bench -- front`: what a whole local get costs, beside a fixed answer on bare sockets. The difference bounds
+ * the cost of HTTP.
+ */
 export async function measureFront(options: Options, say: Say): Promise<void> {
   const effort = effortOf(options, 7, 2, 10)
   options.end()

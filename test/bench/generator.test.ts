@@ -56,7 +56,10 @@ suite('the reader of HTTP answers', ({ test }) => {
 })
 
 suite('an open loop', ({ test }) => {
-  /** Sends 100 gets in half a second. The server answers request `number`, counted from 0, after `delayMs(number)`; undefined: never. */
+  /**
+   * Sends 100 gets in half a second. The server answers request `number`, counted from 0, after `delayMs(number)`;
+   * undefined: never.
+   */
   async function run(
     connections: number,
     delayMs: (number: number) => number | undefined,

@@ -6,9 +6,15 @@ import { residentMib, usageOf } from './usage.js'
 import { pause } from '../waiting.js'
 
 const NAMES = ['node1', 'node2', 'node3']
-/** How long to wait for V8 to finish its work after startup, in ms: it collects garbage after a minute, and optimizes code for three minutes. */
+/**
+ * How long to wait for V8 to finish its work after startup, in ms: it collects garbage after a minute, and optimizes
+ * code for three minutes.
+ */
 const SETTLE_MS = 200_000
-/** How long to wait between two checks for masters, in ms. More frequent checks would take CPU time that the nodes need for elections. */
+/**
+ * How long to wait between two checks for masters, in ms. More frequent checks would take CPU time that the nodes need
+ * for elections.
+ */
 const ASK_EVERY_MS = 100
 
 /** The cost of an idle cluster. */
@@ -20,7 +26,10 @@ export interface IdleResult {
   readonly electedMs: number
 }
 
-/** Measures three nodes that each hold all partitions: first while they idle for `seconds`, then while they restart together after a kill. */
+/**
+ * Measures three nodes that each hold all partitions: first while they idle for `seconds`, then while they restart
+ * together after a kill.
+ */
 export async function measureIdle(partitions: number, seconds: number): Promise<IdleResult> {
   const directory = temporaryDirectory()
   const port = await freePorts(8)

@@ -2,7 +2,10 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
 
-/** How long to wait between two checks of the nodes, in ms. More frequent checks would take CPU time from the measured load on this machine. */
+/**
+ * How long to wait between two checks of the nodes, in ms. More frequent checks would take CPU time from the measured
+ * load on this machine.
+ */
 export const CHECK_EVERY_MS = 1000
 
 interface JoinedNode {
@@ -14,7 +17,10 @@ interface JoinedNode {
 /** The maximum number of `--join` addresses that a new node gets. */
 const DOORS_MAX = 2
 
-/** Real nodes without a configuration file: the first founds a cluster, the others join it by its multiaddr, and the cluster places all copies. */
+/**
+ * Real nodes without a configuration file: the first founds a cluster, the others join it by its multiaddr, and the
+ * cluster places all copies.
+ */
 export class JoinedNodes {
   readonly #directory = temporaryDirectory()
   readonly #nodes = new Map<string, JoinedNode>()
@@ -52,7 +58,10 @@ export class JoinedNodes {
     return this.#node(name).http
   }
 
-  /** Starts a node, and waits until the cluster has admitted it. Its `/readyz` succeeds only later, when no partition lacks copies. */
+  /**
+   * Starts a node, and waits until the cluster has admitted it. Its `/readyz` succeeds only later, when no partition
+   * lacks copies.
+   */
   async start(name: string): Promise<void> {
     const doors = this.names.slice(0, DOORS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
     const origin = doors.length === 0 ? ['--partitions', String(this.#partitions)] : doors
@@ -94,8 +103,8 @@ export class JoinedNodes {
   }
 
   /**
-   * Waits until every partition has three copies, or one on each node if there are fewer nodes, and the copies are spread evenly over the nodes.
-   * With at least three nodes, the cluster must also tolerate the failure of one.
+   * Waits until every partition has three copies, or one on each node if there are fewer nodes, and the copies are
+   * spread evenly over the nodes. With at least three nodes, the cluster must also tolerate the failure of one.
    */
   async settle(partitions: number, limitMs: number): Promise<void> {
     const { names } = this

@@ -1,6 +1,9 @@
 import { VALUE_BYTES } from './load.js'
 
-/** Tracks which values each key can have, as far as the clients know: that of its last acknowledged write, or of any write with an unknown result. */
+/**
+ * Tracks which values each key can have, as far as the clients know: that of its last acknowledged write, or of any
+ * write with an unknown result.
+ */
 export class Ledger {
   /** The number of the last acknowledged write of each key; 0: never written. */
   readonly #acknowledged: Uint32Array
@@ -23,7 +26,10 @@ export class Ledger {
     return `${write} of ${key} `.padEnd(this.#valueBytes, 'v')
   }
 
-  /** Begins a write and returns its number. Returns undefined if the key already has a write in flight, as concurrent writes have no known order. */
+  /**
+   * Begins a write and returns its number. Returns undefined if the key already has a write in flight, as concurrent
+   * writes have no known order.
+   */
   begin(key: number): number | undefined {
     if (this.#writing.has(key)) return undefined
     this.#writing.add(key)
@@ -47,7 +53,10 @@ export class Ledger {
     return [...this.#doubtful.keys()]
   }
 
-  /** Records a value that was read when no earlier write could take effect any more. If it is possible, it becomes the only possible one. */
+  /**
+   * Records a value that was read when no earlier write could take effect any more. If it is possible, it becomes the
+   * only possible one.
+   */
   settle(key: number, value: string): void {
     if (!this.isPossible(key, value)) return
     this.#acknowledged[key] = this.#writeOf(key, value) as number
@@ -64,7 +73,10 @@ export class Ledger {
     return write !== undefined && (write === this.lastAcknowledged(key) || this.#isDoubtful(key, write))
   }
 
-  /** Whether a read may return this value. `since` is the last write that was acknowledged before the read began; an older value is stale. */
+  /**
+   * Whether a read may return this value. `since` is the last write that was acknowledged before the read began; an
+   * older value is stale.
+   */
   isFresh(key: number, value: string, since: number): boolean {
     const write = this.#writeOf(key, value)
     return write !== undefined && (write >= since || this.#isDoubtful(key, write))

@@ -32,7 +32,10 @@ export interface ClosedLoopOptions {
 
 export const hasWrk = (): boolean => spawnSync('wrk', ['--version']).error === undefined
 
-/** A load generator in which every connection waits for an answer before it sends the next request. So a slow server gets fewer requests. */
+/**
+ * A load generator in which every connection waits for an answer before it sends the next request. So a slow server
+ * gets fewer requests.
+ */
 export interface ClosedLoop {
   run(options: ClosedLoopOptions): Promise<Result>
 }
@@ -63,7 +66,10 @@ function done(summary, latency)
 end
 `
 
-/** Uses wrk if it is installed, because it takes the least CPU time from the servers on the same machine; otherwise autocannon. */
+/**
+ * Uses wrk if it is installed, because it takes the least CPU time from the servers on the same machine; otherwise
+ * autocannon.
+ */
 export function closedLoop(requests: Requests, base: string, directory: string, name: string): ClosedLoop {
   if (!hasWrk()) return { run: (options) => autocannonRun(requests, options) }
   const script = join(directory, 'load.lua')

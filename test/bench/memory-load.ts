@@ -16,7 +16,10 @@ export interface MemoryCase {
   readonly partitions: number
   readonly valueBytes: number
   readonly connections: number
-  /** How long each phase lasts: the sets, the gets, and with three or more nodes also the sets while one node is down and while it catches up. */
+  /**
+   * How long each phase lasts: the sets, the gets, and with three or more nodes also the sets while one node is down
+   * and while it catches up.
+   */
   readonly seconds: number
 }
 
@@ -36,9 +39,14 @@ export interface MemoryResult {
 }
 
 const SAMPLE_EVERY_MS = 10
-/** A client waits this many ms after a refusal. That is far less than `Retry-After` asks for, so the nodes get no rest. */
+/**
+ * A client waits this many ms after a refusal. That is far less than `Retry-After` asks for, so the nodes get no rest.
+ */
 const RETRY_AFTER_MS = 100
-/** Once the values written add up to this many bytes, keys are reused. That is more data than fits in the smaller memory limits. */
+/**
+ * Once the values written add up to this many bytes, keys are reused. That is more data than fits in the smaller memory
+ * limits.
+ */
 const DATA_BYTES_MAX = 400_000_000
 const NO_RATE: Rate = { perSecond: 0, refusedShare: 0 }
 
@@ -184,7 +192,10 @@ class Clients {
     }
   }
 
-  /** Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0 if no answer came. */
+  /**
+   * Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0
+   * if no answer came.
+   */
   #ask(url: string, formStart?: string): Promise<{ readonly status: number; readonly sizeBytes: number }> {
     const headers =
       formStart === undefined
@@ -219,8 +230,8 @@ class Clients {
 }
 
 /**
- * Sends sets, and then gets, through all nodes. With three or more nodes, the last node is killed after the sets and misses a second round of sets.
- * It is then restarted, and catches up during a third round.
+ * Sends sets, and then gets, through all nodes. With three or more nodes, the last node is killed after the sets and
+ * misses a second round of sets. It is then restarted, and catches up during a third round.
  */
 export async function measureLimited(measured: MemoryCase): Promise<MemoryResult> {
   const nodes = new WatchedNodes(measured)

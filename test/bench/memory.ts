@@ -6,7 +6,10 @@ import { measureLimited } from './memory-load.js'
 import type { Options } from './options.js'
 import { startGoKeyDb } from './systems.js'
 
-/** `npm run bench -- memory`: prints the table in README's section "Memory". @returns whether every node kept to its limit */
+/**
+ * `npm run bench -- memory`: prints the table in README's section "Memory".
+ * @returns whether every node kept to its limit
+ */
 export async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {
   const keyCount = options.number('--keys', 0)
   const limits = options.numbers('--limits', [256, 512, 0], { min: 0 })

@@ -11,14 +11,21 @@ import type { Phase } from './steady-load.js'
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
 const WIDTH = 64
-/** How long the maximum rate is measured, in seconds. An equally long warm-up run comes first, for the nodes' JIT compilers. */
+/**
+ * How long the maximum rate is measured, in seconds. An equally long warm-up run comes first, for the nodes' JIT
+ * compilers.
+ */
 const PEAK_SECONDS = 20
-/** How long the load runs before the first cluster change, in seconds: long enough to include the compactions that the load alone causes. */
+/**
+ * How long the load runs before the first cluster change, in seconds: long enough to include the compactions that the
+ * load alone causes.
+ */
 const BEFORE_SECONDS = 60
 const LIMIT_MS = 1_800_000
 /**
- * The limit for two targets. Under load, a change must take at most this many times as long as without load, plus `CHECK_EVERY_MS`. During the
- * change, the p99 latency of sets must be at most this many times the p99 before the first change.
+ * The limit for two targets. Under load, a change must take at most this many times as long as without load, plus
+ * `CHECK_EVERY_MS`. During the change, the p99 latency of sets must be at most this many times the p99 before the first
+ * change.
  */
 const RATIO_MAX = 2
 
@@ -26,14 +33,18 @@ const RATIO_MAX = 2
 interface Timed {
   readonly change: string
   readonly seconds: number
-  /** The part of `seconds` in which at least one snapshot was being installed. The rest was spent on steps of the change, and on waiting. */
+  /**
+   * The part of `seconds` in which at least one snapshot was being installed. The rest was spent on steps of the
+   * change, and on waiting.
+   */
   readonly copyingSeconds: number
 }
 
 /**
- * `npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node cluster with a lot of data. One
- * node is lost, one joins, the number of partitions doubles and halves, and one node leaves. All this happens twice: first without load, which shows
- * the time for copying, and then with half of the cluster's maximum load.
+ * `npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node
+ * cluster with a lot of data. One node is lost, one joins, the number of partitions doubles and halves, and one node
+ * leaves. All this happens twice: first without load, which shows the time for copying, and then with half of the
+ * cluster's maximum load.
  * @returns whether all targets were reached
  */
 export async function reportMoves(options: Options, say: (line: string) => void): Promise<boolean> {
@@ -121,7 +132,10 @@ async function moveAll(
   return timed
 }
 
-/** Collects a node's log, because `NodeProcess.err` keeps only the tail. Returns a function that stops collecting and returns the text. */
+/**
+ * Collects a node's log, because `NodeProcess.err` keeps only the tail. Returns a function that stops collecting and
+ * returns the text.
+ */
 function followLog({ child, err }: NodeProcess): () => string {
   let log = err
   const add = (text: string): void => {
@@ -147,7 +161,10 @@ async function leave(nodes: JoinedNodes, name: string): Promise<void> {
   )
 }
 
-/** Changes the number of partitions as an operator does, and waits until that is complete. @returns the number of copied bytes */
+/**
+ * Changes the number of partitions as an operator does, and waits until that is complete.
+ * @returns the number of copied bytes
+ */
 export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = LIMIT_MS): Promise<number> {
   const begun = await ask(nodes.at('n1'), 'POST', '/v1/cluster/scale', `partitions=${partitions}`)
   if (begun.status !== 200) throw new Error(`it did not begin: ${begun.status} ${begun.body}`)
@@ -174,7 +191,10 @@ export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = 
   return bytes
 }
 
-/** Measures the maximum rate: sets and gets answered per second in a closed loop, where each answer triggers the next request. */
+/**
+ * Measures the maximum rate: sets and gets answered per second in a closed loop, where each answer triggers the next
+ * request.
+ */
 async function peak(nodes: JoinedNodes, ledger: Ledger): Promise<number> {
   const { urls } = nodes
   const endMs = performance.now() + PEAK_SECONDS * 1000

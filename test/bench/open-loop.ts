@@ -10,21 +10,28 @@ export interface OpenLoopOptions {
   readonly base: string
   readonly requests: Requests
   readonly perSecond: number
-  /** The maximum number of requests in flight. Further requests wait for a free connection, and the wait counts as part of their latency. */
+  /**
+   * The maximum number of requests in flight. Further requests wait for a free connection, and the wait counts as part
+   * of their latency.
+   */
   readonly connections: number
   readonly seconds: number
   /** Seconds to wait for the last answers. */
   readonly patienceSeconds?: number
 }
 
-/** How often to check for requests that are due, in ms. A request can be sent up to this much late, and the delay counts as part of its latency. */
+/**
+ * How often to check for requests that are due, in ms. A request can be sent up to this much late, and the delay counts
+ * as part of its latency.
+ */
 const TICK_MS = 1
 /** How long to wait before replacing a broken connection, in ms. */
 const RECONNECT_AFTER_MS = 100
 
 /**
- * Sends requests at a fixed rate, however slow the answers are, and measures each latency from the time when the request was due. This is the latency
- * that independent users would experience (Tene, "How NOT to measure latency": no coordinated omission). Requests are not pipelined.
+ * Sends requests at a fixed rate, however slow the answers are, and measures each latency from the time when the
+ * request was due. This is the latency that independent users would experience (Tene, "How NOT to measure latency": no
+ * coordinated omission). Requests are not pipelined.
  */
 export async function openLoop(options: OpenLoopOptions): Promise<Result> {
   const loop = new OpenLoop(options)
@@ -39,7 +46,10 @@ class OpenLoop {
   readonly #options: OpenLoopOptions
   readonly #messages: readonly Buffer[]
   readonly #sockets = new Set<Socket>()
-  /** One function for each idle connection, which sends a request on it. The connection that has been idle longest is first. */
+  /**
+   * One function for each idle connection, which sends a request on it. The connection that has been idle longest is
+   * first.
+   */
   readonly #free: Array<(number: number) => void> = []
   /** The latency of each request, by its number; NaN until the request is answered. */
   readonly #latenciesMs: Float64Array
@@ -162,7 +172,10 @@ class OpenLoop {
     })
   }
 
-  /** The result of the run. A request without an answer counts as a failure, and its latency runs from when it was due until now. */
+  /**
+   * The result of the run. A request without an answer counts as a failure, and its latency runs from when it was due
+   * until now.
+   */
   #result(): Result {
     const now = performance.now()
     const count = this.#latenciesMs.length

@@ -68,12 +68,18 @@ const AGAINST_ETCD: Readonly<Record<string, Target>> = {
 }
 const NAMES = [...Object.keys(AGAINST_ETCD), 'kad-dht', 'idle']
 const OWED_AGAINST_KAD_DHT = 20
-/** The number of connections for an open loop (requests at a fixed rate): enough for any rate up to half of our peak throughput. */
+/**
+ * The number of connections for an open loop (requests at a fixed rate): enough for any rate up to half of our peak
+ * throughput.
+ */
 const CONNECTIONS_OPEN = 256
 
 const IDLE = { partitions: 64, seconds: 30, percentMax: 2 } as const
 
-/** `npm run bench -- owed`: measures the performance targets that are named, or else all. Returns whether they were reached. */
+/**
+ * `npm run bench -- owed`: measures the performance targets that are named, or else all. Returns whether they were
+ * reached.
+ */
 export async function measureOwed(options: Options, say: Say): Promise<boolean> {
   const effort = effortOf(options, 9, 2, 25) // on two cores, V8 is busy optimizing three nodes for some 20 s
   const copy = options.text('--json')

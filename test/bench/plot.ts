@@ -20,7 +20,10 @@ const LEGEND_Y = 52
 const CHARACTER_WIDTH = 6.6
 /** The maximum number of ticks on an axis. */
 const TICKS_MAX = 8
-/** Okabe and Ito's colours for colour-blind readers, without the yellow that is hard to see on white. Dashes distinguish lines of the same colour. */
+/**
+ * Okabe and Ito's colours for colour-blind readers, without the yellow that is hard to see on white. Dashes distinguish
+ * lines of the same colour.
+ */
 const COLOURS = ['#0a84d0', '#e06c00', '#009e73', '#cc5fa0', '#4aa8d8', '#b8860b']
 const DASHES = ['', '7 4', '2 4']
 
@@ -114,7 +117,10 @@ export function linearTicks(min: number, max: number): number[] {
   )
 }
 
-/** Ticks at powers of ten that cover `min` to `max`. A narrow range also gets ticks at 2 and 5 times each power; a wide one skips some powers. */
+/**
+ * Ticks at powers of ten that cover `min` to `max`. A narrow range also gets ticks at 2 and 5 times each power; a wide
+ * one skips some powers.
+ */
 export function logTicks(min: number, max: number): number[] {
   if (!(min <= max && min > 0 && Number.isFinite(max))) return [1, 10] // no value can be shown
   const first = Math.floor(Math.log10(min))

@@ -27,7 +27,10 @@ export const LEGEND = [
   'of all server processes (written: to connections and files); "gokeydb" is its rate as a multiple of that system\'s'
 ]
 
-/** Formats the measurements of one load as table rows, one per system. The first system (GoKeyDB) is compared with each of the others. */
+/**
+ * Formats the measurements of one load as table rows, one per system. The first system (GoKeyDB) is compared with each
+ * of the others.
+ */
 export function rowsOf(measurements: readonly Measurement[]): string[] {
   const [own] = measurements
   return measurements.map((measurement) => {
@@ -62,7 +65,10 @@ function row(cells: readonly string[]): string {
     .trimEnd()
 }
 
-/** Plots p99 latency against throughput for each workload. Each system is a line, with one point per connection count (open loop: per rate). */
+/**
+ * Plots p99 latency against throughput for each workload. Each system is a line, with one point per connection count
+ * (open loop: per rate).
+ */
 export function plotsOf(measurements: readonly Measurement[]): Record<string, string> {
   const plots: Record<string, string> = {}
   for (const workload of new Set(measurements.map((measurement) => measurement.workload))) {

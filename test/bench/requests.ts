@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import type { Kind, Step } from './workloads.js'
 
-/** A template for one kind of request to one benchmarked system. The placeholders `{key}` and `{value}` are filled in for each request. */
+/**
+ * A template for one kind of request to one benchmarked system. The placeholders `{key}` and `{value}` are filled in
+ * for each request.
+ */
 export interface Work {
   readonly base: string
   readonly method: 'GET' | 'POST' | 'PUT'
@@ -33,7 +36,10 @@ const KEY_COUNT_MAX = 10_000
 export const keyCountOf = (valueBytes: number): number =>
   Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
 
-/** Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no escaping in a form. */
+/**
+ * Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no
+ * escaping in a form.
+ */
 export function requestOf({ method, path, body, token }: Work, key: number, valueBytes: number): Request {
   const fill = (text: string): string =>
     text

@@ -2,11 +2,17 @@
 const HEAD_BYTES_MAX = 64 * 1024
 const NOTHING: Buffer = Buffer.alloc(0)
 
-/** Parses the answers on one HTTP/1.1 connection incrementally, so the bytes can arrive in pieces of any size. Only the status is kept. */
+/**
+ * Parses the answers on one HTTP/1.1 connection incrementally, so the bytes can arrive in pieces of any size. Only the
+ * status is kept.
+ */
 export class ResponseReader {
   readonly #onAnswer: (status: number) => void
   readonly #onBody: (part: Buffer) => void
-  /** What comes next, once `#skip` more bytes have been skipped: a head, the end of a body, a chunk's size, or a trailer (RFC 9112 section 7.1). */
+  /**
+   * What comes next, once `#skip` more bytes have been skipped: a head, the end of a body, a chunk's size, or a trailer
+   * (RFC 9112 section 7.1).
+   */
   #next: 'head' | 'end' | 'size' | 'trailer' = 'head'
   #skip = 0
   #status = 0

@@ -10,12 +10,18 @@ import type { Phase } from './steady-load.js'
 
 /** The parameters of `measureScaling`. */
 export interface ScalingOptions {
-  /** The initial number of nodes, and also of partitions: a power of two, at least 4. The same number of nodes joins later. */
+  /**
+   * The initial number of nodes, and also of partitions: a power of two, at least 4. The same number of nodes joins
+   * later.
+   */
   readonly nodes: number
   readonly keys: number
   /** Requests per second in total, far below the limit of the machine. */
   readonly perSecond: number
-  /** How long to measure the baseline before any change, in seconds. An equally long measurement follows once the new nodes have joined. */
+  /**
+   * How long to measure the baseline before any change, in seconds. An equally long measurement follows once the new
+   * nodes have joined.
+   */
   readonly secondsBefore: number
   /** The highest acceptable latency, as a multiple of the baseline. */
   readonly ratioMax: number
@@ -32,11 +38,14 @@ export const scalingOptionsDefault: ScalingOptions = {
   patienceSeconds: 600
 }
 
-/** The name of the phase whose latencies are not judged, because each process takes a CPU core away from the running nodes while it starts. */
+/**
+ * The name of the phase whose latencies are not judged, because each process takes a CPU core away from the running
+ * nodes while it starts.
+ */
 const STARTING = 'new nodes start'
 /**
- * How long the phase `STARTING` continues after the last new node is admitted, in ms. In this time the node connects to the others, and its JIT
- * compiler warms up.
+ * How long the phase `STARTING` continues after the last new node is admitted, in ms. In this time the node connects to
+ * the others, and its JIT compiler warms up.
  */
 const WARM_UP_MS = 2000
 /** The maximum number of lost keys that are listed. */

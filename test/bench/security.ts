@@ -24,7 +24,10 @@ interface Protection {
 
 interface Method {
   readonly description: string
-  /** @param contenders with the protection, and without @param base the plain address of the node that gets the requests */
+  /**
+   * @param contenders with the protection, and without
+   * @param base the plain address of the node that gets the requests
+   */
   measure(
     load: Load,
     contenders: readonly [Contender, Contender],
@@ -37,7 +40,8 @@ export const measureTls = (options: Options, say: Say): Promise<boolean> =>
   measureCost(options, say, {
     name: 'tls',
     owed: 0.7,
-    protect: (system) => ({ ...system, set: { ...system.set, base: system.set.base.replace('http:', 'https:') } }) // all requests go to the address of the sets
+    // All requests go to the address of the sets.
+    protect: (system) => ({ ...system, set: { ...system.set, base: system.set.base.replace('http:', 'https:') } })
   })
 
 /** `npm run bench -- token` */
@@ -120,7 +124,10 @@ function inSlices(options: Options): Method {
   }
 }
 
-/** As the other benchmarks measure: each round starts a load generator, and so includes its handshakes. The error is not known. */
+/**
+ * As the other benchmarks measure: each round starts a load generator, and so includes its handshakes. The error is not
+ * known.
+ */
 function inRounds(options: Options): Method {
   const effort = effortOf(options, 5, 5, 10)
   return {

@@ -80,7 +80,10 @@ export async function compareWithKadDht(
   })
 }
 
-/** Writes the results file and plots of the measurements. Also copies the results file to `copy`, the path given with `--json`. */
+/**
+ * Writes the results file and plots of the measurements. Also copies the results file to `copy`, the path given with
+ * `--json`.
+ */
 export function keep(
   name: string,
   results: Readonly<Record<string, unknown>>,

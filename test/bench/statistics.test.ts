@@ -12,7 +12,8 @@ suite('the ratio of two rates', ({ test }) => {
   })
 
   test('has the usual error of a mean if only one side varies', () => {
-    const varying = Array.from({ length: 101 }, (_, at) => [at === 100 ? 100 : at % 2 === 0 ? 90 : 110, 1] as const) // standard deviation 10
+    // Standard deviation 10.
+    const varying = Array.from({ length: 101 }, (_, at) => [at === 100 ? 100 : at % 2 === 0 ? 90 : 110, 1] as const)
     const { value, error } = ratioOfSums(
       varying,
       varying.map(() => [400, 2])

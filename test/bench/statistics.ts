@@ -1,7 +1,10 @@
 /** The median of several measurements, and their distance from it. */
 export interface Summary {
   readonly median: number
-  /** The largest distance of a measurement from the median, as a share of the median: all are within `median * (1 ± spread)`. */
+  /**
+   * The largest distance of a measurement from the median, as a share of the median: all are within
+   * `median * (1 ± spread)`.
+   */
   readonly spread: number
 }
 
@@ -31,8 +34,9 @@ export interface Estimate {
 type Sample = readonly [amount: number, per: number]
 
 /**
- * Compares two rates, each the sum of its amounts divided by the sum of its `per`. Samples with the same index were taken together, so noise that
- * they share cancels. The error is that of the delta method, which needs some dozens of pairs.
+ * Compares two rates, each the sum of its amounts divided by the sum of its `per`. Samples with the same index were
+ * taken together, so noise that they share cancels. The error is that of the delta method, which needs some dozens of
+ * pairs.
  */
 export function ratioOfSums(first: readonly Sample[], second: readonly Sample[]): Estimate {
   const rateOf = (samples: readonly Sample[]): { readonly rate: number; readonly influences: readonly number[] } => {

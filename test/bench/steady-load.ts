@@ -16,7 +16,9 @@ export class Phase {
   readonly setLatenciesMs: number[] = []
   failedFirst = 0
   failedTwice = 0
-  /** How many reads found no value, or a stale value (older than a write that was acknowledged before the read began). */
+  /**
+   * How many reads found no value, or a stale value (older than a write that was acknowledged before the read began).
+   */
   wrong = 0
   /** The reasons of failures, and how often each occurred. */
   readonly reasons = new Map<string, number>()
@@ -45,16 +47,19 @@ export class Phase {
 export interface SteadyLoadOptions {
   readonly ledger: Ledger
   readonly perSecond: number
-  /** HTTP addresses, used round-robin. Like a load balancer, the load drops an address from the rotation once it refuses a connection. */
+  /**
+   * HTTP addresses, used round-robin. Like a load balancer, the load drops an address from the rotation once it refuses
+   * a connection.
+   */
   targets(): readonly string[]
   /** HTTP addresses to which failed requests are sent again: those of the running nodes, at least two. */
   refuges(): readonly string[]
 }
 
 /**
- * An open loop of sets and gets of random keys. Requests are due at a fixed rate, whether or not earlier ones were answered. Each latency is measured
- * from the time when the request was due. A closed loop would send fewer requests while the cluster is slow, and so undersample its slowest
- * moments ("coordinated omission").
+ * An open loop of sets and gets of random keys. Requests are due at a fixed rate, whether or not earlier ones were
+ * answered. Each latency is measured from the time when the request was due. A closed loop would send fewer requests
+ * while the cluster is slow, and so undersample its slowest moments ("coordinated omission").
  */
 export class SteadyLoad {
   readonly phases: Phase[] = []
@@ -149,7 +154,10 @@ export class SteadyLoad {
     )
   }
 
-  /** Sends a request, and retries once on another node if it fails. Returns undefined if both attempts fail. A 404 (no such key) is not a failure. */
+  /**
+   * Sends a request, and retries once on another node if it fails. Returns undefined if both attempts fail. A 404 (no
+   * such key) is not a failure.
+   */
   async #twice(
     number: number,
     phase: Phase,

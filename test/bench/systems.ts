@@ -15,14 +15,21 @@ export interface GoKeyDb extends System {
 }
 
 export interface Layout {
-  /** The number of nodes. Each holds all partitions, and the first is the preferred master (Raft leader) of every partition. */
+  /**
+   * The number of nodes. Each holds all partitions, and the first is the preferred master (Raft leader) of every
+   * partition.
+   */
   readonly nodes: number
   readonly partitions: number
   /** The node that gets the requests: the master of all partitions, or another one that forwards them. */
   readonly via: 'master' | 'other'
-  /** Whether masters use leases, and so answer reads without a round of heartbeats (`tuning.clock_drift_percent_max`). */
+  /**
+   * Whether masters use leases, and so answer reads without a round of heartbeats (`tuning.clock_drift_percent_max`).
+   */
   readonly leases?: boolean
-  /** A directory with `cert.pem` and `key.pem`, if the nodes are to speak TLS too. The system's addresses stay plain. */
+  /**
+   * A directory with `cert.pem` and `key.pem`, if the nodes are to speak TLS too. The system's addresses stay plain.
+   */
   readonly tlsDirectory?: string
   /** The program, if it is not this checkout's. */
   readonly main?: string

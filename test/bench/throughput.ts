@@ -20,7 +20,10 @@ import type { Say } from './session.js'
 import { workloads } from './workloads.js'
 
 const CONNECTIONS_DEFAULT = [1, 16, 64, 256]
-/** The default for an open loop (`--rate`). One count suffices: the rate does not depend on it, as long as there are enough connections. */
+/**
+ * The default for an open loop (`--rate`). One count suffices: the rate does not depend on it, as long as there are
+ * enough connections.
+ */
 const CONNECTIONS_OPEN = [256]
 
 /** `npm run bench -- [WORKLOAD…] [options]`: each workload at each number of connections, or at each rate. */
@@ -82,7 +85,10 @@ export async function measureThroughput(options: Options, say: Say): Promise<voi
   keep('throughput', { layout, valueBytes, effort, fourNodes }, measurements, copy, say)
 }
 
-/** The names of the requested workloads. `mixed` stands for all mixed ones. Without an argument they are `set` and `get`. */
+/**
+ * The names of the requested workloads. `mixed` stands for all mixed ones. Without an argument they are `set` and
+ * `get`.
+ */
 function workloadsOf(words: readonly string[]): readonly string[] {
   const known = Object.keys(workloads)
   const names = words.flatMap((word) => (word === 'mixed' ? known.filter((name) => name.startsWith('mixed-')) : [word]))

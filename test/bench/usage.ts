@@ -10,7 +10,10 @@ export interface Usage {
   readonly cpuSeconds: number
   /** Bytes that the processes wrote to files and connections. */
   readonly writtenBytes: number
-  /** Bytes of disk writes that the processes caused. A cached page counts once, however often it changes before it is written back. */
+  /**
+   * Bytes of disk writes that the processes caused. A cached page counts once, however often it changes before it is
+   * written back.
+   */
   readonly diskBytes: number
 }
 
@@ -59,7 +62,9 @@ export function residentMib(pid: number | undefined): number {
   return Number(found?.[1] ?? 0) / 1024
 }
 
-/** The proportional set size (PSS) of a process: its resident memory, in which a page that n processes share counts 1/n. */
+/**
+ * The proportional set size (PSS) of a process: its resident memory, in which a page that n processes share counts 1/n.
+ */
 export function proportionalMib(pid: number): number {
   return Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
 }
@@ -68,6 +73,9 @@ export function proportionalMib(pid: number): number {
 export const directoryMib = (path: string): number =>
   Number.parseInt(spawnSync('du', ['-sk', path], { encoding: 'utf8' }).stdout, 10) / 1024
 
-/** The processor time that a hypervisor has withheld from this machine since its start, over all cores, in seconds ("steal" in proc(5)). */
+/**
+ * The processor time that a hypervisor has withheld from this machine since its start, over all cores, in seconds
+ * ("steal" in proc(5)).
+ */
 export const stolenSeconds = (): number =>
   Number(readFileSync('/proc/stat', 'latin1').split(/\s+/)[8]) / TICKS_PER_SECOND

@@ -1,4 +1,7 @@
-/** What watching costs: sets while the page is open and Prometheus scrapes every node each second, beside sets on the same cluster without either. */
+/**
+ * What watching costs: sets while the page is open and Prometheus scrapes every node each second, beside sets on the
+ * same cluster without either.
+ */
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { get } from 'node:http'
@@ -22,7 +25,10 @@ interface Watcher {
   end(): void | Promise<void>
 }
 
-/** Debian's Prometheus. It is stopped between slices, and makes up for a missed scrape at once, so it scrapes somewhat more often than each second. */
+/**
+ * Debian's Prometheus. It is stopped between slices, and makes up for a missed scrape at once, so it scrapes somewhat
+ * more often than each second.
+ */
 async function prometheus(urls: readonly string[], directory: string): Promise<Watcher> {
   const config = join(directory, 'prometheus.yml')
   writeFileSync(

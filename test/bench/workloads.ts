@@ -10,15 +10,21 @@ export interface Step {
   readonly key: number
 }
 
-/** Creates a function that generates the next steps of a workload. All `keyCount` keys exist before the workload begins. */
+/**
+ * Creates a function that generates the next steps of a workload. All `keyCount` keys exist before the workload begins.
+ */
 type Draw = (keyCount: number, random: Random) => () => readonly Step[]
 
-/** How many steps are generated in advance. The load generator cycles through them, and starts at a different offset in each run. */
+/**
+ * How many steps are generated in advance. The load generator cycles through them, and starts at a different offset in
+ * each run.
+ */
 const STEP_COUNT = 65_536
 
 /**
- * All workloads, by their names for `npm run bench`. `mixed-…` are YCSB's core workloads (Cooper et al., "Benchmarking
- * cloud serving systems with YCSB", 2010), with linearizable reads. YCSB's workload E needs scans, which do not exist yet.
+ * All workloads, by their names for `npm run bench`. `mixed-…` are YCSB's core workloads (Cooper et al.,
+ * "Benchmarking cloud serving systems with YCSB", 2010), with linearizable reads. YCSB's workload E needs scans, which
+ * do not exist yet.
  */
 export const workloads: Readonly<Record<string, Draw>> = {
   set: uniform('set'),
@@ -52,7 +58,10 @@ function updating(share: number): Draw {
   }
 }
 
-/** Workload D: the newest keys are read most. Here each new value replaces the oldest key, so that the amount of data stays the same. */
+/**
+ * Workload D: the newest keys are read most. Here each new value replaces the oldest key, so that the amount of data
+ * stays the same.
+ */
 function readingLatest(keyCount: number, random: Random): () => readonly Step[] {
   const age = zipfian(keyCount, YCSB_THETA, random)
   let newest = 0

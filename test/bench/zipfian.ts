@@ -5,9 +5,9 @@ export type Random = () => number
 export const YCSB_THETA = 0.99
 
 /**
- * Creates a generator of random ranks from 0 to less than `count`. Rank r occurs in proportion to 1 / (r + 1)^theta. The distribution is exact, and
- * comes from a table. YCSB uses an approximation (Gray et al., "Quickly generating billion-record synthetic databases", 1994) because it has many
- * more keys.
+ * Creates a generator of random ranks from 0 to less than `count`. Rank r occurs in proportion to 1 / (r + 1)^theta.
+ * The distribution is exact, and comes from a table. YCSB uses an approximation (Gray et al., "Quickly generating
+ * billion-record synthetic databases", 1994) because it has many more keys.
  */
 export function zipfian(count: number, theta: number, random: Random): () => number {
   const cumulative = new Float64Array(count)

@@ -5,7 +5,10 @@ import type { Shell } from '../../src/cli/commands.js'
 import { completionScript } from '../../src/cli/index.js'
 import { expect, skipped, suite } from '../harness.js'
 
-/** What is typed after `gokeydb`, and what the shell offers for the last word. The working directory is the root of the project. */
+/**
+ * What is typed after `gokeydb`, and what the shell offers for the last word. The working directory is the root of the
+ * project.
+ */
 const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['sc', ['scan', 'scale']],
   ['set k --if-a', ['--if-absent']],
@@ -33,10 +36,16 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['lock k -- unam', ['uname']],
   ['lock k -- cat config.y', ['config.yaml']]
 ]
-/** Cases skipped in fish: its helper functions do not recognize long flags with one dash, and can mistake a flag's value for a command. */
+/**
+ * Cases skipped in fish: its helper functions do not recognize long flags with one dash, and can mistake a flag's value
+ * for a command.
+ */
 const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
 
-/** Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions are stubbed. */
+/**
+ * Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions
+ * are stubbed.
+ */
 const ASK: Readonly<Record<Shell, (line: string) => string>> = {
   bash: (line) =>
     `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,

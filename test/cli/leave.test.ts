@@ -3,7 +3,10 @@ import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 import type { Answer } from './answering.js'
 
-/** Runs `use` with a fake node that gives the answers one after another, and then repeats the last one. Returns the requests. */
+/**
+ * Runs `use` with a fake node that gives the answers one after another, and then repeats the last one. Returns the
+ * requests.
+ */
 async function answeringInTurn(answers: readonly Answer[], use: (url: string) => Promise<void>): Promise<string[]> {
   const asked: string[] = []
   await answering((request) => {

@@ -119,7 +119,8 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('names the member to restart once, if the cluster follows an older file, whether the asked node is ready or not', async () => {
-    const detail = 'the cluster follows an older file; restart a' // test/node/succession.test.ts checks that the node uses these first words
+    // test/node/succession.test.ts checks that the node uses these first words.
+    const detail = 'the cluster follows an older file; restart a'
     for (const reasons of [[], [`copies: ${detail}`]]) {
       await answered(
         200,

@@ -51,7 +51,10 @@ const DONE: Plan = {
 const CANCELLING: Plan = { ...RUNNING, state: 'cancelling', reason: 'an operator cancelled it' }
 const CANCELLED: Plan = { ...CANCELLING, state: 'cancelled', partitions: { from: 4, to: 8, now: 4 } }
 
-/** A fake cluster that returns the given scaling plans in turn, and then repeats the last one. Records the command's requests and output. */
+/**
+ * A fake cluster that returns the given scaling plans in turn, and then repeats the last one. Records the command's
+ * requests and output.
+ */
 class Told {
   readonly asked: string[] = []
   readonly lines: string[] = []

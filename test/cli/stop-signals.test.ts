@@ -8,7 +8,10 @@ import { FakeNode } from '../http/fake-node.js'
 
 const MINUTE_MS = 60_000
 
-/** A fake node process that is being stopped. It records every step, and its clock advances only when the test calls `pass`. */
+/**
+ * A fake node process that is being stopped. It records every step, and its clock advances only when the test calls
+ * `pass`.
+ */
 class Process {
   readonly events: string[] = []
   /** The lines of the log that say why the stop began, and how it ended. They are not among the `events`. */

@@ -20,7 +20,10 @@ const conflict =
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new ClientError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
-/** Takes a lock from a cluster that gives these answers in order; a number is the revision after a wait. `asked` gets the requests. */
+/**
+ * Takes a lock from a cluster that gives these answers in order; a number is the revision after a wait. `asked` gets
+ * the requests.
+ */
 function acquire(request: LockRequest, steps: Array<Step | number>, asked: string[] = []): Promise<Lock | undefined> {
   return acquireLock(
     {

@@ -2,20 +2,29 @@ import { assert, Prng } from '../../src/base/index.js'
 import { describeEvent, rulesOf, type Event, type Faults, type NodeWorld, type World } from './worlds.js'
 
 /**
- * The result of exploring all ways in which nodes may create a cluster together (its founding). A world is the state of all nodes at one moment.
- * Events, such as a message or a restart, lead from one world to the next.
+ * The result of exploring all ways in which nodes may create a cluster together (its founding). A world is the state of
+ * all nodes at one moment. Events, such as a message or a restart, lead from one world to the next.
  */
 export interface Exploration {
   readonly worldCount: number
   /** The combinations of founded clusters that occur in any world, each as cluster ids joined by spaces. */
   readonly foundedSets: ReadonlySet<string>
-  /** The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such world. */
+  /**
+   * The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such
+   * world.
+   */
   readonly split: readonly string[] | undefined
-  /** The number of dead ends: worlds from which the nodes can no longer all become members of one cluster, even if no more disks are lost. */
+  /**
+   * The number of dead ends: worlds from which the nodes can no longer all become members of one cluster, even if no
+   * more disks are lost.
+   */
   readonly deadEndCount: number
   /** The events that lead to one of the dead ends; undefined if there are none. */
   readonly deadEnd: readonly string[] | undefined
-  /** How many members have a peer id in a new cluster's first map (its list of members and partitions): every count that occurs. */
+  /**
+   * How many members have a peer id in a new cluster's first map (its list of members and partitions): every count that
+   * occurs.
+   */
   readonly boundCounts: ReadonlySet<number>
 }
 
@@ -68,7 +77,10 @@ export function explore(faults: Faults): Exploration {
   }
 }
 
-/** Identifies a world by one character for each node and message. Founded clusters are left out, since the messages contain their maps. */
+/**
+ * Identifies a world by one character for each node and message. Founded clusters are left out, since the messages
+ * contain their maps.
+ */
 const keyOf = ({ nodes, messages }: World): string =>
   nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
 
@@ -86,7 +98,10 @@ function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] 
   return actions
 }
 
-/** The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from the complete worlds. */
+/**
+ * The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from
+ * the complete worlds.
+ */
 function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
   const reached = new Set<number>()
   const waiting = worlds.flatMap((world, at) => (isComplete(world) ? [at] : []))
@@ -99,8 +114,9 @@ function deadEndsOf(worlds: readonly World[], predecessors: ReadonlyArray<readon
 }
 
 /**
- * Follows random events, for cases with too many worlds to visit all. Returns the number of runs after which all nodes belonged to one cluster. If
- * two nodes belong to different clusters, it stops, and also returns the events that led to this.
+ * Follows random events, for cases with too many worlds to visit all. Returns the number of runs after which all nodes
+ * belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns the events that led to
+ * this.
  */
 export function wander(
   faults: Faults,

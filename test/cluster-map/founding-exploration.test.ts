@@ -3,8 +3,8 @@ import { explore, wander, type Exploration } from './explorer.js'
 import { clusterIdOf } from './harness.js'
 
 /**
- * Expects that the nodes never form two clusters, and never reach a dead end: a state from which they can no longer all join one cluster. At least
- * `worldCountMin` worlds (combined states of all nodes) must have been explored.
+ * Expects that the nodes never form two clusters, and never reach a dead end: a state from which they can no longer all
+ * join one cluster. At least `worldCountMin` worlds (combined states of all nodes) must have been explored.
  */
 function expectOneCluster({ split, deadEnd, worldCount }: Exploration, worldCountMin: number): void {
   expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)

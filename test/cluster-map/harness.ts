@@ -4,7 +4,10 @@ import type { FoundingEffect, FoundingRecord, FoundingRole, FoundingSetup } from
 export const NO_PROMISES: FoundingRecord = { proposed: undefined, accepted: undefined, contender: undefined }
 
 export const nodeName = (number: number): NodeName => toNodeName(`node${number}`)
-/** The peer id of a node after its disk was lost `wipes` times. Each 0 becomes z, because base58 has no 0. Tests print its end: `Node2Disk1`. */
+/**
+ * The peer id of a node after its disk was lost `wipes` times. Each 0 becomes z, because base58 has no 0. Tests print
+ * its end: `Node2Disk1`.
+ */
 export const peerOf = (number: number, wipes = 0): PeerId =>
   toPeerId(`12D3KooWTestPeerNode${number}Disk${wipes + 1}`.replaceAll('0', 'z'))
 /** The id that a node would give to a new cluster, after the node has lost its disk `wipes` times. */

@@ -430,7 +430,8 @@ suite('map commands that place replicas and remove members', ({ test }) => {
 
     const spread = foundMap(plan(4, [1, 2, 3, 4]))
     const automatic = { partitionCount: 2, replicaCount: 3, groups: [] }
-    const recovery = { member: member(4), term: toTerm(99), isEmpty: false, lastBucket: toBucket(1023) } // has already merged in partition 1
+    // Has already merged in partition 1.
+    const recovery = { member: member(4), term: toTerm(99), isEmpty: false, lastBucket: toBucket(1023) }
     for (const sealedAt of [undefined, { index: toLogIndex(5), term: toTerm(1) }]) {
       const partitions = spread.partitions.map((each, place) => ({
         ...each,

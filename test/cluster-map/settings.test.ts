@@ -38,7 +38,10 @@ const edit = (from: number, to: number): FileSettings => ({
   edits: [{ setting: 'partitions', before: [`nodes: ${from}`] }]
 })
 
-/** Returns the cluster map after the coordinator has recorded an edit of the configuration file as a request that has to wait. */
+/**
+ * Returns the cluster map after the coordinator has recorded an edit of the configuration file as a request that has to
+ * wait.
+ */
 const withWaiting = (map: ClusterMap, file: FileSettings): ClusterMap => ({
   ...map,
   requests: decideOnFile(map, NODE, file, 'not now').requests ?? []

@@ -12,8 +12,8 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 
 /**
- * The number of nodes and their possible faults, for a model check of founding: how the nodes listed in a configuration file agree on a new cluster.
- * Crashes are always possible, and so are lost, repeated or late messages.
+ * The number of nodes and their possible faults, for a model check of founding: how the nodes listed in a configuration
+ * file agree on a new cluster. Crashes are always possible, and so are lost, repeated or late messages.
  */
 export interface Faults {
   readonly nodeCount: number
@@ -21,7 +21,10 @@ export interface Faults {
   readonly founderWipesMax: number
   /** How many disks the other nodes may lose in total. */
   readonly otherWipesMax: number
-  /** Whether messages of ended processes reach nodes that started later. Real connections do not allow that, and it would lead to two clusters. */
+  /**
+   * Whether messages of ended processes reach nodes that started later. Real connections do not allow that, and it
+   * would lead to two clusters.
+   */
   readonly ghosts?: boolean
 }
 
@@ -51,8 +54,8 @@ interface Reaction {
 }
 
 /**
- * The state of all nodes at one moment. Messages are never removed: each can be delivered at any later moment, any number of times, or
- * never. That covers every loss, repetition and order.
+ * The state of all nodes at one moment. Messages are never removed: each can be delivered at any later moment, any
+ * number of times, or never. That covers every loss, repetition and order.
  */
 export interface World {
   readonly nodes: readonly NodeWorld[]
@@ -70,7 +73,10 @@ export interface Rules {
   successors(world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void
 }
 
-/** Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is one event away. */
+/**
+ * Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is
+ * one event away.
+ */
 export function rulesOf(faults: Faults): Rules {
   const nodes = new Interned<NodeWorld>()
   const messages = new Interned<Message>()
@@ -130,7 +136,8 @@ export function rulesOf(faults: Faults): Rules {
         case 'adopt':
           if (effect.kind === 'found') founded = effect.map
           clusterId = effect.map.clusterId
-          sent.push({ to: 'all', input: { kind: 'map', ...sender, map: effect.map } }) // sent to all nodes, requested or not
+          // Sent to all nodes, requested or not.
+          sent.push({ to: 'all', input: { kind: 'map', ...sender, map: effect.map } })
           sent.push({ to: 'all', input: { kind: 'hello', ...sender, clusterName: 'test', clusterId } })
           break
         case 'send': {

@@ -4,7 +4,10 @@ import { problemsOf, SAMPLE } from './sample.js'
 
 const MULTIADDR = '/ip4/10.0.0.4/tcp/9080'
 
-/** Each row makes the sample file invalid by replacing `from` with `to`, and lists all the problems that must be reported. */
+/**
+ * Each row makes the sample file invalid by replacing `from` with `to`, and lists all the problems that must be
+ * reported.
+ */
 const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; problems: string[] }> = [
   {
     name: 'a count that is not a power of two',

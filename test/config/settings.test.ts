@@ -11,7 +11,10 @@ interface Row {
   readonly [column: string]: unknown
 }
 
-/** The comment that config.yaml must have for a row of the settings table. `{name}` in the row's comment is replaced by the value of `row[name]`. */
+/**
+ * The comment that config.yaml must have for a row of the settings table. `{name}` in the row's comment is replaced by
+ * the value of `row[name]`.
+ */
 const commentOf = (row: Row): string => row.comment.replace(/\{(\w+)\}/g, (_, column: string) => String(row[column]))
 
 const rows = new Map<string, Row>([

@@ -108,8 +108,8 @@ const REPLICA_STATE = {
   }
 }
 /**
- * A stored value: a CRC-32 (from Python's zlib), format 0, revision 300 and the value "v". The CRC covers the key (hex 800007, then "user:1") and the
- * bytes after the CRC.
+ * A stored value: a CRC-32 (from Python's zlib), format 0, revision 300 and the value "v". The CRC covers the key (hex
+ * 800007, then "user:1") and the bytes after the CRC.
  */
 const GOLDEN_VALUE = 'de050f7500ac0276'
 

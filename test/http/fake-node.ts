@@ -26,7 +26,10 @@ import type {
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { ScriptedStore } from './scripted-store.js'
 
-/** How the fake node answers: at once during the call, in a later event-loop iteration, never, twice, with an error, or by throwing. */
+/**
+ * How the fake node answers: at once during the call, in a later event-loop iteration, never, twice, with an error, or
+ * by throwing.
+ */
 export type FakeMode =
   | { readonly kind: 'at-once' | 'later' | 'never' | 'twice' }
   | { readonly kind: 'fails'; readonly detail: KvErrorDetail }
@@ -44,8 +47,8 @@ export type FakeCall =
   | { readonly kind: 'watch'; readonly after: number; readonly timeoutMs: number }
 
 /**
- * Stands in for the real node behind the HTTP interface. Its cluster map changes only when a test sets `map_`. It records its calls, and keeps
- * callbacks that it has not called.
+ * Stands in for the real node behind the HTTP interface. Its cluster map changes only when a test sets `map_`. It
+ * records its calls, and keeps callbacks that it has not called.
  */
 export class FakeNode implements NodeApi {
   readonly scripted = new ScriptedStore()
@@ -54,7 +57,9 @@ export class FakeNode implements NodeApi {
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that answer each call. */
   readonly unanswered: Array<() => void> = []
-  /** How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value. */
+  /**
+   * How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value.
+   */
   looksUntilKnown = 0
   state: ClusterState | undefined
   readiness_: ReadinessReport = {

@@ -59,8 +59,8 @@ const sets = fc
   .map(([key, value, headers]) => post('/set', `key=${key === '' ? '' : `set-${key}`}&value=${value}`, headers))
 const plainGets = keys.map((key) => get(key, 'Accept: */*'))
 /**
- * Requests that offer to upgrade to HTTP/2, as Java's client does. After such a request node:http loses data that arrived in the same TCP segment.
- * The fast path (the server's own HTTP parser for common requests) does not.
+ * Requests that offer to upgrade to HTTP/2, as Java's client does. After such a request node:http loses data that
+ * arrived in the same TCP segment. The fast path (the server's own HTTP parser for common requests) does not.
  */
 const offers = fc
   .oneof(plainGets, sets)
@@ -158,7 +158,10 @@ interface Talk {
   /** Pipelined requests, sent in pieces that end at `borders`. */
   readonly requests: readonly Buffer[]
   readonly borders: readonly number[]
-  /** Sent only when all `requests` are answered, because it may be malformed, and node:http closes the connection after a malformed request. */
+  /**
+   * Sent only when all `requests` are answered, because it may be malformed, and node:http closes the connection after
+   * a malformed request.
+   */
   readonly last: Buffer
 }
 
@@ -187,8 +190,9 @@ async function sendPieces(client: RawClient, bytes: Buffer, borders: readonly nu
 }
 
 /**
- * Sends the same requests to the fast path and to node:http, and expects the same answers. The connection for node:http starts with a request that
- * the fast path does not support. After that, node:http handles all requests on the connection.
+ * Sends the same requests to the fast path and to node:http, and expects the same answers. The connection for node:http
+ * starts with a request that the fast path does not support. After that, node:http handles all requests on the
+ * connection.
  */
 async function compare(said: Talk): Promise<void> {
   const fixtures = await Promise.all([startFixture({ lingerMs: 50 }), startFixture({ lingerMs: 50 })])

@@ -56,7 +56,8 @@ suite('a malformed request', ({ test }) => {
 
   test('does no harm if its client disconnects before the answer', () =>
     withFixture({}, async ({ node, port, url }) => {
-      const connect = 'CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n' // as scanners for open proxies send it
+      // As scanners for open proxies send it.
+      const connect = 'CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n'
       for (const before of ['', 'DELETE /delete?key=a HTTP/1.1\r\nHost: x\r\n\r\n']) {
         node.mode = { kind: 'never' }
         const client = new RawClient(port)

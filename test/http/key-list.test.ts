@@ -37,7 +37,10 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
   ...(expiresAtMs === undefined ? {} : { expiresAt: expiresAtMs })
 })
 
-/** Writes a page often enough for it to be kept. @returns a function that says whether it still is, by changing a value as the node never would */
+/**
+ * Writes a page often enough for it to be kept.
+ * @returns a function that says whether it still is, by changing a value as the node never would
+ */
 function keep(writer: PageWriter, keys: readonly ScannedKey[]): () => boolean {
   writer.write(keys, undefined)
   writer.write(keys, undefined)

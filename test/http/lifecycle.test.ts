@@ -19,7 +19,10 @@ for (let i = 0; i < count; i++) connect(port, '127.0.0.1', () => { Atomics.add(t
 `
 
 const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\n\r\n`
-/** A request that the server's own parser (the fast path) leaves to node:http, which then handles all later requests of the connection. */
+/**
+ * A request that the server's own parser (the fast path) leaves to node:http, which then handles all later requests of
+ * the connection.
+ */
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
 async function listenError(host: string, port: number): Promise<ListenError> {
@@ -177,8 +180,8 @@ suite('connections', ({ test }) => {
       const connected = new SharedArrayBuffer(4)
       const clients = new Worker(CONNECTING, { eval: true, workerData: { port, count: COUNT, connected } })
       const count = new Int32Array(connected)
-      // This blocks the event loop, so the server accepts no connection: all must fit into the listen backlog. A client that does not fit retries
-      // only after a second, and finds the backlog still full.
+      // This blocks the event loop, so the server accepts no connection: all must fit into the listen backlog. A client
+      // that does not fit retries only after a second, and finds the backlog still full.
       for (let at = 0; at < COUNT; at = Atomics.load(count, 0))
         if (Atomics.wait(count, 0, at, 30_000) === 'timed-out') break
       expect.is(Atomics.load(count, 0), COUNT)

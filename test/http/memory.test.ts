@@ -133,7 +133,8 @@ suite('the memory of large answers', ({ test }) => {
       }
       const endMs = performance.now() + 60_000
       while ((await read()) !== 429) {
-        for (const client of stalled) client.send(get) // the kernel buffers some megabytes, the rest waits in the process
+        // The kernel buffers some megabytes, the rest waits in the process.
+        for (const client of stalled) client.send(get)
         if (performance.now() > endMs) throw new Error('no reader is refused')
       }
       for (const client of stalled) client.close()
@@ -155,7 +156,8 @@ suite('the memory of large answers', ({ test }) => {
       expect.is((await other.answer()).status, 429)
       client.socket.resetAndDestroy()
       await client.closed
-      // Node.js stops reading from a connection that has this much unsent data (back-pressure). So it notices the disconnect only at its next write.
+      // Node.js stops reading from a connection that has this much unsent data (back-pressure). So it notices the
+      // disconnect only at its next write.
       node.answerAll()
       node.mode = { kind: 'never' }
       const readers = [other, new RawClient(port)]

@@ -8,7 +8,10 @@ import { FakeNode } from './fake-node.js'
 import { RawClient, post } from './fixture.js'
 import { until } from '../waiting.js'
 
-/** A stand-in for future middlewares (access tokens, quotas, metrics). It refuses requests without the right token, and records all answers. */
+/**
+ * A stand-in for future middlewares (access tokens, quotas, metrics). It refuses requests without the right token, and
+ * records all answers.
+ */
 class Planted implements Middleware {
   readonly answered: string[] = []
   readonly durationsMs: number[] = []

@@ -47,7 +47,10 @@ function encodeBody([type, example]: readonly [string, unknown]): Blob | FormDat
   return form
 }
 
-/** Sends a request with the examples of what `call` does not give, and checks the answer against the document. Returns the status. */
+/**
+ * Sends a request with the examples of what `call` does not give, and checks the answer against the document. Returns
+ * the status.
+ */
 async function send(base: string, method: string, path: string, call: Call): Promise<number> {
   const operation = paths[path]?.[method] as Operation
   const [firstBody] = Object.entries(operation.requestBody?.content ?? {}).map(
@@ -111,7 +114,10 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
   return events.map(({ data }) => data)
 }
 
-/** The plain request, and one more for each example of an optional parameter, each kind of body, and each kind of answer. */
+/**
+ * The plain request, and one more for each example of an optional parameter, each kind of body, and each kind of
+ * answer.
+ */
 function documentedCalls({ operationId, parameters = [], requestBody, responses }: Operation): Call[] {
   const optional = parameters.filter(({ required, example }) => required !== true && example !== undefined)
   const withParameter = ({ name, example }: Parameter): Call => ({ given: { [name]: example } })
@@ -180,9 +186,9 @@ suite('/openapi.json', ({ test, before, after }) => {
         await send(node.http, 'put', '/v1/kv/{key}', {})
         const statuses: number[] = []
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
-        // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their other answers.
-        // Nor has it a fault lab; `test/lab/process/local.test.ts` holds the answers of one against the document.
-        // A snapshot's id comes from an earlier answer; `test/backup` reads real ones.
+        // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
+        // other answers. Nor has it a fault lab; `test/lab/process/local.test.ts` holds the answers of one against the
+        // document. A snapshot's id comes from an earlier answer; `test/backup` reads real ones.
         if (
           !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/snapshots') &&
           !path.startsWith('/v1/lab/')

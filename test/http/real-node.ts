@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs'
 import { type RunningNode, parseCommandLine, resolveStart, silentLogger, startNode } from '../../src/index.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
 
-/** Starts a whole node in this process, with a real disk and real ports, and waits until its cluster takes every kind of request. */
+/**
+ * Starts a whole node in this process, with a real disk and real ports, and waits until its cluster takes every kind of
+ * request.
+ */
 export async function startRealNode(name = 'node1', ...flags: string[]): Promise<RunningNode> {
   const command = parseCommandLine(
     ['--name', name, '--data', temporaryDirectory(), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...flags],

@@ -13,7 +13,10 @@ interface Pipeline {
   keyReads(): number
 }
 
-/** Starts pipelined requests, one for each character: `a` reads key a, `A` writes it, and `!` is a change without a key (to the cluster). */
+/**
+ * Starts pipelined requests, one for each character: `a` reads key a, `A` writes it, and `!` is a change without a key
+ * (to the cluster).
+ */
 function begin(requests: string): Pipeline {
   const order = new RequestOrder()
   const begun: string[] = []

@@ -159,7 +159,8 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     ;(await scripted.next('transact')).answer(valueAt(4))
     const { reader } = await scripted.watch({ kind: 'mark', position: '4' }, { kind: 'mark', position: '4' })
     const second = await scripted.next('transact')
-    reader.event({ kind: 'changes', changes: [], position: '5' }) // while the second read is in progress, which may miss the change
+    // While the second read is in progress, which may miss the change.
+    reader.event({ kind: 'changes', changes: [], position: '5' })
     second.answer(valueAt(4))
     ;(await scripted.next('transact')).answer(committed({ kind: 'missing' }))
     expect.is((await asked).status, 404)

@@ -7,8 +7,8 @@ import { RawClient, errorOf } from './fixture.js'
 const SHOP = 'https://shop.example'
 
 /**
- * Sends a request with these headers on a new connection, and returns the status. Connections are not reused: after one request that the server's
- * own fast parser does not support, node:http handles all later requests on that connection.
+ * Sends a request with these headers on a new connection, and returns the status. Connections are not reused: after one
+ * request that the server's own fast parser does not support, node:http handles all later requests on that connection.
  */
 type Ask = (headers: Readonly<Record<string, string>>, line?: string) => Promise<number>
 

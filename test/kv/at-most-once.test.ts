@@ -12,8 +12,8 @@ import { expect, suite } from '../harness.js'
 import { TestPartition, bucketOf, del, from, peerId, set, stateOf } from './harness.js'
 
 /**
- * A group of commands from one gateway, which is a node that receives requests from clients. `generation` counts the starts of its process. Commands
- * with a sequence number below `floor` have expired.
+ * A group of commands from one gateway, which is a node that receives requests from clients. `generation` counts the
+ * starts of its process. Commands with a sequence number below `floor` have expired.
  */
 interface Sent {
   readonly peer: number
@@ -23,8 +23,9 @@ interface Sent {
 }
 
 /**
- * Random log entries with the commands of four gateways. Groups of commands occur in any order, some of them late, and some two or three times. Each
- * group keeps its original floor, so the sequence number of a late command can be below the floor of a group that is earlier in the log.
+ * Random log entries with the commands of four gateways. Groups of commands occur in any order, some of them late, and
+ * some two or three times. Each group keeps its original floor, so the sequence number of a late command can be below
+ * the floor of a group that is earlier in the log.
  */
 function makeLog(random: Prng): OriginCommands[][] {
   const sent: Array<{ readonly at: number; readonly group: Sent }> = []
@@ -57,7 +58,10 @@ function makeLog(random: Prng): OriginCommands[][] {
   return entries
 }
 
-/** The rules of `src/kv/DESIGN.md`, "At most once", in the simplest form: nothing is forgotten except by these rules, and nothing is optimised. */
+/**
+ * The rules of `src/kv/DESIGN.md`, "At most once", in the simplest form: nothing is forgotten except by these rules,
+ * and nothing is optimised.
+ */
 class ReferenceModel {
   readonly data = new Map<string, { value: string; revision: number }>()
   readonly #sessions = new Map<string, { generation: number; floor: number; results: Map<number, AppliedResult> }>()

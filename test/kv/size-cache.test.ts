@@ -12,7 +12,8 @@ const BUCKETS = { first: toBucket(0), last: toBucket(0) }
 
 suite('the cache of sizes', ({ test }) => {
   test('knows the last size of a key or none, within its memory', () => {
-    const names = fc.oneof(fc.nat(300).map(String), fc.constantFrom('declinate', 'macallums', 'k'.repeat(1000))) // the first two collide in FNV-1a
+    // The first two collide in FNV-1a.
+    const names = fc.oneof(fc.nat(300).map(String), fc.constantFrom('declinate', 'macallums', 'k'.repeat(1000)))
     const puts = fc.array(fc.tuple(names, fc.option(fc.nat(2 ** 20), { nil: undefined })), {
       minLength: 400,
       maxLength: 600

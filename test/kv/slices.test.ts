@@ -18,7 +18,10 @@ const whole = (): TestPartition =>
     })
   )
 
-/** Splits a partition at a bucket (a fixed part of the key space), and returns the right part with its data. A real node moves no data on disk. */
+/**
+ * Splits a partition at a bucket (a fixed part of the key space), and returns the right part with its data. A real node
+ * moves no data on disk.
+ */
 function splitOff(left: TestPartition, at: number): TestPartition {
   const right = new TestPartition(new KvState({ ...left.state.split(toBucket(at)), bucketOf }))
   for (const [key, value] of left.data) {
@@ -196,7 +199,10 @@ suite('partitions that split and merge at random', ({ test }) => {
   })
 })
 
-/** Splits a random partition or merges it with the next one. Then rebuilds that partition's state from what a node would store, as in a restart. */
+/**
+ * Splits a random partition or merges it with the next one. Then rebuilds that partition's state from what a node would
+ * store, as in a restart.
+ */
 function reshape(parts: TestPartition[], random: Prng): void {
   const place = random.below(parts.length)
   const part = parts[place]!

@@ -294,7 +294,8 @@ suite('expiry', ({ test }) => {
         store.apply({ timeMs: 1050 })
         if (isRemoved) store.removeAll()
         const answer = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
-        return answer.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1') // without the revisions, of which the removal has used one
+        // Without the revisions, of which the removal has used one.
+        return answer.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1')
       })
     expect.equal(answers(false), answers(true))
   })

@@ -11,8 +11,9 @@ const version = (number: number, statement: string): MemberVersion => {
 }
 
 /**
- * Sends the node under test a digest (a list of versions of member records) from member 9, and returns the answer: the records that the node sends
- * (`told`), and those that it requests (`wants`). Each request names a member, and the version that the record must be newer than.
+ * Sends the node under test a digest (a list of versions of member records) from member 9, and returns the answer: the
+ * records that the node sends (`told`), and those that it requests (`wants`). Each request names a member, and the
+ * version that the record must be newer than.
  */
 function answer(
   solo: Solo,
@@ -47,8 +48,8 @@ function answer(
 }
 
 /**
- * A node that lists member 2 as alive, 3 as suspect, 4 as dead and 5 as left. It does not list 6, but remembers it as dead. All are at `@1.3`:
- * generation 1 (the count of process starts), incarnation 3.
+ * A node that lists member 2 as alive, 3 as suspect, 4 as dead and 5 as left. It does not list 6, but remembers it as
+ * dead. All are at `@1.3`: generation 1 (the count of process starts), incarnation 3.
  */
 function holder(): Solo {
   const solo = new Solo(1)

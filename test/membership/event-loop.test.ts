@@ -9,7 +9,10 @@ import { World } from '../../sim/world/world.js'
 import { suite, expect } from '../harness.js'
 import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
 
-/** Runs a `Membership` state machine on the real event loop. As in a real node, each pass (turn) handles the waiting inputs before the timers. */
+/**
+ * Runs a `Membership` state machine on the real event loop. As in a real node, each pass (turn) handles the waiting
+ * inputs before the timers.
+ */
 class Live {
   readonly core: Membership
   readonly events: MembershipEvent[] = []
@@ -18,8 +21,8 @@ class Live {
   })
   pings = 0
   /**
-   * The highest local health score so far (Lifeguard: 0 is healthy, higher is worse). A test could miss the peak in the current score, since the
-   * next answered probe lowers it again at once.
+   * The highest local health score so far (Lifeguard: 0 is healthy, higher is worse). A test could miss the peak in the
+   * current score, since the next answered probe lowers it again at once.
    */
   localHealthMax = 0
   /** Called for every ping. The ack follows as an input in a later turn. */
@@ -116,8 +119,9 @@ async function two(seed: string): Promise<World> {
 }
 
 /**
- * Lets node `a` ping node `b`. The ack arrives about 40 ms after the probe's interval has ended. If `pausesFrom` is given, `a` pauses that many
- * ms after the ping, and resumes once the ack has arrived. Returns the health of `b` according to `a`, and the local health score of `a`.
+ * Lets node `a` ping node `b`. The ack arrives about 40 ms after the probe's interval has ended. If `pausesFrom` is
+ * given, `a` pauses that many ms after the ping, and resumes once the ack has arrived. Returns the health of `b`
+ * according to `a`, and the local health score of `a`.
  */
 async function answeredLate(
   seed: string,

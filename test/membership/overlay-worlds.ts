@@ -46,7 +46,10 @@ export function listen(world: World): Sent[] {
   return sent
 }
 
-/** The neighbours that each peer watches, computed naively: sort the peers by position on each hash ring, and take the next and the previous one. */
+/**
+ * The neighbours that each peer watches, computed naively: sort the peers by position on each hash ring, and take the
+ * next and the previous one.
+ */
 export function neighboursBySorting(peers: readonly PeerId[]): Map<PeerId, Set<PeerId>> {
   const neighbours = new Map(peers.map((peer) => [peer, new Set<PeerId>()]))
   const positions = new Map(

@@ -19,7 +19,10 @@ function ringsOf(own: PeerId, others: Iterable<PeerId>): Rings {
 
 const sorted = (peers: Iterable<PeerId>): PeerId[] => [...peers].sort()
 
-/** An `Overlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's caller must keep up to date. */
+/**
+ * An `Overlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's
+ * caller must keep up to date.
+ */
 class Kept {
   readonly members: ProbeRing
   readonly overlay: Overlay

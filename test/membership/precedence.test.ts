@@ -84,7 +84,8 @@ suite('membership: precedence', ({ test }) => {
           [b, a]
         ] as const) {
           const solo = new Solo(1)
-          for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0')) // enough members for the suspicion to last
+          // Enough members for the suspicion to last.
+          for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
           solo.hear(3, two[0])
           solo.declareDead(3, two[1])
           expect.is(solo.stateOf(2), statementOf(greatest), `${statementOf(two[0])} then ${statementOf(two[1])}`)

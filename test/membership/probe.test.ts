@@ -193,8 +193,8 @@ suite('membership: probing', ({ test }) => {
     expect.is(prober.stateOf(2), 'alive@1.1', "the helper's answer carries the refutation")
   })
 
-  // The 900 ms case uses a longer network delay (`delayMs`) than usual. With the usual 1–5 ms, every ack would still arrive within the probe
-  // interval, and the test would check nothing.
+  // The 900 ms case uses a longer network delay (`delayMs`) than usual. With the usual 1–5 ms, every ack would still
+  // arrive within the probe interval, and the test would check nothing.
   for (const [inboundDelayMs, delayMs] of [
     [900, [55, 65]],
     [1100, [1, 5]]

@@ -23,7 +23,10 @@ export const resigned = (record: MemberRecord, number: number): MemberRecord => 
   signature: signaturesOf(number).sign(encodeSelfStatement(record))
 })
 
-/** A record about member `number`, signed by that member. The statement `alive@1.3` means alive, at generation 1 and incarnation 3. */
+/**
+ * A record about member `number`, signed by that member. The statement `alive@1.3` means alive, at generation 1 and
+ * incarnation 3.
+ */
 export function record(number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord {
   const [, health, generation, incarnation] = /^(alive|suspect|dead|left)@(\d+)\.(\d+)$/.exec(statement) ?? []
   if (health === undefined) throw new Error(`not a statement: ${statement}`)
@@ -47,7 +50,10 @@ export function record(number: number, statement: string, change: Partial<Member
 export const statementOf = (record: MemberRecord | undefined): string =>
   record === undefined ? 'unknown' : `${record.health}@${record.generation}.${record.incarnation}`
 
-/** A single `Membership` state machine (the core), driven step by step. Every peer that it pings answers at once, except `silentPeers`. */
+/**
+ * A single `Membership` state machine (the core), driven step by step. Every peer that it pings answers at once, except
+ * `silentPeers`.
+ */
 export class Solo {
   readonly core: Membership
   readonly options: MembershipOptions
@@ -81,7 +87,10 @@ export class Solo {
     this.core.step(peerOf(from), probe('ack', 0, updates), this.nowMs)
   }
 
-  /** Tells the core that member `from` has declared some members dead, and advances time until the core considers them dead too. */
+  /**
+   * Tells the core that member `from` has declared some members dead, and advances time until the core considers them
+   * dead too.
+   */
   declareDead(from: number, ...verdicts: MemberRecord[]): void {
     this.hear(from, ...verdicts)
     this.run(this.nowMs + suspicionMsMin(this.options, this.core.aliveCount))

@@ -25,7 +25,10 @@ function counting(number: number): Signatures & { readonly verified: Map<string,
 const forged = (number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord =>
   resigned(record(number, statement, change), 9)
 
-/** The membership state machine of member 1, after it has learned of members 2 to 4 and has finished gossiping about them. */
+/**
+ * The membership state machine of member 1, after it has learned of members 2 to 4 and has finished gossiping about
+ * them.
+ */
 function acquainted(signatures?: Signatures): Solo {
   const solo = new Solo(1, signatures === undefined ? {} : { signatures })
   for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.3'))

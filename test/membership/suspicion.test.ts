@@ -9,13 +9,17 @@ const terms = { minMs: 2000, maxMs: 30_000, confirmations: 3 }
 /** A suspicion of member 2, which member `by` reports after a failed probe. */
 const accused = (by: number): MemberRecord => ({ ...record(2, 'suspect@1.0'), accuser: peerOf(by) })
 
-/** The time at which a single `Membership` state machine (`Solo`) declares member 2 dead, if `confirmers` confirm the suspicion. */
+/**
+ * The time at which a single `Membership` state machine (`Solo`) declares member 2 dead, if `confirmers` confirm the
+ * suspicion.
+ */
 function deathMs(confirmers: readonly number[]): number {
   const options = { probeIntervalMs: 400, probeTimeoutMs: 150, suspicionMultiplier: 5, suspicionMaxMultiplier: 15 }
   const solo = new Solo(1, { options })
   for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
   solo.hear(3, record(2, 'suspect@1.0'))
-  for (const number of confirmers) solo.hear(3, accused(number)) // member 3 relays them all: only the accuser counts, not the sender
+  // Member 3 relays them all: only the accuser counts, not the sender.
+  for (const number of confirmers) solo.hear(3, accused(number))
   for (;;) {
     const untilMs = solo.nowMs + 10
     const events = solo.run(untilMs).flatMap((effects) => effects.events)

@@ -28,7 +28,10 @@ export class Node {
   conflict: IdentityConflict | undefined
   /** Added to the delay of messages to this node. */
   inboundDelayMs = 0
-  /** Whether the host is running, even if the process is not. Without the process, a running host refuses connections; a stopped host is silent. */
+  /**
+   * Whether the host is running, even if the process is not. Without the process, a running host refuses connections; a
+   * stopped host is silent.
+   */
   isHostUp = true
   paused: Array<() => void> | undefined
   wakeAtMs = Infinity
@@ -64,7 +67,10 @@ export class Node {
   }
 }
 
-/** A simulated cluster: membership cores with a virtual clock and a virtual network of ordered streams. The same seed gives the same history. */
+/**
+ * A simulated cluster: membership cores with a virtual clock and a virtual network of ordered streams. The same seed
+ * gives the same history.
+ */
 export class World {
   readonly random: Prng
   readonly nodes: Node[] = []
@@ -140,8 +146,8 @@ export class World {
   }
 
   /**
-   * Ends a process. `killed`: its connections close, and its host refuses new ones. `exited`: the same, but messages that it has sent still arrive.
-   * `host down`: peers are not notified, and no connection closes.
+   * Ends a process. `killed`: its connections close, and its host refuses new ones. `exited`: the same, but messages
+   * that it has sent still arrive. `host down`: peers are not notified, and no connection closes.
    */
   crash(node: Node, manner: 'killed' | 'exited' | 'host down' = 'killed'): void {
     if (manner === 'exited' && node.core !== undefined) this.#exited.add(node.core)
@@ -196,7 +202,10 @@ export class World {
     this.#settle(other)
   }
 
-  /** Separates the given nodes from all others, so that connections between the two sides are lost. Without an argument, heals the network. */
+  /**
+   * Separates the given nodes from all others, so that connections between the two sides are lost. Without an argument,
+   * heals the network.
+   */
   cut(side?: ReadonlySet<Node>): void {
     this.isCut = side === undefined ? () => false : (from, to) => side.has(from) !== side.has(to)
     for (const a of this.nodes) {

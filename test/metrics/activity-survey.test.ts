@@ -15,7 +15,9 @@ async function activityAt(world: World, name: string, withinMs: number): Promise
   return report as ActivityReport
 }
 
-/** Counts the questions that reach a node. With `isOld` they are dropped, as by a version that skips unknown messages. */
+/**
+ * Counts the questions that reach a node. With `isOld` they are dropped, as by a version that skips unknown messages.
+ */
 function watchQuestions(world: World, name: string): { count: number; isOld: boolean } {
   const { driver } = world.node(name)
   expect.ok(driver)

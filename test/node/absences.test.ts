@@ -9,7 +9,10 @@ const other = toMemberId(2)
 const first = toGeneration(1)
 
 suite('members that disappear and return again and again', ({ test }) => {
-  /** Member `one` is alternately absent and present, absent first. `spells` are the durations, in ms. Member `other` is always present. */
+  /**
+   * Member `one` is alternately absent and present, absent first. `spells` are the durations, in ms. Member `other` is
+   * always present.
+   */
   const live = (spells: readonly number[]): { absences: Absences; nowMs: number } => {
     const absences = new Absences(10_000)
     let nowMs = 0

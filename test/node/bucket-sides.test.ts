@@ -34,8 +34,9 @@ type Values = readonly Buffer[]
 const randomValues = (): Values => BUCKETS.map(() => randomBytes(MEBIBYTE))
 
 /**
- * One process that stores a partition's values in LevelDB, without the rest of a node. Each hash bucket has two storage areas, its front and back
- * side. One side holds the data; an incoming snapshot, called a draft, is written to the other.
+ * One process that stores a partition's values in LevelDB, without the rest of a node. Each hash bucket has two storage
+ * areas, its front and back side. One side holds the data; an incoming snapshot, called a draft, is written to the
+ * other.
  */
 class Store {
   readonly disk: LevelDisk
@@ -97,7 +98,10 @@ class Store {
     }
   }
 
-  /** Replaces the data by the draft. @param isKilled whether the process ends as soon as the replacement is on the disk */
+  /**
+   * Replaces the data by the draft.
+   * @param isKilled whether the process ends as soon as the replacement is on the disk
+   */
   replace(isKilled: boolean): void {
     this.#turn(() => {
       this.sides.replace(PARTITION, RANGE, [])
@@ -117,7 +121,10 @@ class Store {
     )
   }
 
-  /** Waits until each bucket has data only on its active side. @returns the number of values on the front and on the back sides */
+  /**
+   * Waits until each bucket has data only on its active side.
+   * @returns the number of values on the front and on the back sides
+   */
   async settled(): Promise<readonly number[]> {
     if (!this.sides.isFree(RANGE))
       await new Promise<void>((resolve) => {

@@ -20,7 +20,10 @@ const founded = (): ClusterMap =>
     replicaCount: 3
   })
 
-/** Nodes 1 … 4. At most one is the coordinator, which decides on changes of the cluster map. Messages arrive when `deliver` is called. */
+/**
+ * Nodes 1 … 4. At most one is the coordinator, which decides on changes of the cluster map. Messages arrive when
+ * `deliver` is called.
+ */
 class Nodes {
   map = founded()
   coordinator: number | undefined = 1

@@ -1,4 +1,7 @@
-/** What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its own nodes. */
+/**
+ * What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its
+ * own nodes.
+ */
 import { silentLogger, toBatchNumber, toEpoch } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { certificateStatement } from '../../protocols/cluster/index.js'

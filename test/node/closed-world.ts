@@ -62,7 +62,10 @@ export async function connect(world: World, at: string, peer: PeerId, hello: Par
   return stranger
 }
 
-/** A peer that knows the secret and the cluster's id asks for everything. @returns the kinds of messages that it gets, and whether `key 0` is left */
+/**
+ * A peer that knows the secret and the cluster's id asks for everything.
+ * @returns the kinds of messages that it gets, and whether `key 0` is left
+ */
 export async function intrude(
   world: World,
   at: string,

@@ -13,7 +13,10 @@ const HOUR_MS = 3_600_000
 
 const timeAt = (world: World, name: string): TimeReport | undefined => world.node(name).driver?.status().time
 
-/** How far a node's estimate was ahead of the true time in its last turn, in ms. Undefined while the node does not know the time. */
+/**
+ * How far a node's estimate was ahead of the true time in its last turn, in ms. Undefined while the node does not know
+ * the time.
+ */
 function errorAt(world: World, name: string): number | undefined {
   const { clock, driver } = world.node(name)
   const time = timeAt(world, name)

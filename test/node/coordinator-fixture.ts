@@ -11,7 +11,10 @@ export const REPLACE_AFTER_MS = 10_000
 /** The coordinator counts as finished once it has proposed no replica move for this long. */
 const CALM_MS = 4000
 
-/** A coordinator, which decides where replicas go, in a fake cluster with the given numbers of members, partitions and copies per partition. */
+/**
+ * A coordinator, which decides where replicas go, in a fake cluster with the given numbers of members, partitions and
+ * copies per partition.
+ */
 export class CoordinatorFixture {
   map: ClusterMap
   isCoordinator = true
@@ -95,7 +98,10 @@ export class CoordinatorFixture {
     return commands
   }
 
-  /** Tells the coordinator that all replicas are where the cluster map places them. Partitions in `except` send no report. */
+  /**
+   * Tells the coordinator that all replicas are where the cluster map places them. Partitions in `except` send no
+   * report.
+   */
   report(except: readonly number[] = [], master = 1): void {
     const groups = [
       ...this.map.partitions.map(({ id, range, replicas }) => ({

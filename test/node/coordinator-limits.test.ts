@@ -106,7 +106,10 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     let nowMs = fixture.settle(0)
     const voters = fixture.map.partitions[0]?.replicas ?? []
     fixture.goneSince.set(voters[2] as number, nowMs)
-    /** Keeps reporting for `ms` that the new member has no complete copy yet. @returns the member to which the map then assigns the copy */
+    /**
+     * Keeps reporting for `ms` that the new member has no complete copy yet.
+     * @returns the member to which the map then assigns the copy
+     */
     const successorAfter = (ms: number): number | undefined => {
       const newcomers = (): readonly MemberId[] =>
         fixture.map.partitions[0]?.replicas.filter((id) => !voters.includes(id)) ?? []

@@ -60,7 +60,10 @@ suite('the coordinator', ({ test }) => {
   })
 
   test('moves many small partitions at a time beside large ones, and partitions of 100 KB or 1 MB nearly as fast', () => {
-    /** Counts the coordinator's periodic checks until a new member has its share of the partitions: one count for the small, one for the large. */
+    /**
+     * Counts the coordinator's periodic checks until a new member has its share of the partitions: one count for the
+     * small, one for the large.
+     */
     const checksUntilBalanced = (largeBytes: number, largeCount: number): [small: number, large: number] => {
       const fixture = new CoordinatorFixture(3, 128)
       fixture.partitionBytes = 1000
@@ -199,7 +202,8 @@ suite('the coordinator', ({ test }) => {
     fixture.goneSince.set(2, 20_000)
     const held = fixture.load[1] as number
     expect.ok(held > 0)
-    fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(6), peer: peerOf(6) }).map // this member would get copies if the load were balanced now
+    // This member would get copies if the load were balanced now.
+    fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(6), peer: peerOf(6) }).map
     for (let nowMs = 60_000; nowMs < 60_000 + REPLACE_AFTER_MS; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
     fixture.settle(60_000 + REPLACE_AFTER_MS)
     expect.is(fixture.load[1], 0)
@@ -223,7 +227,8 @@ suite('the coordinator', ({ test }) => {
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS - 2000), [1, 2, 3])
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS), [1, 2, 4])
     fixture.goneSince.set(4, nowMs + REPLACE_AFTER_MS)
-    fixture.report([SYSTEM_PARTITION]) // the Raft group of the cluster map has not changed its voters yet, so its last report names the old ones
+    // The Raft group of the cluster map has not changed its voters yet, so its last report names the old ones.
+    fixture.report([SYSTEM_PARTITION])
     expect.equal(seated.length, 3)
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS + 2000), [1, 2, 3])
     admit(5)
@@ -275,7 +280,8 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
-      fixture.report([partition]) // no report for this partition: since the last one, its master may have placed a copy on the leaver
+      // No report for this partition: since the last one, its master may have placed a copy on the leaver.
+      fixture.report([partition])
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }
     expect.not(fixture.map.partitions.some((placed) => placed.replicas.includes(leaver)))
@@ -385,7 +391,10 @@ suite('the coordinator', ({ test }) => {
     for (const isHeard of [true, false]) lacksQuorum(isHeard)
   })
 
-  /** @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters' reports from then */
+  /**
+   * @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters'
+   * reports from then
+   */
   function lacksQuorum(isHeard: boolean): void {
     const before = new CoordinatorFixture(6, 16)
     const nowMs = before.settle(0)

@@ -41,7 +41,10 @@ suite('the report of a deposed master', ({ test }) => {
       },
       { ...defaultTuning, replaceAfterMs: 10_000, planStallMsMax: 60_000 }
     )
-    /** Has `master` (the Raft leader of the only partition) report to the coordinator that the replicas on the `unusable` members cannot be used. */
+    /**
+     * Has `master` (the Raft leader of the only partition) report to the coordinator that the replicas on the
+     * `unusable` members cannot be used.
+     */
     const report = (master: number, term: number, unusable: readonly number[]): void => {
       coordinator.report(
         [

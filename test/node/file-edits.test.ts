@@ -14,7 +14,10 @@ const NAMES = ['n1', 'n2', 'n3', 'n4']
 /** Replica groups that the cluster can never finish moving to, because n5 is never started. */
 const STUCK = [['n1', 'n2', 'n5']]
 
-/** Four simulated nodes that start with the same configuration file. Collects what they log about later edits of that file. */
+/**
+ * Four simulated nodes that start with the same configuration file. Collects what they log about later edits of that
+ * file.
+ */
 class Nodes {
   readonly world: World
   #lines: string[] = []
@@ -47,7 +50,10 @@ class Nodes {
     this.world.start(name)
   }
 
-  /** Restarts a node with this configuration file, and returns the first outcome that it logs for the edit (such as accepted or dropped). */
+  /**
+   * Restarts a node with this configuration file, and returns the first outcome that it logs for the edit (such as
+   * accepted or dropped).
+   */
   async edit(name: string, file: NamedFile): Promise<string> {
     this.#lines = []
     this.restart(name, file)

@@ -7,7 +7,10 @@ import { grown, mapOn } from './scaling-world.js'
 
 const NAMES = 'abcd'
 
-/** A cluster in which the coordinator (the leader of the cluster map's Raft group) and one other member cannot connect to each other. */
+/**
+ * A cluster in which the coordinator (the leader of the cluster map's Raft group) and one other member cannot connect
+ * to each other.
+ */
 async function separated(
   seed: string,
   forMs = 10_000
@@ -24,7 +27,10 @@ async function separated(
   return { world, coordinator, other }
 }
 
-/** Five nodes that are all voters in the cluster map's Raft group. The coordinator cannot connect to the last `count` of the other nodes. */
+/**
+ * Five nodes that are all voters in the cluster map's Raft group. The coordinator cannot connect to the last `count` of
+ * the other nodes.
+ */
 async function separatedVoters(
   seed: string,
   count: number

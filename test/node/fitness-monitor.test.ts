@@ -6,7 +6,10 @@ const TIMEOUT_MS = 1000
 /** Event loop delays are ignored for the first five election timeouts after a node starts. */
 const STARTED_MS = 5 * TIMEOUT_MS
 
-/** A node whose event loop turns every 50 ms, unless `stop` suspends the process. The duration of its disk flushes can be set. */
+/**
+ * A node whose event loop turns every 50 ms, unless `stop` suspends the process. The duration of its disk flushes can
+ * be set.
+ */
 class Loop {
   readonly fitnessMonitor = new FitnessMonitor({ heartbeatMs: HEARTBEAT_MS, electionTimeoutMsMin: TIMEOUT_MS }, 0)
   nowMs = 0

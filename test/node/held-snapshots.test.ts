@@ -1,4 +1,7 @@
-/** How long a node holds the snapshot of a backup. What a snapshot contains is checked by the simulator (`store-backups.yaml`). */
+/**
+ * How long a node holds the snapshot of a backup. What a snapshot contains is checked by the simulator
+ * (`store-backups.yaml`).
+ */
 import { describeKvError, toBucket } from '../../src/base/index.js'
 import { dataKey } from '../../src/disk-format/index.js'
 import { HELD_IDLE_MS_MAX } from '../../src/node/store/held-snapshots.js'

@@ -43,18 +43,25 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
 }
 
 /**
- * Messages that `lie` never sends, because by design they can stop a node or end its membership: a member can report that a node runs on an old
- * disk, and the coordinator can remove a member from the cluster map. (`sendMap` does send maps, but they keep the same nodes.)
+ * Messages that `lie` never sends, because by design they can stop a node or end its membership: a member can report
+ * that a node runs on an old disk, and the coordinator can remove a member from the cluster map. (`sendMap` does send
+ * maps, but they keep the same nodes.)
  */
 const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'refuse', 'mark', 'map', 'map-changes']
 
-/** Nor does it revoke nodes, or close the cluster, which ends the nodes that a forged map omits. By design, every member may do both. */
+/**
+ * Nor does it revoke nodes, or close the cluster, which ends the nodes that a forged map omits. By design, every member
+ * may do both.
+ */
 const isHarmless = (sample: unknown): boolean =>
   !/"revoke-node"|"add-invite"/.test(
     JSON.stringify(sample, (_key, value: unknown) => (typeof value === 'bigint' ? 0 : value))
   )
 
-/** One member of a cluster sends well-formed messages that no correct member would send. Many of their values are those of real messages. */
+/**
+ * One member of a cluster sends well-formed messages that no correct member would send. Many of their values are those
+ * of real messages.
+ */
 class Liar {
   readonly #world: World
   readonly #random: Prng
@@ -102,11 +109,13 @@ class Liar {
       )
       return (Array.isArray(value) ? copies.map(([, each]) => each) : Object.fromEntries(copies)) as Value
     }
-    if (name === 'durableBatch') return 0 as Value // with a higher number, the liar's own disk would seem to be rolled back
+    // With a higher number, the liar's own disk would seem to be rolled back.
+    if (name === 'durableBatch') return 0 as Value
     const seen = this.#seen.get(name)
     if (seen === undefined || this.#random.chance(1, 8) || !['number', 'string'].includes(typeof value)) return value
     const real = this.#pick(seen)
-    if (typeof real !== typeof value) return value // A `version` is a number in a handshake, but a text in the reply to a survey.
+    // A `version` is a number in a handshake, but a text in the reply to a survey.
+    if (typeof real !== typeof value) return value
     return (typeof real === 'number' && this.#random.chance(1, 3) ? real + 1 : real) as Value
   }
 

@@ -7,7 +7,10 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c', 'd']
 const LARGE = 'v'.repeat(200_000)
 
-/** `a` is the master of the only partition, and `d` has no replica. `receivers` gets an entry for each request that is forwarded from now on. */
+/**
+ * `a` is the master of the only partition, and `d` has no replica. `receivers` gets an entry for each request that is
+ * forwarded from now on.
+ */
 async function started(group = ['a', 'b', 'c']): Promise<{ world: World; receivers: string[] }> {
   const world = new World({ seed: 'inquiries' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [group] }))

@@ -8,7 +8,10 @@ import { ask, complete, crashInTurn, ends, filled, grown } from './scaling-world
 
 const KEY_COUNT = 24
 const ALL = { first: toBucket(0), last: toBucket(1023) }
-/** The logs retain only a few of the `MISSED` writes, so a member that missed them all needs a snapshot. At `BANDWIDTH`, that takes over 20 s. */
+/**
+ * The logs retain only a few of the `MISSED` writes, so a member that missed them all needs a snapshot. At `BANDWIDTH`,
+ * that takes over 20 s.
+ */
 const tuning = { replaceAfterMs: 20_000, logRetainBytes: 200_000, logBytesMin: 1000, lazyFlushMs: 10 }
 const MISSED = 50
 const VALUE = 'x'.repeat(50_000)
@@ -26,7 +29,10 @@ async function outdate(world: World, master: string, names: string): Promise<voi
     world.network.setLink(world.node(master).address, world.node(name).address, { bandwidth: BANDWIDTH })
 }
 
-/** A cluster of `a` and `b`, in which `b` has an outdated copy of the partition and is receiving a snapshot to replace it. */
+/**
+ * A cluster of `a` and `b`, in which `b` has an outdated copy of the partition and is receiving a snapshot to replace
+ * it.
+ */
 async function refilled(seed: string): Promise<World> {
   const world = await grown(seed, 'ab', 1, { replicas: 2, tuning })
   await filled(world, KEY_COUNT)
@@ -38,7 +44,10 @@ async function refilled(seed: string): Promise<World> {
   return world
 }
 
-/** Keeps `b` down until it has missed so many writes that it needs a snapshot. Then restarts `b`, and waits for the installation to begin. */
+/**
+ * Keeps `b` down until it has missed so many writes that it needs a snapshot. Then restarts `b`, and waits for the
+ * installation to begin.
+ */
 async function outdated(world: World, availableBytes = Infinity): Promise<void> {
   world.crash('b', 'nothing')
   await outdate(world, 'a', 'b')
@@ -167,7 +176,10 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
     await world.run(1000)
   }
 
-  /** How many values `b` has on one side of its disk. Each hash bucket has two storage areas, called sides, so that two copies can coexist. */
+  /**
+   * How many values `b` has on one side of its disk. Each hash bucket has two storage areas, called sides, so that two
+   * copies can coexist.
+   */
   const sizeOf = (world: World, isBack: boolean): number => world.node('b').disk.contents(dataRange(ALL, isBack)).length
 
   test(

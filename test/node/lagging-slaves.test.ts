@@ -8,7 +8,9 @@ const PARTITIONS = 16
 const LOG_BYTES = 1_000_000
 const VALUE = 'v'.repeat(5000)
 
-/** A cluster whose Raft logs have grown to their size limit. `snapshots` counts the snapshots that are sent from now on. */
+/**
+ * A cluster whose Raft logs have grown to their size limit. `snapshots` counts the snapshots that are sent from now on.
+ */
 async function longUsed(seed: string): Promise<{ readonly world: World; readonly snapshots: { count: number } }> {
   const world = new World({
     seed,

@@ -8,10 +8,15 @@ const NAMES = ['a', 'b', 'c']
 const VALUE = new Uint8Array(900_000).fill(65)
 const WRITERS = 4
 const FOLLOWERS = 2
-/** How many 900 kB values the second test writes. Their total exceeds both the limit on unacknowledged bytes and a partition's share of log space. */
+/**
+ * How many 900 kB values the second test writes. Their total exceeds both the limit on unacknowledged bytes and a
+ * partition's share of log space.
+ */
 const SLOWER_VALUES = 50
 
-/** Only one partition is written to. Its log can also use the shares of log space that belong to the idle partitions. */
+/**
+ * Only one partition is written to. Its log can also use the shares of log space that belong to the idle partitions.
+ */
 const PARTITIONS = 16
 
 const originOf = (partitions: number): NodeOrigin =>

@@ -13,8 +13,8 @@ const RECORDS = Array.from({ length: 10 }, (_, at) => ({
 }))
 
 /**
- * Returns the index of the last entry that compaction drops from a log of ten 1000-byte entries. The node has four logs, so each log's share is a
- * quarter of `allBytes`. Slaves need the entries after `neededIndex`.
+ * Returns the index of the last entry that compaction drops from a log of ten 1000-byte entries. The node has four
+ * logs, so each log's share is a quarter of `allBytes`. Slaves need the entries after `neededIndex`.
  */
 function dropped(
   neededIndex: number,

@@ -9,15 +9,24 @@ import { mapOn } from './scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const VALUE = new Uint8Array(900_000).fill(65)
-/** So many that one value per partition, sent all at once from master (leader) to slave (follower), would overflow the transport's 16 MiB queue. */
+/**
+ * So many that one value per partition, sent all at once from master (leader) to slave (follower), would overflow the
+ * transport's 16 MiB queue.
+ */
 const PARTITIONS = 64
 const FOLLOWERS = 2
-/** Limit on how often a value is sent to a slave, on average. We measured 2.5 when bytes in flight were limited per partition, not per slave. */
+/**
+ * Limit on how often a value is sent to a slave, on average. We measured 2.5 when bytes in flight were limited per
+ * partition, not per slave.
+ */
 const COPIES_MAX = 1.5
 
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
-/** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent (idle, no heartbeats). */
+/**
+ * Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent (idle, no
+ * heartbeats).
+ */
 async function startCluster(groups: string[][]): Promise<World> {
   const world = new World({ seed: 'many large values' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
@@ -32,7 +41,10 @@ function keyIn(world: World, partition: number): string {
     if (partitionAt(mapOn(world, 'a'), bucketOf(Buffer.from(`key ${count}`))).id === partition) return `key ${count}`
 }
 
-/** Starts a cluster, limits its links, and starts clients that write one large value after another. The returned counts are updated live. */
+/**
+ * Starts a cluster, limits its links, and starts clients that write one large value after another. The returned counts
+ * are updated live.
+ */
 async function startWriting(
   bandwidth: number,
   writerCount: number
@@ -71,9 +83,10 @@ suite('large values for many partitions', ({ test }) => {
     )
   })
 
-  // These writers saturate the links, so more writers would only wait longer. By chance, most of them can be waiting for the same master. That node's
-  // log entries share each link with the client values that it forwards to other masters, so they may get only half the bandwidth. At half of
-  // 1,250,000 bytes a second, 12 values take 17 s, and 24 would take longer than the timeout.
+  // These writers saturate the links, so more writers would only wait longer. By chance, most of them can be waiting
+  // for the same master. That node's log entries share each link with the client values that it forwards to other
+  // masters, so they may get only half the bandwidth. At half of 1,250,000 bytes a second, 12 values take 17 s, and 24
+  // would take longer than the timeout.
   for (const [bandwidth, writerCount] of [
     [1_250_000, 12],
     [500_000, 6]
@@ -134,7 +147,8 @@ suite('a quiescent partition beside a large value', ({ test }) => {
     const master = world.node('a')
     master.write({ op: 'set', key: Buffer.from(keyIn(world, 1)), value: VALUE }, { timeoutMs: 5000 }, () => {})
     await world.run(30)
-    await world.get('a', key, { timeoutMs: 30 }) // this read's heartbeats repeat the offer to stay quiescent, and queue behind the large value
+    // This read's heartbeats repeat the offer to stay quiescent, and queue behind the large value.
+    await world.get('a', key, { timeoutMs: 30 })
     master.disk.failReads(new DiskError('read_failed', 'a simulated read error'))
     await world.get('a', key, { consistency: 'local', timeoutMs: 5 })
     expect.is(master.driver?.partitions()[0]?.role, 'installing')

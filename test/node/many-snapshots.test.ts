@@ -6,8 +6,8 @@ const NAMES = ['a', 'b', 'c']
 const PARTITIONS = 64
 const KEYS = 10 * PARTITIONS
 /**
- * The time limit for receiving all snapshots (640 KB in total), in virtual ms. Receiving them took a minute when a node accepted only a few snapshots
- * at a time and refused the others.
+ * The time limit for receiving all snapshots (640 KB in total), in virtual ms. Receiving them took a minute when a node
+ * accepted only a few snapshots at a time and refused the others.
  */
 const WHOLE_WITHIN_MS = 5000
 

@@ -168,8 +168,9 @@ suite("a node's copy of the map", ({ test }) => {
 })
 
 /**
- * The part of the cluster map that reaches every node. `requests`, the list of requested settings, stays in the Raft group that stores the map. It
- * is not sent to other nodes with the map's changes (`src/cluster-map/DESIGN.md`, "Files and commands").
+ * The part of the cluster map that reaches every node. `requests`, the list of requested settings, stays in the Raft
+ * group that stores the map. It is not sent to other nodes with the map's changes (`src/cluster-map/DESIGN.md`,
+ * "Files and commands").
  */
 const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })
 

@@ -5,7 +5,10 @@ import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
 
-/** A client that must not miss an epoch (a version of the cluster map): it always resumes from the last epoch it saw, even if its node restarts. */
+/**
+ * A client that must not miss an epoch (a version of the cluster map): it always resumes from the last epoch it saw,
+ * even if its node restarts.
+ */
 class Client {
   readonly world: World
   readonly at: string

@@ -11,7 +11,10 @@ const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCou
 const mapWith = (peers: readonly PeerId[]): ClusterMap =>
   ({ members: peers.map((peer) => ({ peer })) }) as unknown as ClusterMap
 
-/** Members 1 … 4, some pairs of which are not connected. `heard` records the receiver and the original sender of each message. */
+/**
+ * Members 1 … 4, some pairs of which are not connected. `heard` records the receiver and the original sender of each
+ * message.
+ */
 class Net {
   readonly heard: string[] = []
   readonly gone = new Set<number>()
@@ -101,7 +104,9 @@ suite('messages that a third member forwards', ({ test }) => {
     expect.is(net.passes(2, 3, 1, [2, 3, 4]), 0)
   })
 
-  /** The messages that member 1 of 40 sends to reach all others, when it has completed a handshake only with member 2. */
+  /**
+   * The messages that member 1 of 40 sends to reach all others, when it has completed a handshake only with member 2.
+   */
   const sentToMany = (isConnected: boolean | undefined): unknown[] => {
     const sent: ClusterMessage[] = []
     const peers = Array.from({ length: 40 }, (_, index) => peerOf(index + 1))

@@ -22,7 +22,10 @@ const MAP_WITHOUT_LEARNER = {
   members: MAP.members.map((member) => (member.id === toMemberId(4) ? { ...member, peer: undefined } : member))
 }
 
-/** 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master (Raft leader), or undefined if there is none yet. */
+/**
+ * 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master (Raft leader), or undefined
+ * if there is none yet.
+ */
 function missing(
   report:
     | {

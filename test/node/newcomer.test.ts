@@ -83,7 +83,8 @@ suite('a new machine is ready when it has the copies that the cluster is missing
       for (const name of 'acd') expect.ok(await world.until(() => isReady(world, name), 20_000))
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.network.setLink(world.node('c').address, world.node('b').address, { bandwidth: 200_000 })
-      world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 }) // the coordinator hears from the master later than from the new node
+      // The coordinator hears from the master later than from the new node.
+      world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 })
       world.start('b')
       expect.ok(
         await world.until(
@@ -151,7 +152,8 @@ suite('a new machine is ready when it has the copies that the cluster is missing
       await world.run(20_000)
       world.wipe('b')
       world.network.setLink(world.node('c').address, world.node('b').address, { bandwidth: 200_000 })
-      world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 }) // the coordinator hears from the master later than from the new node
+      // The coordinator hears from the master later than from the new node.
+      world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 })
       world.start('b')
       expect.ok(
         await world.until(() => isReady(world, 'b'), 60_000),

@@ -6,7 +6,10 @@ import { ask, filled, grown, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 
-/** The nodes that have a copy of any partition, according to the cluster map on node `at`. The node named `late` is left out. */
+/**
+ * The nodes that have a copy of any partition, according to the cluster map on node `at`. The node named `late` is left
+ * out.
+ */
 const holders = (world: World, at: string, late: string): string[] => {
   const { members, partitions } = mapOn(world, at)
   return members
@@ -39,7 +42,8 @@ suite(
           await filled(world, KEY_COUNT)
           await world.run(3000)
           world.crash('e', 'nothing')
-          if (change === 'merge') await world.run(20_000) // the cluster merges no partitions while it still waits for the crashed node to return
+          // The cluster merges no partitions while it still waits for the crashed node to return.
+          if (change === 'merge') await world.run(20_000)
           expect.is(await ask(world, 'a', to), undefined)
           expect.ok(
             await world.until(() => mapOn(world, 'a').plan?.state === 'done', 120_000),

@@ -6,8 +6,8 @@ import { complete, filled, grown, isReady } from './scaling-world.js'
 
 const KEY_COUNT = 10
 /**
- * The cluster map lists all members and partitions. If most of the members that vote on changes to a node's map have been absent for this many ms,
- * the node accepts a newer map even from peers that it does not know.
+ * The cluster map lists all members and partitions. If most of the members that vote on changes to a node's map have
+ * been absent for this many ms, the node accepts a newer map even from peers that it does not know.
  */
 const OUTDATED_MS = 60_000
 

@@ -12,7 +12,10 @@ import { recover } from './recovery-life.js'
 
 const NAMED = ['a', 'b', 'c']
 const COUNT = 60
-/** The members that a node watches, the 2 other replicas, and up to 6 recently contacted to compare membership records or to send requests. */
+/**
+ * The members that a node watches, the 2 other replicas, and up to 6 recently contacted to compare membership records
+ * or to send requests.
+ */
 const CONNECTIONS_MAX = NEIGHBOURS_MAX + 2 + 6
 
 const originOf = (names: readonly string[]): NodeOrigin =>
@@ -87,7 +90,8 @@ suite('nodes in the overlay', ({ before, test }) => {
         )
     dialCount = 0
     await world.run(60_000)
-    // Once per sync interval (60 s for 60 nodes), each node may dial another one to compare membership records. Nothing else needs new connections.
+    // Once per sync interval (60 s for 60 nodes), each node may dial another one to compare membership records. Nothing
+    // else needs new connections.
     expect.ok(dialCount <= COUNT, `${dialCount} dials in a quiet minute`)
     expect.equal(told, [])
   })

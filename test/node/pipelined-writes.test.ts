@@ -8,10 +8,16 @@ import { expect, suite } from '../harness.js'
 const THREE = ['a', 'b', 'c']
 const KEY = Buffer.from('k')
 const WRITE_COUNT = 50
-/** Some messages are dropped, so a slave (follower) has to resend some of the writes to the master (leader) after one second. */
+/**
+ * Some messages are dropped, so a slave (follower) has to resend some of the writes to the master (leader) after one
+ * second.
+ */
 const network = { ...calmLink, dropOneIn: 20 }
 
-/** Sets `KEY` through a node. The write is queued in `order`, just as the HTTP server queues the requests of one connection. */
+/**
+ * Sets `KEY` through a node. The write is queued in `order`, just as the HTTP server queues the requests of one
+ * connection.
+ */
 function write(
   world: World,
   through: string,

@@ -24,7 +24,10 @@ async function grown(
   return world
 }
 
-/** How many replicas each node holds on its disk and serves, not counting the system partition (which replicates the cluster map). */
+/**
+ * How many replicas each node holds on its disk and serves, not counting the system partition (which replicates the
+ * cluster map).
+ */
 const held = (world: World): Record<string, number> =>
   Object.fromEntries(world.running().map((node) => [node.name, node.driver?.status().partitions.replicas ?? 0]))
 const mastered = (world: World): number[] =>

@@ -11,7 +11,10 @@ import type { Replica } from '../../src/node/replicas/replica.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
-/** The map of a cluster with three members and one partition. @param replicas the members that hold the partition, as indexes from 0 */
+/**
+ * The map of a cluster with three members and one partition.
+ * @param replicas the members that hold the partition, as indexes from 0
+ */
 const mapWith = (replicas: readonly number[]): ClusterMap =>
   foundMap({
     clusterId: clusterIdOf(1),
@@ -118,7 +121,10 @@ suite('a replica that the map does not place here', ({ test }) => {
 })
 
 suite('a master whose slave has no usable copy', ({ test }) => {
-  /** The replica on member 1, which is either the master (Raft leader) or damaged. Member 2 is a learner that needs a snapshot but gets none. */
+  /**
+   * The replica on member 1, which is either the master (Raft leader) or damaged. Member 2 is a learner that needs a
+   * snapshot but gets none.
+   */
   const replicaOf = (isMaster: boolean): Replica =>
     ({
       partition: toPartitionId(0),
@@ -238,8 +244,8 @@ suite('the report that is sent when a learner is added', ({ test }) => {
 })
 
 suite('a new master', ({ test }) => {
-  // A follower counts as caught up if it has all that was committed at the last heartbeat. Before a new master's first heartbeat, any follower
-  // that answers passes this check.
+  // A follower counts as caught up if it has all that was committed at the last heartbeat. Before a new master's first
+  // heartbeat, any follower that answers passes this check.
   test('keeps an old copy until the new one has the log up to the last change of the replicas', () => {
     const steps: string[] = []
     const reconciler = reconcilerWith(

@@ -46,8 +46,9 @@ const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy 
 const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartitionId(partition))?.range ?? ALL
 
 /**
- * What the coordinator decides in a recovery if members 1, 2, … hold these copies. Each row is [partition id, member whose copy is used, the
- * partition's last hash bucket]. The third value is 'empty' if the partition starts without data.
+ * What the coordinator decides in a recovery if members 1, 2, … hold these copies. Each row is [partition id, member
+ * whose copy is used, the partition's last hash bucket]. The third value is 'empty' if the partition starts without
+ * data.
  */
 const decided = (...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] => decidedOn({}, ...copies)
 

@@ -50,7 +50,10 @@ const RECOVERED: ClusterMap = {
   }))
 }
 
-/** The replicas of a node that has just started, on a fake disk that completes range deletions only when the test calls `settle`. */
+/**
+ * The replicas of a node that has just started, on a fake disk that completes range deletions only when the test calls
+ * `settle`.
+ */
 class Started {
   readonly replicas: ReplicaSet
   /** Deletions that the disk has not completed. */

@@ -7,7 +7,10 @@ import { complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 40
 
-/** A cluster that lost all nodes but `a`, and was forced to go on without them (`recover`). New nodes `x` and `y` then joined and got replicas. */
+/**
+ * A cluster that lost all nodes but `a`, and was forced to go on without them (`recover`). New nodes `x` and `y` then
+ * joined and got replicas.
+ */
 async function survivedBy(seed: string): Promise<World> {
   const world = await grown(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
   await world.run(3000)
@@ -24,7 +27,10 @@ async function survivedBy(seed: string): Promise<World> {
   return world
 }
 
-/** The partitions that had lost all copies and started again on `a`, without data. @param isPlaced whether `a` still has a replica of them */
+/**
+ * The partitions that had lost all copies and started again on `a`, without data.
+ * @param isPlaced whether `a` still has a replica of them
+ */
 function continuedEmpty(world: World, isPlaced: boolean): readonly PartitionId[] {
   const { members, partitions } = mapOn(world, 'a')
   const self = members.find(({ name }) => name === 'a')?.id

@@ -6,12 +6,18 @@ import { ask, grown, isReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 const NAMES = 'abcdefgh'
-/** How long a process keeps running after its node has left the cluster, in µs. The same duration as `DEPARTED_MS` in src/ports/node-api.ts. */
+/**
+ * How long a process keeps running after its node has left the cluster, in µs. The same duration as `DEPARTED_MS` in
+ * src/ports/node-api.ts.
+ */
 const DEPARTED_US = 2_000_000
 
 const pick = <Value>(random: Prng, values: readonly Value[]): Value => values[random.below(values.length)] as Value
 
-/** Asks a node to recover the cluster without the nodes in `lost`, which are lost for good. @returns why it refused, or undefined if it did not */
+/**
+ * Asks a node to recover the cluster without the nodes in `lost`, which are lost for good.
+ * @returns why it refused, or undefined if it did not
+ */
 export async function recover(world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => {
@@ -50,7 +56,10 @@ export async function leave(world: World, at: string, name: string): Promise<KvE
   return answer?.[0]
 }
 
-/** Writes through a node every 10 ms until stopped. @returns the keys whose writes were acknowledged, and a function that stops writing */
+/**
+ * Writes through a node every 10 ms until stopped.
+ * @returns the keys whose writes were acknowledged, and a function that stops writing
+ */
 function writeOn(world: World, at: string): { readonly acknowledged: ReadonlySet<string>; readonly stop: () => void } {
   const acknowledged = new Set<string>()
   let isOver = false
@@ -85,7 +94,10 @@ async function joins(world: World, name: string, through: readonly string[]): Pr
   await isReady(world, name)
 }
 
-/** Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from the cluster map. */
+/**
+ * Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from
+ * the cluster map.
+ */
 export async function joinedAfterLoss(seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1, { tuning: { replaceAfterMs: 5000 } })
   world.lose('c')
@@ -99,7 +111,10 @@ export async function joinedAfterLoss(seed: string): Promise<World> {
   return world
 }
 
-/** Waits until all these nodes have the same cluster map. If two nodes acted as coordinator (the map's leader), the maps would stay different. */
+/**
+ * Waits until all these nodes have the same cluster map. If two nodes acted as coordinator (the map's leader), the maps
+ * would stay different.
+ */
 export async function agree(world: World, names: readonly string[]): Promise<void> {
   const maps = (): string[] => names.map((name) => JSON.stringify(mapOn(world, name)))
   expect.ok(await world.until(() => new Set(maps()).size === 1, 20_000), `one map: ${[...new Set(maps())].join('\n')}`)
@@ -117,9 +132,9 @@ async function heldKeys(world: World, names: readonly string[]): Promise<Set<str
 }
 
 /**
- * A cluster loses any number of machines for good at any moment, maybe while it scales or a member leaves. An operator recovers it and adds new
- * machines. Afterwards every key with a remaining copy must be readable, all partitions must take writes, and the cluster must tolerate as many
- * failures as before.
+ * A cluster loses any number of machines for good at any moment, maybe while it scales or a member leaves. An operator
+ * recovers it and adds new machines. Afterwards every key with a remaining copy must be readable, all partitions must
+ * take writes, and the cluster must tolerate as many failures as before.
  */
 export async function recoveryLife(seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
   const random = new Prng(`recovery ${seed}`)
@@ -157,9 +172,9 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
   if (lost.length === members.length) lost.pop()
   if (lost.length === 0) lost.push(members[0] as string)
   const left = [...members.filter((name) => !lost.includes(name)), ...(late === undefined ? [] : ['new'])]
-  // In some runs the lost nodes are cut off, not crashed. This is not done while a member is leaving, because each side might then remove the other
-  // side's members from its map. A node takes a newer map only from members of its own map, so the lost nodes might never learn that they were
-  // declared lost.
+  // In some runs the lost nodes are cut off, not crashed. This is not done while a member is leaving, because each side
+  // might then remove the other side's members from its map. A node takes a newer map only from members of its own map,
+  // so the lost nodes might never learn that they were declared lost.
   const isCutOff = leaver === undefined && random.below(3) === 0
   if (isCutOff) {
     world.partition(lost, left)
@@ -171,8 +186,10 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     }
   }
   if (late !== undefined && left.includes(late)) world.start(late)
-  await world.run(pick(random, [500, 1000, 10_000])) // meanwhile, nodes delete their old copies of partitions that had moved to the lost machines
-  if (left.some((name) => world.node(name).hasDeparted)) return // the leaving member has handed everything over to the lost machines
+  // meanwhile, nodes delete their old copies of partitions that had moved to the lost machines.
+  await world.run(pick(random, [500, 1000, 10_000]))
+  // The leaving member has handed everything over to the lost machines.
+  if (left.some((name) => world.node(name).hasDeparted)) return
   const held = await heldKeys(world, left)
   // A leaving member continues to leave, unless all other members are lost.
   const staying = left.length === 1 ? left : left.filter((name) => name !== leaver)
@@ -181,7 +198,8 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     .members.map(({ name }) => name)
     .filter((name) => lost.includes(name) || !world.node(name).isUp)
   const { acknowledged, stop } = writeOn(world, asked) // partitions that still have a quorum take writes
-  world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {}) // two operators may ask for a recovery at the same time
+  // Two operators may ask for a recovery at the same time.
+  world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {})
   let refusal = await recover(world, asked, away)
   if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(refusal))) {
     // the answer says to try again after a minute

@@ -123,7 +123,8 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     'does not count a replica that was removed and added again, and is still empty',
     async () => {
       const world = await grown('removed', 'abcd', 2, { tuning: { replaceAfterMs: 20_000 } })
-      // A copy moves from c to d now, and back to c after d is lost. Node b is cut off from a, so a cannot tell it about these moves.
+      // A copy moves from c to d now, and back to c after d is lost. Node b is cut off from a, so a cannot tell it
+      // about these moves.
       world.partition(['a'], ['b'])
       await world.run(1500)
       world.crash('d', 'everything')

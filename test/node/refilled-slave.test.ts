@@ -6,10 +6,16 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(100_000)
 const KEYS = 200
-/** The number of writes while one slave is down. They total 6 MB, more than a node retains in all its logs together (`LOG_BYTES`). */
+/**
+ * The number of writes while one slave is down. They total 6 MB, more than a node retains in all its logs together
+ * (`LOG_BYTES`).
+ */
 const MISSED = 60
 const LOG_BYTES = 4_000_000
-/** In bytes per second. The 20 MB snapshot takes at least 20 s. In that time, unthrottled clients would write at least twice `LOG_BYTES`. */
+/**
+ * In bytes per second. The 20 MB snapshot takes at least 20 s. In that time, unthrottled clients would write at least
+ * twice `LOG_BYTES`.
+ */
 const BANDWIDTH = 1_000_000
 /** Times between two writes: 250 ms is 0.4 MB/s; 20 ms is 5 MB/s, more than the slave can receive. */
 const WRITES_EVERY_MS = [250, 20]

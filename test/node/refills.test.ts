@@ -10,8 +10,9 @@ const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(1000)
 const LOG_BYTES = 20_000
 /**
- * Each of the two partitions (data and system) has a share of half of `LOG_BYTES`. A log is full at eight times its share, which is 4 * `LOG_BYTES`.
- * The rest of this bound allows for entries that are in flight when the log becomes full.
+ * Each of the two partitions (data and system) has a share of half of `LOG_BYTES`. A log is full at eight times its
+ * share, which is 4 * `LOG_BYTES`. The rest of this bound allows for entries that are in flight when the log becomes
+ * full.
  */
 const BOUND_BYTES = 5 * LOG_BYTES
 
@@ -34,7 +35,10 @@ async function startCluster(): Promise<World> {
   return world
 }
 
-/** Waits until node c has a state (its applied data), then makes one disk read fail, so that c gives up that state and needs a snapshot. */
+/**
+ * Waits until node c has a state (its applied data), then makes one disk read fail, so that c gives up that state and
+ * needs a snapshot.
+ */
 async function failRead(world: World): Promise<void> {
   const { disk } = world.node('c')
   expect.ok(await world.until(() => roleOfC(world) === 'slave', 60_000))

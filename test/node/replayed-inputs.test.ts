@@ -19,7 +19,10 @@ const print = (effect: NodeEffect): string =>
     value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value
   )
 
-/** Replaces each method of the node's disk, transport and wall clock with a call of `read`, which gets the original call. */
+/**
+ * Replaces each method of the node's disk, transport and wall clock with a call of `read`, which gets the original
+ * call.
+ */
 function withReads(ports: NodePorts, read: <Result>(original: () => Result) => Result): NodePorts {
   const { disk, transport, wallClock } = ports
   return {
@@ -30,7 +33,8 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       get: (key) => read(() => disk.get(key)),
       freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
       room: (pendingBytes) => read(() => disk.room(pendingBytes)),
-      snapshot: () => disk.snapshot() // opened only when the transport reads the frames of a snapshot, which a replay does not do
+      // Opened only when the transport reads the frames of a snapshot, which a replay does not do.
+      snapshot: () => disk.snapshot()
     },
     transport: {
       self: transport.self,
@@ -47,7 +51,10 @@ class Recording {
   readonly effects: string[] = []
   readonly #reads: unknown[] = []
   #start: Start | undefined
-  /** False between turns. Inputs that a node gives itself during a turn are not recorded, because a replay produces them again. */
+  /**
+   * False between turns. Inputs that a node gives itself during a turn are not recorded, because a replay produces them
+   * again.
+   */
   #isRunning = false
 
   /** A main loop that records into this object. */
@@ -135,7 +142,10 @@ class Recording {
   }
 }
 
-/** Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some copies move to it. */
+/**
+ * Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some copies move
+ * to it.
+ */
 async function record(): Promise<readonly Recording[]> {
   const world = new World({ seed: 'replay' })
   const recordings: Recording[] = []

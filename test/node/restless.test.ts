@@ -5,7 +5,10 @@ import { grown, mapOn } from './scaling-world.js'
 suite('members that crash soon after each start', ({ test }) => {
   const tuning = { replaceAfterMs: 20_000 }
 
-  /** Crashes and restarts a node repeatedly, until `isEnough` returns true or `limitMs` has passed. @returns false if the time ran out */
+  /**
+   * Crashes and restarts a node repeatedly, until `isEnough` returns true or `limitMs` has passed.
+   * @returns false if the time ran out
+   */
   const crashing = async (
     world: World,
     name: string,
@@ -22,7 +25,10 @@ suite('members that crash soon after each start', ({ test }) => {
     return false
   }
 
-  /** Whether the cluster map assigns this member a replica of any partition, or a vote in the Raft group that replicates the map. */
+  /**
+   * Whether the cluster map assigns this member a replica of any partition, or a vote in the Raft group that replicates
+   * the map.
+   */
   const isPlaced = (world: World, name: string): boolean => {
     const { members, systemVoters, partitions } = mapOn(world, 'a')
     return [...systemVoters, ...partitions.flatMap(({ replicas }) => replicas)].some((id) =>

@@ -71,7 +71,11 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
   }
 }
 
-/** Makes the calls together. @param token the name of the token, which the node judges by its own map @returns `done`, or the codes of the errors */
+/**
+ * Makes the calls together.
+ * @param token the name of the token, which the node judges by its own map
+ * @returns `done`, or the codes of the errors
+ */
 async function outcomes(world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
   const lapse = (): KvErrorDetail | undefined =>
@@ -90,7 +94,10 @@ async function outcomes(world: World, at: string, calls: readonly Call[], token?
   return calls.map((_call, index) => found.get(index) as string)
 }
 
-/** A cluster in which `deaf` has missed the revocation of the token `web`, and gets no news of the map for another second. */
+/**
+ * A cluster in which `deaf` has missed the revocation of the token `web`, and gets no news of the map for another
+ * second.
+ */
 async function afterMissedRevocation(names: string, deaf: string): Promise<World> {
   const world = await grown(`missed ${deaf}`, names, 1)
   expect.equal(await outcomes(world, 'a', [add('web'), add('app')]), ['done', 'done'])

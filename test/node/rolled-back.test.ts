@@ -3,19 +3,23 @@ import { expect, suite } from '../harness.js'
 import { complete, filled, grown, mapOn } from './scaling-world.js'
 
 suite('disks that are rolled back before any other node knows how much they had', ({ test }) => {
-  /** Restores the disks of the nodes in `names` to their contents before the last writes. The other nodes keep running. */
+  /**
+   * Restores the disks of the nodes in `names` to their contents before the last writes. The other nodes keep running.
+   */
   const rolledBack = async (seed: string, names: string, replaceAfterMs = 300_000): Promise<World> => {
     const world = await grown(seed, 'abc', 1, { tuning: { probeIntervalMs: 10_000, replaceAfterMs } })
     await world.run(20_000)
     expect.is(world.node('a').driver?.status().partitions.masters, 1)
     const images = new Map([...names].map((name) => [name, world.node(name).disk.image()]))
     await filled(world, 20)
-    await world.run(200) // long enough for all nodes to learn the commit index, but too short for the failure detector's next probes
+    // Long enough for all nodes to learn the commit index, but too short for the failure detector's next probes.
+    await world.run(200)
     for (const [name, image] of images) {
       world.crash(name, 'nothing')
       world.node(name).disk.restore(image)
     }
-    // If the leader (a) was rolled back, cut off c, the only node that still has all writes, so that c takes no part in the election.
+    // If the leader (a) was rolled back, cut off c, the only node that still has all writes, so that c takes no part in
+    // the election.
     if (names.includes('a')) world.partition([...names], ['c'])
     for (const name of names) world.start(name)
     expect.ok(await world.until(() => world.running().length === 3, 1000))

@@ -144,7 +144,8 @@ suite('a configuration file that has changed', ({ test }) => {
     'waits while another plan is running, and the node says so',
     async () => {
       const world = await founded('conflicting files')
-      await restart(world, 'n1', file(world, 4, [...LEFT, ...RIGHT], [LEFT, RIGHT])) // the plan waits for n4, n5 and n6, which are not running
+      // The plan waits for n4, n5 and n6, which are not running.
+      await restart(world, 'n1', file(world, 4, [...LEFT, ...RIGHT], [LEFT, RIGHT]))
       expect.ok(await world.until(() => mapOn(world, 'n2').plan?.state === 'running', 20_000))
       await restart(world, 'n3', file(world, 8, LEFT, [LEFT]))
       const shown = (): string =>

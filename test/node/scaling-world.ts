@@ -8,8 +8,8 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect } from '../harness.js'
 
 /**
- * Starts a cluster with one node for each letter of `names`: `a` founds it, and the others join. Waits until each partition has `replicas` copies, or
- * one on every node if there are fewer nodes.
+ * Starts a cluster with one node for each letter of `names`: `a` founds it, and the others join. Waits until each
+ * partition has `replicas` copies, or one on every node if there are fewer nodes.
  */
 export async function grown(
   seed: string,
@@ -99,7 +99,10 @@ export const placedOn = (world: World, at: string): string => {
     .join('')
 }
 
-/** Crashes each of these nodes for 1 s after every 8 s of running. Ends 20 s after the map has placed all copies on `b` alone. */
+/**
+ * Crashes each of these nodes for 1 s after every 8 s of running. Ends 20 s after the map has placed all copies on `b`
+ * alone.
+ */
 export async function crashInTurn(world: World, names: string): Promise<void> {
   let isOver = false
   for (const [position, name] of [...names].entries()) {

@@ -54,8 +54,9 @@ suite('scaling', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  // A plan is a change to another number of partitions. The plan in this test once changed the cluster map 30 times a second: to prepare a merge, it
-  // dropped a replica of a partition whose left neighbour had fewer replicas, and the next check added that replica back.
+  // A plan is a change to another number of partitions. The plan in this test once changed the cluster map 30 times a
+  // second: to prepare a merge, it dropped a replica of a partition whose left neighbour had fewer replicas, and the
+  // next check added that replica back.
   test('a plan that has to merge a partition without a quorum moves nothing back and forth, and says what it waits for', async () => {
     const world = await grown('two lost', 'abcdef', 1, {
       replicas: 2,
@@ -161,7 +162,9 @@ suite('scaling', ({ test }) => {
   })
 })
 
-/** The stages of a plan that scales from `from` to `to` partitions. `isReached` recognizes the stage in the cluster map. */
+/**
+ * The stages of a plan that scales from `from` to `to` partitions. `isReached` recognizes the stage in the cluster map.
+ */
 const STEPS: ReadonlyArray<readonly [name: string, from: number, to: number, isReached: (map: ClusterMap) => boolean]> =
   [
     ['the plan has begun', 2, 4, ({ plan }) => plan?.state === 'running'],

@@ -109,7 +109,10 @@ const inPagesOf = (limit: number, keys: readonly string[]): string[][] =>
     keys.slice(at * limit, (at + 1) * limit)
   )
 
-/** Counts the calls that read ranges of the nodes' disks, and the ranges in them. `onRead` is called at the start of each. */
+/**
+ * Counts the calls that read ranges of the nodes' disks, and the ranges in them. `onRead` is called at the start of
+ * each.
+ */
 function watchReads(world: World, onRead = (_name: string): void => {}): { calls: number; ranges: number } {
   const counts = { calls: 0, ranges: 0 }
   for (const { disk, name } of world.running()) {
@@ -140,7 +143,10 @@ const ODD_KEYS = [
 ]
 const KEYS = [...numbered('k', 150), ...numbered('k00{tag}', 80), ...ODD_KEYS].sort()
 let shared: Promise<World> | undefined
-/** Four nodes with four partitions, so that no node has them all. The databases 0 and 1 have `KEYS`, and 1025 shares a bucket with 1. */
+/**
+ * Four nodes with four partitions, so that no node has them all. The databases 0 and 1 have `KEYS`, and 1025 shares a
+ * bucket with 1.
+ */
 const filledWorld = (): Promise<World> =>
   (shared ??= (async () => {
     const world = await grown('scans', 'abcd', 4)

@@ -149,7 +149,8 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
           answer = got
         }
       )
-    // The master logs the write and dies before it answers. The client's node b then sends the write to the next master with the same request number.
+    // The master logs the write and dies before it answers. The client's node b then sends the write to the next master
+    // with the same request number.
     await world.until(() => (world.node('a').driver?.partitions()[0]?.commitIndex ?? 0) > 2, 1000)
     world.crash('a')
     await world.until(() => answer !== undefined, 20_000)

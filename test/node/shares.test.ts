@@ -20,7 +20,10 @@ const optionsOf = (name: string): StoreOptions & { readonly requester: Requester
 type Ended = (answer: { readonly kind: string; readonly detail?: KvErrorDetail }) => void
 type Call = (api: NodeApi, options: ReturnType<typeof optionsOf>, ended: Ended) => void
 
-/** Four greedy clients and then an administrator each make `count` calls in one turn. @returns how many of each one's are not refused */
+/**
+ * Four greedy clients and then an administrator each make `count` calls in one turn.
+ * @returns how many of each one's are not refused
+ */
 async function admitted(world: World, count: number, call: Call): Promise<number[]> {
   const clients = ['first', 'second', 'third', 'fourth', 'admin'].map(optionsOf)
   const counts = clients.map(() => 0)

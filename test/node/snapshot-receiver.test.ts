@@ -137,7 +137,8 @@ class Receiving {
 suite('the receiver of a snapshot', ({ test }) => {
   test('offers a free slot to the next waiting stream if the first one is refused', () => {
     const receiving = new Receiving()
-    for (let stream = 2; stream <= 10; stream++) receiving.receiver.opened(stream, peerOf(2)) // two more than there are slots
+    // Two more than there are slots.
+    for (let stream = 2; stream <= 10; stream++) receiving.receiver.opened(stream, peerOf(2))
     receiving.isAccepted = false
     receiving.receiver.closed(2, 'reset')
     expect.equal(receiving.closed, ['the sender is not a member here', 'the sender is not a member here'])

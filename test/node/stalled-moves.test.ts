@@ -8,8 +8,9 @@ import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 /**
- * A real coordinator (which decides where replicas should be), and simulated masters (Raft leaders) of large partitions. A master carries out each
- * decision at once, unless it requires a new copy on a member that is absent or has a full disk.
+ * A real coordinator (which decides where replicas should be), and simulated masters (Raft leaders) of large
+ * partitions. A master carries out each decision at once, unless it requires a new copy on a member that is absent or
+ * has a full disk.
  */
 class Cluster extends CoordinatorFixture {
   /** Partitions whose moves never make progress. */
@@ -53,7 +54,8 @@ class Cluster extends CoordinatorFixture {
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
-        const full = [...this.#reportedFull] // still reported after a move is undone: with too few members, the copy stays as a spare
+        // Still reported after a move is undone: with too few members, the copy stays as a spare.
+        const full = [...this.#reportedFull]
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
         const seal = merge && { epoch: merge.epoch, at: common, unconfirmed: [] }
@@ -76,7 +78,10 @@ class Cluster extends CoordinatorFixture {
   }
 }
 
-/** A cluster whose coordinator aims for three copies of each partition. `sets` lists the members that hold each partition at the start. */
+/**
+ * A cluster whose coordinator aims for three copies of each partition. `sets` lists the members that hold each
+ * partition at the start.
+ */
 function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
   const cluster = new Cluster(memberCount, sets.length)
   cluster.map = {
@@ -231,7 +236,8 @@ suite('a plan is cancelled although a new copy never fits on its disk', ({ test 
     const { map } = cluster
     cluster.apply(scale(2))
     const { plan } = cluster.map
-    cluster.map = { ...map, plan: plan && { ...plan, from: plan.to, to: plan.from } } // as if two partitions had just been merged
+    // As if two partitions had just been merged.
+    cluster.map = { ...map, plan: plan && { ...plan, from: plan.to, to: plan.from } }
     isCancelled(cluster, 2)
   })
 })
@@ -273,7 +279,8 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
     }
     cluster.apply(scale(4))
     const { plan } = cluster.map
-    cluster.map = { ...map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from } } // as if four partitions had just been merged
+    // As if four partitions had just been merged.
+    cluster.map = { ...map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from } }
     cluster.goneSince.set(5, 0)
     cluster.run(2 * REPLACE_AFTER_MS)
     expect.equal(cluster.voters, ['123', '123'])

@@ -26,7 +26,10 @@ import { grown, mapOn } from './scaling-world.js'
 /** Asks for a node's member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
-/** Starts a one-node cluster, and connects a stranger (a peer from outside the cluster), which reads the node's handshake. */
+/**
+ * Starts a one-node cluster, and connects a stranger (a peer from outside the cluster), which reads the node's
+ * handshake.
+ */
 async function visited(seed: string): Promise<{ readonly world: World; readonly stranger: Stranger }> {
   const world = new World({ seed })
   world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })

@@ -48,7 +48,9 @@ async function declareGone(world: World, name: string, through = 'a'): Promise<K
   return answer?.[0]
 }
 
-/** Waits until a machine that began with an empty disk is ready and has `copies` copies, and until no member is leaving. */
+/**
+ * Waits until a machine that began with an empty disk is ready and has `copies` copies, and until no member is leaving.
+ */
 async function isReplaced(world: World, name: string, copies: number, limitMs: number): Promise<void> {
   const isWhole = (): boolean =>
     world.node(name).driver?.readiness().ready === true &&
@@ -211,8 +213,8 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     async () => {
       const world = await founded('renamed', 'abc', 'the file')
       world.crash('c')
-      // x is never started. It is added only to occupy the address that `fileOf` lists for d, so that d gets a different one. The lines below put
-      // d's actual address into d's configuration file.
+      // x is never started. It is added only to occupy the address that `fileOf` lists for d, so that d gets a
+      // different one. The lines below put d's actual address into d's configuration file.
       world.add('x', fileOf('abc', 'the file'))
       const changed: NodeOrigin = { ...fileOf('abd', 'the file', 'two') }
       world.add('d', changed)

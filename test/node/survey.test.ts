@@ -10,10 +10,16 @@ import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { filled, isReady } from './scaling-world.js'
 
-/** How long a survey (a node's round of questions to the other members) may take, in ms. The margin is for timers, which are rounded up to 10 ms. */
+/**
+ * How long a survey (a node's round of questions to the other members) may take, in ms. The margin is for timers, which
+ * are rounded up to 10 ms.
+ */
 const ANSWER_MS_MAX = SURVEY_MS_MAX + 20
 
-/** The actual master (Raft leader) of each partition, in partition order, taken from the roles that the running nodes' replicas report. */
+/**
+ * The actual master (Raft leader) of each partition, in partition order, taken from the roles that the running nodes'
+ * replicas report.
+ */
 function mastersOf(world: World): Array<string | undefined> {
   const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
   return (
@@ -23,7 +29,10 @@ function mastersOf(world: World): Array<string | undefined> {
   )
 }
 
-/** The groups a, b, c and d, e, f hold two partitions each, with a and d as their masters. The other nodes j1, j2, … hold no replica. */
+/**
+ * The groups a, b, c and d, e, f hold two partitions each, with a and d as their masters. The other nodes j1, j2, …
+ * hold no replica.
+ */
 async function cluster(seed: string, joinerCount = 1, options: Partial<WorldOptions> = {}): Promise<World> {
   const world = new World({ seed, ...options })
   const names = [...'abcdef']
@@ -73,7 +82,10 @@ const confirmed = (world: World): string[] => mastersOf(world).map((name) => `${
 const isSurvey = (payload: Uint8Array): boolean =>
   decodeClusterFrame(payload).some(({ kind }) => kind.startsWith('survey'))
 
-/** Makes a node behave like the previous version, whose decoder skips the messages of a survey because it does not know their field numbers. */
+/**
+ * Makes a node behave like the previous version, whose decoder skips the messages of a survey because it does not know
+ * their field numbers.
+ */
 function makeOld(world: World, name: string): void {
   const { driver } = world.node(name)
   expect.ok(driver)

@@ -46,7 +46,8 @@ const FOUNDING: ClusterMap = foundMap({
 const NEWER: ClusterMap = { ...FOUNDING, epoch: toEpoch(3) }
 
 /**
- * Starts a replica of the system partition, the Raft group that replicates the cluster map. `boot` is what the replica finds on its disk.
+ * Starts a replica of the system partition, the Raft group that replicates the cluster map. `boot` is what the replica
+ * finds on its disk.
  * @returns whether the replica has a state, and what it writes to the disk at startup
  */
 function start(map: ClusterMap, boot: PartitionBoot | undefined) {

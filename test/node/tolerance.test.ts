@@ -175,7 +175,8 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const tolerances = (): string =>
       [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(20_000)
-    expect.not.match(tolerances(), '0') // still undefined on nodes that get no reports from masters: this read makes them ask for the tolerance
+    // Still undefined on nodes that get no reports from masters: this read makes them ask for the tolerance.
+    expect.not.match(tolerances(), '0')
     await world.run(1000)
     expect.is(tolerances(), '1')
     const { members, partitions } = mapOn(world, 'a')

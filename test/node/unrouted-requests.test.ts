@@ -21,7 +21,9 @@ const MAP = {
 const keys = Array.from({ length: 100 }, (_, at) => Buffer.from(`key ${at}`))
 const keyOf = (isLost: boolean): Buffer => keys.find((key) => bucketOf(key) < HALF === isLost) ?? Buffer.alloc(0)
 
-/** A gateway (a node's request router) that can reach a replica of the second partition, but no replica of the first. */
+/**
+ * A gateway (a node's request router) that can reach a replica of the second partition, but no replica of the first.
+ */
 class Halved {
   /** How often the gateway has looked for a replica. */
   lookups = 0

@@ -44,7 +44,10 @@ suite('a node that runs, but cannot use its copy', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  /** Four partitions, with all disks restored from images taken at different times under load, so some replicas have writes their leaders lack. */
+  /**
+   * Four partitions, with all disks restored from images taken at different times under load, so some replicas have
+   * writes their leaders lack.
+   */
   const restored = async (names: string): Promise<World> => {
     const world = await grown(`restored in turn ${names}`, names, 4, {
       tuning: { replaceAfterMs: 15_000, planStallMsMax: 30_000 }

@@ -12,7 +12,10 @@ import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 
 const MIB = 1024 * 1024
 
-/** Database 1 has a change that no history has, and a replica is down. So a watch from revision 0 waits five seconds for its reset. */
+/**
+ * Database 1 has a change that no history has, and a replica is down. So a watch from revision 0 waits five seconds for
+ * its reset.
+ */
 async function withLostHistory(seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1)
   await transact(world, 'a', 1, [setOf('k', 'not in the history')])

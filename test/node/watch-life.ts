@@ -1,4 +1,7 @@
-/** Watchers during random writes, crashes, cuts and scaling. `node dist/test/node/watch-life.js FIRST COUNT` plays more seeds than the test does. */
+/**
+ * Watchers during random writes, crashes, cuts and scaling. `node dist/test/node/watch-life.js FIRST COUNT` plays more
+ * seeds than the test does.
+ */
 import { pathToFileURL } from 'node:url'
 import { Prng } from '../../src/base/index.js'
 import type { World } from '../../sim/world/world.js'

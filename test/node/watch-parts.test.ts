@@ -216,8 +216,9 @@ const [LOW = '', OTHER_LOW = ''] = LETTERS.filter((key) => bucketOf(Buffer.from(
 const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
 
 /**
- * The halves have the heads `lowHead` and 1. They then merge, and their log changes `other`, `LOW` and `other` again, with the revisions 2 to 4.
- * A watch of `LOW` has got revision 3 by the time that a new watch of both keys hears the heads. @returns the revisions that the new one gets
+ * The halves have the heads `lowHead` and 1. They then merge, and their log changes `other`, `LOW` and `other` again,
+ * with the revisions 2 to 4. A watch of `LOW` has got revision 3 by the time that a new watch of both keys hears the
+ * heads. @returns the revisions that the new one gets
  */
 async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
   const map = mapOn(await grown('uneven-feed', 'a', 2), 'a')

@@ -77,7 +77,8 @@ suite('/v1/overview and /v1/health', ({ test }) => {
   test('skip editions for a reader that does not read, and then send it the newest', () =>
     withFixture({}, async ({ node, url }) => {
       const state = wellState(1, 1)
-      const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) })) // so that the kernel's buffers are soon full
+      // So that the kernel's buffers are soon full.
+      const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) }))
       let looks = 0
       node.clusterState = () => ({ ...state, members, epoch: Math.min(++looks, 14) })
       const response = await new Promise<IncomingMessage>((resolve) => {

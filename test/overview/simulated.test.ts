@@ -9,7 +9,10 @@ import { ask, ends, filled, grown } from '../node/scaling-world.js'
 import { factsOf } from './states.js'
 
 const SURVEY_MS = 100
-/** In a large cluster, the question that opens a connection arrives before the handshake. It is ignored, and asked again after 250 ms. */
+/**
+ * In a large cluster, the question that opens a connection arrives before the handshake. It is ignored, and asked again
+ * after 250 ms.
+ */
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 
 /** A node's overview, after one round of questions about masters, which must not wait for any failed member. */
@@ -40,7 +43,10 @@ const trueMasters = (world: World): Array<string | undefined> => {
   )
 }
 
-/** Splits the one partition of four nodes, which gives d its first replica. @returns the nodes that have listed that replica before d had it */
+/**
+ * Splits the one partition of four nodes, which gives d its first replica.
+ * @returns the nodes that have listed that replica before d had it
+ */
 async function tooEarlyInSplit(): Promise<string[]> {
   const world = await grown('split', 'abcd', 1)
   const early = new Set<string>()

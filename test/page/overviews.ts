@@ -2,7 +2,10 @@ import type { Json, Overview, OverviewMember, OverviewPartition } from '../../sr
 
 export type Seen = Json<Overview>
 
-/** A healthy cluster with three replicas of each partition. The master of partition 0 is node1, that of partition 1 node2, and so on. */
+/**
+ * A healthy cluster with three replicas of each partition. The master of partition 0 is node1, that of partition 1
+ * node2, and so on.
+ */
 export function healthy(nodeCount: number, partitionCount: number): Seen {
   const nameOf = (index: number): string => `node${(index % nodeCount) + 1}`
   const size = 1024 / partitionCount

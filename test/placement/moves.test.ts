@@ -8,7 +8,9 @@ import type { Case } from './placements.js'
 const FREE = { busy: new Set<number>(), movesMax: 1000, perMemberMax: 1000 }
 const numbersOf = (moves: ReadonlyArray<Move<number>>): number[] => moves.map(({ partition }) => partition)
 
-/** A simulated cluster that carries out moves. Each call of `arrive` completes one of the moves that are in progress. */
+/**
+ * A simulated cluster that carries out moves. Each call of `arrive` completes one of the moves that are in progress.
+ */
 class Cluster {
   readonly #input: Case
   readonly #throttle: { readonly movesMax: number; readonly perMemberMax: number; readonly knowsArrivals: boolean }

@@ -6,7 +6,10 @@ export type Case = BalanceInput<number>
 
 export const membersUpTo = (count: number): number[] => Array.from({ length: count }, (_, position) => position + 1)
 
-/** Random replica sets, with too many, too few or no replicas. They can include up to two former members, which are not in `members`. */
+/**
+ * Random replica sets, with too many, too few or no replicas. They can include up to two former members, which are not
+ * in `members`.
+ */
 export function anyCase({
   partitionsMax,
   membersMax
@@ -47,8 +50,8 @@ export const firstChangeCount = (from: Placement, to: Placement): number =>
   to.filter(([first], partition) => from[partition]?.[0] !== first).length
 
 /**
- * A lower bound for the number of moves to a balanced placement: each partition must get the replicas that it lacks, and no member may keep more than
- * its share of replicas.
+ * A lower bound for the number of moves to a balanced placement: each partition must get the replicas that it lacks,
+ * and no member may keep more than its share of replicas.
  */
 export function leastMoved({ partitions, members, replicaCount }: Case): number {
   const copies = copiesOf({ partitions, members, replicaCount })
@@ -70,8 +73,8 @@ function keptByShares(counts: readonly number[], total: number): number {
 }
 
 /**
- * Tries all balanced placements. Returns the fewest moves and, among the placements with that many moves, the fewest changes of a replica set's first
- * member (its preferred leader).
+ * Tries all balanced placements. Returns the fewest moves and, among the placements with that many moves, the fewest
+ * changes of a replica set's first member (its preferred leader).
  */
 export function bestByTryingAll(input: Case): { readonly moved: number; readonly firstChanges: number } {
   const { partitions, members } = input
@@ -120,8 +123,8 @@ export interface Priced {
 }
 
 /**
- * Whether there is a negative-cost cycle: a cycle of reassignments that lowers the cost and keeps the members' loads balanced. If not, the cost is
- * minimal (Klein 1967). This proof does not depend on how the placement was found.
+ * Whether there is a negative-cost cycle: a cycle of reassignments that lowers the cost and keeps the members' loads
+ * balanced. If not, the cost is minimal (Klein 1967). This proof does not depend on how the placement was found.
  */
 export function canBeCheaper({ members, given, allowed, free }: Priced): boolean {
   const counts = loads(members, given)

@@ -7,7 +7,10 @@ import { KEY_BYTES_MAX, VALUE_BYTES_MAX, keyProblem, valueProblem } from '../../
 import { expect, suite } from '../harness.js'
 import { peerA } from '../protocols/samples.js'
 
-/** An encoding error ends the process, so every wire and disk format must accept the largest key and value that a client may send. */
+/**
+ * An encoding error ends the process, so every wire and disk format must accept the largest key and value that a client
+ * may send.
+ */
 suite('limits for clients', ({ test }) => {
   const key = Buffer.alloc(KEY_BYTES_MAX, 'k')
   const value = Buffer.alloc(VALUE_BYTES_MAX, 0xff)

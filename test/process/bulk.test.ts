@@ -18,32 +18,37 @@ import type { TestNode } from '../transport/transport-helpers.js'
 const LINK_RATE = 12_500_000
 const MB = 1_000_000
 /**
- * The delay of probes (membership pings) is measured until this much bulk data (snapshots and large values) has arrived, however long that takes.
- * `GOKEYDB_BULK_MB=1000` runs the test at full size.
+ * The delay of probes (membership pings) is measured until this much bulk data (snapshots and large values) has
+ * arrived, however long that takes. `GOKEYDB_BULK_MB=1000` runs the test at full size.
  */
 const BULK_BYTES = Number(process.env['GOKEYDB_BULK_MB'] ?? 8) * MB
 /** The minimum number of measured answers from each peer. */
 const ANSWERS = 100
 const PROBE_EVERY_MS = 20
 /**
- * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, a byte count is the same on any machine. This
- * constant is the limit for the 95th percentile: what the slow link transfers in 0.1 s.
+ * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, a byte count is
+ * the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.1 s.
  */
 const BYTES_BEFORE_ANSWER = LINK_RATE / 10
 /**
- * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is what the slow link transfers
- * in 0.5 s, the default probe timeout. A probe that is answered within that time does not make its target a suspect.
+ * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is
+ * what the slow link transfers in 0.5 s, the default probe timeout. A probe that is answered within that time does not
+ * make its target a suspect.
  */
 const MIXED_BYTES_BEFORE_ANSWER = LINK_RATE / 2
 /**
- * The limit for the median delay of probes to a peer that receives no bulk data: what the slow link transfers in 20 ms. Bulk data to one member must
- * not delay gossip to others by more than 10 %. Gossip is sent in rounds, every 200 ms, and 10 % of that is 20 ms. In this test all nodes share one
- * thread, so the limit is harder to meet than in a real cluster.
+ * The limit for the median delay of probes to a peer that receives no bulk data: what the slow link transfers in 20 ms.
+ * Bulk data to one member must not delay gossip to others by more than 10 %. Gossip is sent in rounds, every 200 ms,
+ * and 10 % of that is 20 ms. In this test all nodes share one thread, so the limit is harder to meet than in a real
+ * cluster.
  */
 const BYTES_BEFORE_OTHERS_ANSWER = LINK_RATE / 50
 /** The amount of data that is sent to a peer that reads nothing. */
 const UNREAD_BYTES = 80 * MB
-/** The limit on memory growth during the test, in MB. It allows for 16 MiB queued for the peer that reads nothing, plus other data in flight. */
+/**
+ * The limit on memory growth during the test, in MB. It allows for 16 MiB queued for the peer that reads nothing, plus
+ * other data in flight.
+ */
 const HELD_MB_MORE = 40
 const VALUE_BYTES = 1024 * 1024
 /** The timeout for events that must happen eventually, however slow the machine is. */
@@ -242,7 +247,8 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
           perChannel[input.channel] += input.payload.length
         onInput?.(input)
       }
-      // These streams are opened before the one for probes. By itself, libp2p would send the data of the oldest streams first.
+      // These streams are opened before the one for probes. By itself, libp2p would send the data of the oldest streams
+      // first.
       for (const kind of kinds) a.transport.send(b.peer, kind, Buffer.alloc(1))
       await until('both streams are open', () => kinds.every((kind) => perChannel[kind] > 0), PATIENCE_MS)
       const prober = new Prober(a, [b], read)

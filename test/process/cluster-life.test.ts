@@ -137,7 +137,8 @@ suite('a slave that was down', ({ test, after }) => {
       await cluster.node('c').kill()
       const value = 'x'.repeat(50_000)
       const keys = Array.from({ length: 400 }, (_, i) => `big-${i}`)
-      // 20 MB in two partitions: more than the 4 MiB of log that a replica normally keeps. It keeps more only if a slave needs the entries.
+      // 20 MB in two partitions: more than the 4 MiB of log that a replica normally keeps. It keeps more only if a
+      // slave needs the entries.
       await each(keys, 16, async (key) => {
         const answer = await setKey(cluster.at('a'), key, `${key} ${value}`)
         expect.is(answer.status, 200, answer.body)

@@ -10,12 +10,15 @@ export type Death = 'killed' | 'without power'
 export class Died extends Error {}
 
 /**
- * Counts the steps in which this process changes files and databases, and simulates a crash just before a chosen step: from then on nothing is
- * changed. Only one instance may be in use at a time.
+ * Counts the steps in which this process changes files and databases, and simulates a crash just before a chosen step:
+ * from then on nothing is changed. Only one instance may be in use at a time.
  */
 export class FailingFiles {
   readonly #original = { open: files.open, rename: files.rename, mkdir: files.mkdir, writeFile: files.writeFile }
-  /** Functions that undo changes that are not durable yet. Each change becomes durable when the file or directory in `until` is synced. */
+  /**
+   * Functions that undo changes that are not durable yet. Each change becomes durable when the file or directory in
+   * `until` is synced.
+   */
   readonly #unsynced: Array<{ readonly until: string; readonly takeBack: () => Promise<void> }> = []
   readonly #diesBefore: number
   #steps = 0
@@ -90,7 +93,10 @@ export class FailingFiles {
     return handle
   }
 
-  /** Ends the simulation: files can be changed again, and contain what a new process would find after this kind of death. */
+  /**
+   * Ends the simulation: files can be changed again, and contain what a new process would find after this kind of
+   * death.
+   */
   async end(death: Death): Promise<void> {
     Object.assign(files, this.#original)
     syncBuiltinESMExports()

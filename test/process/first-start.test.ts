@@ -19,7 +19,10 @@ async function start(directory: string): Promise<void> {
   await disk.close()
 }
 
-/** Starts, and simulates a crash just before file operation number `diesBefore`. @returns false if the start finished before that operation */
+/**
+ * Starts, and simulates a crash just before file operation number `diesBefore`.
+ * @returns false if the start finished before that operation
+ */
 async function startAndDie(directory: string, diesBefore: number, death: Death): Promise<boolean> {
   const failing = new FailingFiles(diesBefore)
   try {
@@ -56,7 +59,10 @@ function failOnce(): void {
   })
 }
 
-/** Makes the next small write to LevelDB outlast the startup's timeout for free disk space, which is cut from 30 s to 1 ms for this. */
+/**
+ * Makes the next small write to LevelDB outlast the startup's timeout for free disk space, which is cut from 30 s to 1
+ * ms for this.
+ */
 function delayOnce(): void {
   const { setTimeout: original } = globalThis
   const batch: unknown = Reflect.get(ClassicLevel.prototype, '_chainedBatch')

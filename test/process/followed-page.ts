@@ -56,7 +56,10 @@ const CHECK_EVERY_MS = 800
 /** Ports on the page: 8080–8099 for HTTP and 9080–9099 for libp2p. */
 const PORTS = 20
 
-/** A user's terminal in an empty directory. Commands run as they are written, but with free ports, since those on the page may be in use. */
+/**
+ * A user's terminal in an empty directory. Commands run as they are written, but with free ports, since those on the
+ * page may be in use.
+ */
 export class Terminal {
   readonly directory = temporaryDirectory()
   readonly #environment: Readonly<Record<string, string>>
@@ -150,7 +153,9 @@ export class Terminal {
   }
 }
 
-/** Runs a step's commands through the `type` callback, and compares the output that it returns with what the page shows. */
+/**
+ * Runs a step's commands through the `type` callback, and compares the output that it returns with what the page shows.
+ */
 export async function followStep(
   { commands, prints = '' }: Step,
   type: (commands: string) => Promise<string>

@@ -3,7 +3,9 @@ import { join } from 'node:path'
 
 let groupCount = 0
 
-/** A cgroup, like that of a container. It is nested in this process's cgroup, so the limits of that cgroup still apply. */
+/**
+ * A cgroup, like that of a container. It is nested in this process's cgroup, so the limits of that cgroup still apply.
+ */
 class ControlGroup {
   readonly #directory: string
 
@@ -77,8 +79,9 @@ export function canLimitMemory(): boolean {
 }
 
 /**
- * A process's anonymous resident memory, which the kernel cannot reclaim, in MiB, or 0 if the process has ended or this is not Linux. Mapped
- * files, such as the tables of the database, are not counted: the kernel drops their pages before it kills a process.
+ * A process's anonymous resident memory, which the kernel cannot reclaim, in MiB, or 0 if the process has ended or this
+ * is not Linux. Mapped files, such as the tables of the database, are not counted: the kernel drops their pages before
+ * it kills a process.
  */
 export function anonymousMib(pid: number | undefined): number {
   const path = `/proc/${pid}/status`

@@ -11,7 +11,10 @@ interface Seen {
   readonly http: string
 }
 
-/** Eight nodes without a configuration file: the first founds the cluster, and the others join it. Every start uses other ports. */
+/**
+ * Eight nodes without a configuration file: the first founds the cluster, and the others join it. Every start uses
+ * other ports.
+ */
 class Eight {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()

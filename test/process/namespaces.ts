@@ -7,8 +7,9 @@ const INSIDE = 'GOKEYDB_TEST_NAMESPACE'
 const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
 
 /**
- * Runs this program again with the same arguments in a new network namespace, and exits with the exit code of that second run. In the second run,
- * this function returns undefined. If the machine cannot make namespaces, it returns the reason, and the caller has nothing to test.
+ * Runs this program again with the same arguments in a new network namespace, and exits with the exit code of that
+ * second run. In the second run, this function returns undefined. If the machine cannot make namespaces, it returns the
+ * reason, and the caller has nothing to test.
  */
 export function insideNamespace(file: string): { readonly cannot: string } | undefined {
   if (process.env[INSIDE] !== undefined) return undefined
@@ -65,7 +66,10 @@ export class Namespace {
     return namespace
   }
 
-  /** Connects the caller's namespace to this one with a veth pair, and brings both ends up. @param address for `there`, in CIDR notation */
+  /**
+   * Connects the caller's namespace to this one with a veth pair, and brings both ends up.
+   * @param address for `there`, in CIDR notation
+   */
   wire(here: string, there: string, address: string): void {
     ip('link', 'add', here, 'type', 'veth', 'peer', 'name', there, 'netns', this.id)
     ip('link', 'set', here, 'up')
@@ -136,7 +140,8 @@ export class Machine {
   }
 
   /**
-   * Disconnects the machine from the switch, so that packets from and to the others are lost. Its own link stays up, so that no process is notified.
+   * Disconnects the machine from the switch, so that packets from and to the others are lost. Its own link stays up, so
+   * that no process is notified.
    */
   unplug(): void {
     ip('link', 'set', this.#plug, 'nomaster')

@@ -52,7 +52,8 @@ export class NodeProcess {
   readonly exited: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>
 
   /**
-   * Starts the process. Its drain time is 0 unless `environment` overrides it: there is no load balancer to wait for when it stops.
+   * Starts the process. Its drain time is 0 unless `environment` overrides it: there is no load balancer to wait for
+   * when it stops.
    * @param prefix a command that runs the process elsewhere, such as in a network namespace
    * @param main the program, if it is not this checkout's
    */
@@ -89,7 +90,9 @@ export class NodeProcess {
     return this.#startLine('listening', 0, limitMs)
   }
 
-  /** Waits until the node says that `/readyz` answers 200. For that, enough other nodes of its cluster must be running. */
+  /**
+   * Waits until the node says that `/readyz` answers 200. For that, enough other nodes of its cluster must be running.
+   */
   ready(limitMs = 90_000): Promise<StartLine> {
     return this.#startLine('ready', 1, limitMs)
   }
@@ -227,7 +230,8 @@ export async function each<Item>(
 /** The first of `count` consecutive TCP ports that are free now. */
 export async function freePorts(count: number): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
-    const first = 20_000 + Math.floor(Math.random() * 12_000) // below the ephemeral ports of Linux, which begin at 32768
+    // Below the ephemeral ports of Linux, which begin at 32768.
+    const first = 20_000 + Math.floor(Math.random() * 12_000)
     const free = await Promise.all(Array.from({ length: count }, (_, i) => isFree(first + i)))
     if (free.every(Boolean)) return first
   }

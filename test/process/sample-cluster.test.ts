@@ -55,7 +55,8 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   async function allThere(through: readonly string[]): Promise<void> {
     await each([...written], 16, async ([key, value]) => {
       for (const name of through) {
-        const answer = await getKey(at(name), key, '&timeout=30000') // a starved machine may need seconds for an election
+        // A starved machine may need seconds for an election.
+        const answer = await getKey(at(name), key, '&timeout=30000')
         expect.is(answer.status, 200, `${key} through ${name}: ${answer.body}`)
         expect.is(answer.body, value, `${key} through ${name}`)
       }

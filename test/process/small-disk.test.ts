@@ -59,7 +59,9 @@ suite('A small disk', ({ test, afterEach }) => {
     return node
   }
 
-  /** Repeats a request until it succeeds. Fails at once if a node has ended by itself, which a full disk must not cause. */
+  /**
+   * Repeats a request until it succeeds. Fails at once if a node has ended by itself, which a full disk must not cause.
+   */
   const post = async (http: string, path: string, form: string): Promise<void> => {
     await eventually(`${path} ${form.slice(0, 20)} is done`, async () => {
       if (nodes.some(({ exit, child }) => exit !== undefined && !child.killed)) throw new Stop('a node has ended')

@@ -3,7 +3,10 @@ import { appendFileSync, mkdtempSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Mounts a new file system of `sizeBytes` in a new directory, and returns the directory. Returns undefined if tests may not mount file systems. */
+/**
+ * Mounts a new file system of `sizeBytes` in a new directory, and returns the directory. Returns undefined if tests may
+ * not mount file systems.
+ */
 export function mount(sizeBytes: number): string | undefined {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-small-'))
   if (spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', directory]).status === 0) return directory
@@ -12,8 +15,9 @@ export function mount(sizeBytes: number): string | undefined {
 }
 
 /**
- * Fills a disk, as another program might, until at most `leftBytes` are free. Returns a function that frees the space again.
- * It measures before each piece, because a node writes too: it answers a shrinking disk by writing its ballast file.
+ * Fills a disk, as another program might, until at most `leftBytes` are free. Returns a function that frees the space
+ * again. It measures before each piece, because a node writes too: it answers a shrinking disk by writing its ballast
+ * file.
  */
 export function takeSpace(directory: string, leftBytes = 0): () => void {
   const file = join(directory, 'other')

@@ -15,10 +15,13 @@ export class InTerminal {
   readonly #directory: string
   readonly #terminal: ChildProcess
 
-  /** @param command a line for the shell. It runs in `directory`, and its exit code is written to the file `code` there */
+  /**
+   * @param command a line for the shell. It runs in `directory`, and its exit code is written to the file `code` there
+   */
   constructor(directory: string, command: string) {
     this.#directory = directory
-    // The trap passes SIGHUP on to the job, as an interactive shell does. The signal interrupts the first `wait`; the second gets the exit code.
+    // The trap passes SIGHUP on to the job, as an interactive shell does. The signal interrupts the first `wait`; the
+    // second gets the exit code.
     const line = `trap 'kill -HUP $job' HUP; ${command} & job=$!; wait $job; wait $job; echo $? > code`
     this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], {
       cwd: directory,

@@ -17,7 +17,10 @@ interface Seen {
   readonly health: string
 }
 
-/** Eight nodes on two machines. There are two data partitions (Raft groups), and each machine has the majority of the replicas of one. */
+/**
+ * Eight nodes on two machines. There are two data partitions (Raft groups), and each machine has the majority of the
+ * replicas of one.
+ */
 class Halves {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
@@ -73,13 +76,18 @@ ${hosts}tuning:
     return this.nodes.get(name) as NodeProcess
   }
 
-  /** The HTTP address at which this test reaches a node, even while its machine is unplugged. The ports are numbered per machine. */
+  /**
+   * The HTTP address at which this test reaches a node, even while its machine is unplugged. The ports are numbered per
+   * machine.
+   */
   at(name: string): string {
     const order = NAMES.filter((other) => this.machineOf(other) === this.machineOf(name)).indexOf(name)
     return `http://${this.machineOf(name).controlAddress}:${8080 + order}`
   }
 
-  /** Whether each node in `names` sees the members in `alive` as alive, and the health of all others matches `others`. */
+  /**
+   * Whether each node in `names` sees the members in `alive` as alive, and the health of all others matches `others`.
+   */
   async see(names: readonly string[], alive: readonly string[], others: RegExp): Promise<boolean> {
     for (const name of names) {
       const { members } = JSON.parse((await ask(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
@@ -125,7 +133,10 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
   }
   const cluster = new Halves(machines)
   after(() => cluster.stop())
-  /** While the halves are cut off from each other, only the left one accepts writes to `leftKey`, and only the right one to `rightKey`. */
+  /**
+   * While the halves are cut off from each other, only the left one accepts writes to `leftKey`, and only the right one
+   * to `rightKey`.
+   */
   let leftKey = ''
   let rightKey = ''
 

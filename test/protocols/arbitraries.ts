@@ -59,7 +59,9 @@ import type {
 import { anyBucket, anyKey, query, queryResult, storeResult, storeWrite, timeMs } from './store-arbitraries.js'
 import { watchMessage } from './watch-arbitraries.js'
 
-/** Values at which the length of a varint changes, and the limits of 31, 32 and 53 bits. `count` generates them often. */
+/**
+ * Values at which the length of a varint changes, and the limits of 31, 32 and 53 bits. `count` generates them often.
+ */
 const edges = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]
 const count = fc.oneof(fc.nat(300), fc.constantFrom(...edges), fc.maxSafeNat())
 const smallCount = fc.oneof(fc.nat(300), fc.nat(2 ** 40))
@@ -114,7 +116,10 @@ const http = fc.oneof(
   fc.tuple(fc.ipV4(), fc.nat(65_535)).map(([host, port]) => `http://${host}:${port}`)
 )
 
-/** The first and last character of each UTF-8 length (1 to 4 bytes), and a few more. fast-check's full Unicode `unit` takes seconds to build. */
+/**
+ * The first and last character of each UTF-8 length (1 to 4 bytes), and a few more. fast-check's full Unicode `unit`
+ * takes seconds to build.
+ */
 const CHARACTERS = 'a B/%"\\\u0000\u001f\u007f\u0080äß\u07ff\u0800€\ud7ff\ue000\ufeff\uffff\u{10000}😀\u{10ffff}'
 const text = (maxLength: number): fc.Arbitrary<string> => characters(CHARACTERS, { minLength: 0, maxLength })
 const key = fc
@@ -459,7 +464,10 @@ const mapMembers: fc.Arbitrary<MapMember[]> = fc
 /** The maximum number of partitions in a map: 16 equal ones, and 6 that were split off. */
 const PARTITIONS_MAX = 22
 
-/** The bucket ranges of 2 ** `power` equal partitions, after `splits` has halved some. Splits and merges can only produce such layouts. */
+/**
+ * The bucket ranges of 2 ** `power` equal partitions, after `splits` has halved some. Splits and merges can only
+ * produce such layouts.
+ */
 function rangesOf(power: number, splits: readonly number[]): BucketRange[] {
   const size = 1024 / 2 ** power
   const ranges = Array.from({ length: 2 ** power }, (_, place) => ({
@@ -475,7 +483,10 @@ function rangesOf(power: number, splits: readonly number[]): BucketRange[] {
   return ranges
 }
 
-/** Marks a partition as merging into its left neighbour if the two are halves of one range and `merges` has a state at the partition's index. */
+/**
+ * Marks a partition as merging into its left neighbour if the two are halves of one range and `merges` has a state at
+ * the partition's index.
+ */
 function mergeSome(partitions: readonly MapPartition[], merges: ReadonlyArray<MapPartition['merge']>): MapPartition[] {
   return partitions.map((partition, place) => {
     const left = partitions[place - 1]

@@ -7,7 +7,9 @@ import { mutate } from './mutate.js'
 const FRAME_MUTANTS = 20_000
 const RECORD_MUTANTS = 5000
 const BASES = 120
-/** Only frames up to this size are damaged. In larger ones, nearly all damage would be in payloads and not in fields. */
+/**
+ * Only frames up to this size are damaged. In larger ones, nearly all damage would be in payloads and not in fields.
+ */
 const BASE_SIZE_BYTES_MAX = 2500
 
 function basesOf(codec: CodecCase): Buffer[] {
@@ -49,7 +51,8 @@ suite('damaged bytes', ({ test, before }) => {
           } finally {
             slowestMs = Math.max(slowestMs, performance.now() - startMs)
           }
-          // An accepted value must be legal: the encoder writes it without a failed assertion, and its bytes are decoded to the same value.
+          // An accepted value must be legal: the encoder writes it without a failed assertion, and its bytes are
+          // decoded to the same value.
           const [once, again] = codec.again(mutant)
           if (!once.equals(again)) expect.unreachable(where())
         }

@@ -1,6 +1,6 @@
 /**
- * The expected encoding of every sample that `golden.test.ts` checks, in hex. Changing these bytes changes the protocol, so the change must
- * either be compatible with old nodes or come with a new protocol id.
+ * The expected encoding of every sample that `golden.test.ts` checks, in hex. Changing these bytes changes the
+ * protocol, so the change must either be compatible with old nodes or come with a new protocol id.
  */
 export const goldenBytes: Readonly<Record<string, string>> = {
   'membership ping':

@@ -3,7 +3,10 @@ import type { Prng } from '../../src/base/index.js'
 /** Bytes that are difficult for parsers: boundary values of varints and lengths, and small field tags. */
 const AWKWARD = [0x00, 0x01, 0x07, 0x08, 0x0a, 0x10, 0x12, 0x7f, 0x80, 0x81, 0xfe, 0xff]
 
-/** `bytes` with one to four random kinds of damage: changed bits or bytes, cuts, insertions, repetitions, and pieces of `other`. */
+/**
+ * `bytes` with one to four random kinds of damage: changed bits or bytes, cuts, insertions, repetitions, and pieces of
+ * `other`.
+ */
 export function mutate(prng: Prng, bytes: Uint8Array, other: Uint8Array): Buffer {
   let mutant: Buffer = Buffer.from(bytes)
   for (let damage = prng.between(1, 4); damage > 0; damage--) mutant = damaged(prng, mutant, other)

@@ -64,7 +64,10 @@ function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plai
 
 type Changes = Readonly<Record<string, unknown>>
 
-/** Returns checks for one message: the decoder has to refuse each change passed to `refused`, and to accept each change passed to `legal`. */
+/**
+ * Returns checks for one message: the decoder has to refuse each change passed to `refused`, and to accept each change
+ * passed to `legal`.
+ */
 function table(protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
   const type = schemaType(protocol, message)
   return {
@@ -81,7 +84,10 @@ function table(protocol: string, message: string, decode: (bytes: Uint8Array) =>
     legal: (plain: Plain, changes: readonly Changes[]): void => {
       for (const change of changes) decode(schemaEncode(type, changed(plain, change)))
     },
-    /** Checks that partition ids below 2^32 are accepted and 2^32 is refused. protobufjs cannot write 2^32, so the encoded bytes are patched. */
+    /**
+     * Checks that partition ids below 2^32 are accepted and 2^32 is refused. protobufjs cannot write 2^32, so the
+     * encoded bytes are patched.
+     */
     partition: (plain: Plain, path: string): void => {
       for (const id of [0, 1023, 1024, 65_535, 65_536]) decode(schemaEncode(type, changed(plain, { [path]: id })))
       const last = schemaEncode(type, changed(plain, { [path]: 2 ** 32 - 1 }))
@@ -479,7 +485,8 @@ suite('numbers and texts out of range', ({ test }) => {
     const { refused, legal } = table('cluster', 'ClusterMap', decodeClusterMap)
     const plain = clusterMapPlain(scalingMap)
     refused(plain, [
-      // Hash buckets that belong to no partition or to two, and bucket ranges that cannot result from splitting partitions in half.
+      // Hash buckets that belong to no partition or to two, and bucket ranges that cannot result from splitting
+      // partitions in half.
       ...each('partitions.4.bucketCount', [undefined, 0, 64, 256, 2 ** 31]),
       { 'partitions.0.bucketCount': 512 },
       { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 },

@@ -33,7 +33,8 @@ suite('every codec', ({ test }) => {
 
     test(`${codec.name}: fields of a newer version are skipped`, () => {
       codec.each(SEED + 3, 20, ({ value, bytes }) => {
-        // Unknown field 1000 in four wire types: 64-bit varint, fixed64, bytes and fixed32. It goes before and after the known fields.
+        // Unknown field 1000 in four wire types: 64-bit varint, fixed64, bytes and fixed32. It goes before and after
+        // the known fields.
         const unknown = Buffer.from('c03effffffffffffffffff01c13e0102030405060708c23e03616263c53e01020304', 'hex')
         expectSame(codec.decode(Buffer.concat([unknown, bytes, unknown])), value)
       })

@@ -1,6 +1,9 @@
 import { expect } from '../harness.js'
 
-/** Replaces every byte array in `value` by a hex string, so that a view, a copy and a Buffer with the same bytes compare as equal. */
+/**
+ * Replaces every byte array in `value` by a hex string, so that a view, a copy and a Buffer with the same bytes compare
+ * as equal.
+ */
 export function comparable(value: unknown): unknown {
   if (value instanceof Uint8Array) return `bytes ${Buffer.from(value).toString('hex')}`
   if (Array.isArray(value)) return value.map(comparable)

@@ -309,8 +309,8 @@ export const sliceCommands: readonly SliceCommand[] = [
 ]
 
 /**
- * A cluster map with no plan (no resharding in progress). Its partitions have equal sizes, and the id of each is its position in the list. Such a
- * map is encoded without the fields that were added when partition splits were introduced.
+ * A cluster map with no plan (no resharding in progress). Its partitions have equal sizes, and the id of each is its
+ * position in the list. Such a map is encoded without the fields that were added when partition splits were introduced.
  */
 export const map: ClusterMap = {
   clusterId,
@@ -347,7 +347,10 @@ export const map: ClusterMap = {
 }
 
 const pair = { replicas: [toMemberId(1), toMemberId(2)], initialVoters: [toMemberId(1)], merge: undefined }
-/** A map whose plan is being cancelled. Two partitions are due to merge into their neighbours; one is already sealed (closed to reads and writes). */
+/**
+ * A map whose plan is being cancelled. Two partitions are due to merge into their neighbours; one is already sealed
+ * (closed to reads and writes).
+ */
 export const scalingMap: ClusterMap = {
   ...map,
   partitions: [

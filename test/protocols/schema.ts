@@ -343,7 +343,10 @@ const recoveryPlain = ({ isEmpty, ...rest }: GroupRecovery): Plain => ({
   ...optional('isEmpty', isEmpty || undefined)
 })
 
-/** Omits a partition's id if it equals the position in the list, and its bucket count if the partition has an equal share of the buckets. */
+/**
+ * Omits a partition's id if it equals the position in the list, and its bucket count if the partition has an equal
+ * share of the buckets.
+ */
 function mapPartitionPlain(
   { id, range: { first, last }, replicas, initialVoters, merge, recovery }: MapPartition,
   place: number,

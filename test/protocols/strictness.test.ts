@@ -4,7 +4,10 @@ import { expect, suite } from '../harness.js'
 import { codecCases } from './codecs.js'
 import { goldenBytes } from './golden.js'
 
-/** Fields that the schema's comments allow to be absent, as `Message.field`. Field names are in camel case, as in protobufjs. */
+/**
+ * Fields that the schema's comments allow to be absent, as `Message.field`. Field names are in camel case, as in
+ * protobufjs.
+ */
 const MAY_BE_ABSENT = new Set([
   'Entry.term',
   'Entry.payload',

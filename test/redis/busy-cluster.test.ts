@@ -86,7 +86,10 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
 })
 
 suite('the limit of Redis writes under way', ({ test }) => {
-  /** Fills the budget again and again, for a cluster that does this many writes in a second. @returns the ms that each round took */
+  /**
+   * Fills the budget again and again, for a cluster that does this many writes in a second.
+   * @returns the ms that each round took
+   */
   function rounds(budget: WriteBudget, clock: { ms: number }, writesPerSecond: number): number[] {
     budget.writerCount = 1
     return times(12, () => {

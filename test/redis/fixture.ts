@@ -1,5 +1,6 @@
 /**
- * The Redis port in this process: real sockets on the loopback address, in front of a real node with a simulated disk and clock.
+ * The Redis port in this process: real sockets on the loopback address, in front of a real node with a simulated disk
+ * and clock.
  *
  *     await withRedis({ timeoutMs: 50 }, async ({ connect, node }) => {
  *       const client = connect()

@@ -34,8 +34,8 @@ const pass = (call: StoreCall): void => {
 }
 
 /**
- * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to answer, so its clock
- * almost stands still. Every call goes through `onCall` first.
+ * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to
+ * answer, so its clock almost stands still. Every call goes through `onCall` first.
  */
 export class GatedNode implements RedisNode {
   readonly world: World
@@ -106,7 +106,10 @@ export class GatedNode implements RedisNode {
     )
   }
 
-  /** While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a transaction. */
+  /**
+   * While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a
+   * transaction.
+   */
   readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
     const burst = {
       request,

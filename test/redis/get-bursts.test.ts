@@ -10,7 +10,10 @@ import type { RespClient } from './resp-client.js'
 const MIB = 1024 * 1024
 const found = (value: string): NearbyValue => ({ value: Buffer.from(value), revision: toRevision(1) })
 
-/** Waits until the server has seen what was sent to it before: a new client's second answer comes in a later pass of the event loop. */
+/**
+ * Waits until the server has seen what was sent to it before: a new client's second answer comes in a later pass of the
+ * event loop.
+ */
 const seen = (other: RespClient): Promise<void> =>
   converse(other, [
     ['PING', '+PONG'],

@@ -12,7 +12,8 @@ suite('Redis clients that read late', ({ test }) => {
   test('a client can write a whole pipeline before it reads, though the replies have no room', () =>
     withRedis({ repliesBytesMax: MIB }, async ({ connect }) => {
       const client = connect()
-      const echoes = Array.from({ length: 300 }, (_each, at) => String(at).padEnd(64 * KIB, '.')) // more than the kernel's buffers take
+      // More than the kernel's buffers take.
+      const echoes = Array.from({ length: 300 }, (_each, at) => String(at).padEnd(64 * KIB, '.'))
       client.socket.pause().end(encoded(...echoes.map((text) => ['ECHO', text])))
       await once(client.socket, 'finish')
       client.socket.resume()
@@ -34,7 +35,8 @@ suite('Redis clients that read late', ({ test }) => {
       client.send('GET a', ...Array.from({ length: 1100 }, () => 'PING'))
       const read = await node.nextHeld()
       const other = connect()
-      for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']]) // meanwhile the pipeline fills
+      // Meanwhile the pipeline fills.
+      for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
       client.send(['ECHO', 'x'.repeat(MIB)])
       read.answer({ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 })
       await until('input is read ahead', () => redis.held.commandBytes > MIB)

@@ -29,7 +29,10 @@ function answerWritesFromSession(node: GatedNode): void {
   })
 }
 
-/** Lets the commands wait behind another on the key `a`, so that their lane has them all when it goes on. `then` is called just before that. */
+/**
+ * Lets the commands wait behind another on the key `a`, so that their lane has them all when it goes on. `then` is
+ * called just before that.
+ */
 async function together(
   { connect, node, redis }: RedisFixture,
   commands: readonly Words[],

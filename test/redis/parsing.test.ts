@@ -15,7 +15,10 @@ const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 const textOf = (alphabet: readonly string[], maxLength: number): fc.Arbitrary<string> =>
   fc.string({ unit: fc.constantFrom(...alphabet), maxLength })
 
-/** What a reader finds in the input if that arrives in pieces of these sizes, in turn: the words of each command, or why there are none. */
+/**
+ * What a reader finds in the input if that arrives in pieces of these sizes, in turn: the words of each command, or why
+ * there are none.
+ */
 function read(
   input: Buffer,
   sizes: readonly number[] = [input.length],

@@ -32,7 +32,10 @@ suite('random pipelines', ({ test, before, after }) => {
   })
   after(() => fixture.stop())
 
-  /** The commands arrive in pieces of any size. With `isShuffled` the store's calls and answers overtake each other, but runs of `GET` have no short way. */
+  /**
+   * The commands arrive in pieces of any size. With `isShuffled` the store's calls and answers overtake each other, but
+   * runs of `GET` have no short way.
+   */
   async function pipelined(
     client: RespClient,
     commands: readonly Command[],

@@ -278,7 +278,10 @@ export class RandomCommands {
     return [unit, this.#time(unit)]
   }
 
-  /** Times are past, or days apart, so that no reply depends on the ms in which a command runs. Only points in time may be equal. */
+  /**
+   * Times are past, or days apart, so that no reply depends on the ms in which a command runs. Only points in time may
+   * be equal.
+   */
   #time(unit: (typeof TIME_OPTIONS)[number]): Word {
     if (this.#oneIn(10))
       return this.#pick(
@@ -331,7 +334,10 @@ export class RandomCommands {
   }
 }
 
-/** Integers of 5 to 13 digits in a reply are times here. They may differ by this much, because the two runs are not at the same time. */
+/**
+ * Integers of 5 to 13 digits in a reply are times here. They may differ by this much, because the two runs are not at
+ * the same time.
+ */
 const TIME_TOLERANCE = 30_000
 const TIME = /(?<=^|[:[ ])(\d{5,13})(?=$|[\r,\]])/
 

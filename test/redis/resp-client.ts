@@ -23,7 +23,10 @@ export function encoded(...commands: readonly Words[]): Buffer {
   )
 }
 
-/** `shown` is one of `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's null array), `[1, "a"]`, `{"key", 1}` (a map), `="txt:text"`. */
+/**
+ * `shown` is one of `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's null array), `[1, "a"]`, `{"key", 1}`
+ * (a map), `="txt:text"`.
+ */
 interface Parsed {
   readonly shown: string
   readonly end: number
@@ -60,7 +63,9 @@ function parse(text: string, at: number): Parsed | number {
 /** What `reply` returns once the connection is closed and all replies are read. */
 export const CLOSED = 'closed'
 
-/** A client that sends exactly what it is given. Replies are returned as short texts (see `Parsed`), or as their bytes. */
+/**
+ * A client that sends exactly what it is given. Replies are returned as short texts (see `Parsed`), or as their bytes.
+ */
 export class RespClient {
   readonly socket: Socket
   /** Resolves when the connection has closed, for any reason. */

@@ -228,7 +228,10 @@ export class Bench {
     this.take()
   }
 
-  /** Collects the group's effects (messages to send, records to store and so on), as a node does after each pass of its main loop. */
+  /**
+   * Collects the group's effects (messages to send, records to store and so on), as a node does after each pass of its
+   * main loop.
+   */
   take(): GroupEffects {
     const effects = this.group.takeEffects()
     this.sent.push(...effects.sendNow)
@@ -315,7 +318,10 @@ export class Bench {
       .filter((message): message is Of<K> => message.kind === kind)
   }
 
-  /** Wins the next election with the votes of members 2 and 3. Afterwards the term's first entry is on this replica's disk and has been sent. */
+  /**
+   * Wins the next election with the votes of members 2 and 3. Afterwards the term's first entry is on this replica's
+   * disk and has been sent.
+   */
   lead(): this {
     this.pass(this.group.nextDeadlineMs - this.nowMs)
     const asked = this.peekSent('vote-request')[0]

@@ -22,7 +22,10 @@ export interface Nemesis {
   readonly crashInstalling: number
   readonly keepsFlight: number
   readonly fastRestart: number
-  /** The probability of a pause in the requests, during which an idle Raft group becomes quiescent (stops its heartbeats). */
+  /**
+   * The probability of a pause in the requests, during which an idle Raft group becomes quiescent (stops its
+   * heartbeats).
+   */
   readonly pause: number
   /** The average time between two changes of the group's members, in ms. 0 means that the members never change. */
   readonly changeEveryMs: number
@@ -62,8 +65,8 @@ export function drawOptions(seed: string, random: Prng, fault: PlantedFault): Cl
     spares: random.chance(1, 2) ? random.between(1, 3) : 0,
     seed,
     fault,
-    // `clockDriftPercentMax` and `thriftyDelayMs` were added later. They have random generators of their own, so that all other choices for a seed
-    // stay the same.
+    // `clockDriftPercentMax` and `thriftyDelayMs` were added later. They have random generators of their own, so that
+    // all other choices for a seed stay the same.
     tuning: {
       ...drawTuning(random),
       clockDriftPercentMax: new Prng(`leases ${seed}`).chance(1, 2) ? 1 : 0,

@@ -2,7 +2,10 @@ import { expect, suite } from '../harness.js'
 import { runChaos } from './chaos.js'
 
 const SEEDS = 150
-/** Seeds that once failed. With 400963, a leader proposes a membership change between committing an entry and applying it. */
+/**
+ * Seeds that once failed. With 400963, a leader proposes a membership change between committing an entry and applying
+ * it.
+ */
 const KEPT = [400963]
 
 suite('replication under chaos', ({ test }) => {

@@ -17,13 +17,16 @@ export interface ChaosResult {
   /** How many times a leader became quiescent: it stopped sending heartbeats because its group was idle. */
   readonly quiescences: number
   /**
-   * Whether the group committed no write at the end, because some voters were waiting for a snapshot and the others were too few for a quorum
-   * (`src/replication/DESIGN.md`, "Snapshots").
+   * Whether the group committed no write at the end, because some voters were waiting for a snapshot and the others
+   * were too few for a quorum (`src/replication/DESIGN.md`, "Snapshots").
    */
   readonly isStranded: boolean
 }
 
-/** Runs one seed: a random cluster, first with random faults and then without any. Throws an error with the seed if a guarantee is broken. */
+/**
+ * Runs one seed: a random cluster, first with random faults and then without any. Throws an error with the seed if a
+ * guarantee is broken.
+ */
 export function runChaos(
   seed: string | number,
   options: { readonly chaosMs?: number; readonly fault?: PlantedFault } = {}
@@ -141,7 +144,10 @@ class Chaos {
     this.#noticeCuts()
   }
 
-  /** Tells some nodes at once that their connections were cut, so that a new leader can be elected while the old one still leads. */
+  /**
+   * Tells some nodes at once that their connections were cut, so that a new leader can be elected while the old one
+   * still leads.
+   */
   #noticeCuts(): void {
     if (this.#random.chance(1, 2)) return
     const { nodes, network } = this.cluster
@@ -238,7 +244,8 @@ class Chaos {
       if (this.#isCalm) return
       const node = this.#random.chance(2, 3) ? (this.cluster.leader ?? this.#any()) : this.#any()
       for (let burst = this.#random.chance(1, 8) ? 20 : 1; burst > 0; burst--) {
-        // Limits the backlog. With one entry in each append, a long backlog would not be replicated in time for the final checks.
+        // Limits the backlog. With one entry in each append, a long backlog would not be replicated in time for the
+        // final checks.
         if (node.group !== undefined && node.group.lastIndex - node.group.commitIndex < 60) this.cluster.write(node)
       }
       // Reads go to every node that believes it is the leader, to check that a deposed leader does not answer.
@@ -252,7 +259,10 @@ class Chaos {
     })
   }
 
-  /** Every node that believes it is the leader proposes a random configuration change. Removed replicas are wiped, and can be added again later. */
+  /**
+   * Every node that believes it is the leader proposes a random configuration change. Removed replicas are wiped, and
+   * can be added again later.
+   */
   #changeSoon(): void {
     if (this.#isCalm) return
     this.cluster.agenda.after(this.#random.below(2 * this.#nemesis.changeEveryMs), () => {
@@ -316,7 +326,8 @@ class Chaos {
     }
     for (const node of cluster.nodes) {
       node.slowFlushMs = 0.2
-      // `transferLeadership` without a target (see `#fault`) marks a node as stopping. Until it restarts, such a node does not become leader.
+      // `transferLeadership` without a target (see `#fault`) marks a node as stopping. Until it restarts, such a node
+      // does not become leader.
       cluster.crash(node)
       cluster.start(node)
     }
@@ -332,7 +343,10 @@ class Chaos {
       .join('; ')
   }
 
-  /** Liveness: a node that was removed from the group but still has a log learns of its removal by asking the other nodes. */
+  /**
+   * Liveness: a node that was removed from the group but still has a log learns of its removal by asking the other
+   * nodes.
+   */
   #demandRemovalNotice(untilMs: number): void {
     const { cluster } = this
     const forgotten = (): Node[] =>
@@ -341,7 +355,8 @@ class Chaos {
       )
     while (forgotten().length > 0 && cluster.nowMs < untilMs) {
       for (const node of forgotten()) this.#askIfRemoved(node)
-      // The write raises the commit index. A node ignores a removal notice whose commit index is below the node's newest configuration entry.
+      // The write raises the commit index. A node ignores a removal notice whose commit index is below the node's
+      // newest configuration entry.
       if (cluster.leader !== undefined) cluster.write(cluster.leader)
       cluster.runFor(20)
     }
@@ -353,8 +368,8 @@ class Chaos {
   }
 
   /**
-   * Whether the given nodes are a majority in every configuration that may be in force. Nodes that are waiting for a snapshot do not count, because
-   * they do not campaign (`src/replication/DESIGN.md`, "Snapshots").
+   * Whether the given nodes are a majority in every configuration that may be in force. Nodes that are waiting for a
+   * snapshot do not count, because they do not campaign (`src/replication/DESIGN.md`, "Snapshots").
    */
   #makesQuorums(isThere: (node: Node) => boolean): boolean {
     const { nodes, invariants } = this.cluster
@@ -383,16 +398,16 @@ class Chaos {
   }
 
   /**
-   * The deadline for a liveness check that begins now: ten election timeouts plus 1500 ms. The extra 1500 ms is the longest delay in `drawLinks`:
-   * a message from an earlier leader can still arrive that late (seed 50277).
+   * The deadline for a liveness check that begins now: ten election timeouts plus 1500 ms. The extra 1500 ms is the
+   * longest delay in `drawLinks`: a message from an earlier leader can still arrive that late (seed 50277).
    */
   get #untilMs(): number {
     return this.cluster.nowMs + 1500 + 10 * this.cluster.tuning.electionTimeoutMsMax
   }
 
   /**
-   * Liveness: within ten election timeouts there is a leader that commits a write. Returns false if there is none because too many voters are waiting
-   * for a snapshot.
+   * Liveness: within ten election timeouts there is a leader that commits a write. Returns false if there is none
+   * because too many voters are waiting for a snapshot.
    */
   #demandWrite(): boolean {
     const { cluster } = this
@@ -408,7 +423,10 @@ class Chaos {
     throw new Error(`liveness: no node accepts a write: ${this.#describe()}`)
   }
 
-  /** Liveness: all members get all entries and then answer reads. Catching up fails only if ten election timeouts pass without any progress. */
+  /**
+   * Liveness: all members get all entries and then answer reads. Catching up fails only if ten election timeouts pass
+   * without any progress.
+   */
   #demandProgress(): void {
     const { cluster } = this
     const target = (): number => Math.max(...cluster.members.map((node) => node.up.lastIndex))

@@ -23,7 +23,10 @@ import { Node } from './virtual-node.js'
 import type { ClusterHooks, ClusterOptions } from './virtual-node.js'
 import { Agenda, calmLinks, MessageLinks } from './message-links.js'
 
-/** Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks invariants at every step. */
+/**
+ * Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks
+ * invariants at every step.
+ */
 export class Cluster implements SnapshotCluster {
   readonly agenda = new Agenda()
   readonly random: Prng
@@ -244,7 +247,10 @@ export class Cluster implements SnapshotCluster {
     return proposal
   }
 
-  /** Deletes the data of a retired replica (one that its group has removed), as a real node does. The replica restarts at once, empty. */
+  /**
+   * Deletes the data of a retired replica (one that its group has removed), as a real node does. The replica restarts
+   * at once, empty.
+   */
   wipe(node: Node): void {
     const retiredIndex = node.group?.retiredIndex
     if (retiredIndex === undefined) throw new Error(`member ${node.member} is not retired`)
@@ -295,7 +301,10 @@ export class Cluster implements SnapshotCluster {
     this.carryOut(node)
   }
 
-  /** Runs a turn (one pass of the node's main loop) after an input: at once, or after a delay in which more inputs are collected. */
+  /**
+   * Runs a turn (one pass of the node's main loop) after an input: at once, or after a delay in which more inputs are
+   * collected.
+   */
   carryOut(node: Node): void {
     const { turnMsMax } = this.options
     if (turnMsMax === undefined || turnMsMax === 0) {
@@ -309,7 +318,10 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  /** One turn: carries out the group's effects (the disk writes, messages and other actions that it requests) until none are left. */
+  /**
+   * One turn: carries out the group's effects (the disk writes, messages and other actions that it requests) until none
+   * are left.
+   */
   turn(node: Node): void {
     this.#carryOutLiveness(node)
     while (node.group?.hasEffects === true) this.#carryOut(node, node.group, node.group.takeEffects())
@@ -336,7 +348,10 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  /** Sends the node-level heartbeats. Wakes the node's quiescent (idle) replica if another member has woken its own replica or has fallen silent. */
+  /**
+   * Sends the node-level heartbeats. Wakes the node's quiescent (idle) replica if another member has woken its own
+   * replica or has fallen silent.
+   */
   #carryOutLiveness(node: Node): void {
     const effects = node.liveness?.takeEffects()
     for (const { to, heartbeat } of effects?.heartbeats ?? []) {

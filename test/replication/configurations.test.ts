@@ -155,7 +155,8 @@ suite('changes of the configuration', ({ test }) => {
     change(bench, 'remove', 1)
     const { term, lastIndex } = bench.flush().group
     bench.step(2, accepted(term, lastIndex))
-    bench.group.step(member(3), accepted(term, lastIndex), bench.nowMs) // commits the removal, but the group's effects have not been taken yet
+    // Commits the removal, but the group's effects have not been taken yet.
+    bench.group.step(member(3), accepted(term, lastIndex), bench.nowMs)
     expect.is(bench.group.changeConfiguration({ kind: 'add-learner', member: member(1) }, bench.nowMs).kind, 'accepted')
     bench.take()
     bench.flush().step(2, accepted(term, bench.group.lastIndex)).step(3, accepted(term, bench.group.lastIndex))

@@ -42,8 +42,9 @@ suite('durability', ({ test }) => {
           .map(({ index }) => index)
       )
     }
-    // The first flush stores entries 1 and 2 of term 1, and the second one overwrites them with entries of term 2. The current log has the entries of
-    // term 1 again, but they are on the disk only after the fourth flush. The third flush stores term 3 and a vote.
+    // The first flush stores entries 1 and 2 of term 1, and the second one overwrites them with entries of term 2. The
+    // current log has the entries of term 1 again, but they are on the disk only after the fourth flush. The third
+    // flush stores term 3 and a vote.
     bench.flushOne()
     expect.is(acknowledged(2), 0)
     bench.flushOne()

@@ -1,7 +1,10 @@
 import { expect, suite } from '../harness.js'
 import { accepted, append, Bench } from './bench.js'
 
-/** A follower whose log has one entry, and whose leader is member 2. At 100 ms, the follower answered the leader's append of round 1. */
+/**
+ * A follower whose log has one entry, and whose leader is member 2. At 100 ms, the follower answered the leader's
+ * append of round 1.
+ */
 function follower(): Bench {
   const bench = new Bench()
   bench.nowMs = 100
@@ -41,7 +44,8 @@ suite('the time as of which a replica has all writes', ({ test }) => {
     bench.pass(2000) // long enough to request votes
     expect.ok(bench.peekSent('vote-request', 2).length > 0)
     const { nowMs } = bench
-    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 })).flush() // this append and the next were delayed in the network
+    // This append and the next were delayed in the network.
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 })).flush()
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1, heard: 1 })).flush()
     expect.ok(bench.group.asOfMs <= 100, `as of ${bench.group.asOfMs} at ${nowMs}`)
   })

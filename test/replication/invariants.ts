@@ -108,10 +108,10 @@ export class Invariants {
   }
 
   /**
-   * Checks state machine safety, and that a majority of voters has each committed entry on disk. A majority in any one configuration is enough:
-   * the newest committed one, or one of `inForce`.
-   * @param inForce the member's current configuration and its newest committed one. They differ if a leader has proposed a new configuration between
-   * committing the entry and applying it
+   * Checks state machine safety, and that a majority of voters has each committed entry on disk. A majority in any one
+   * configuration is enough: the newest committed one, or one of `inForce`.
+   * @param inForce the member's current configuration and its newest committed one. They differ if a leader has
+   * proposed a new configuration between committing the entry and applying it
    */
   applied(
     member: MemberId,
@@ -154,7 +154,10 @@ export class Invariants {
     demand(state.hash === this.#hashes[state.index], () => `member ${member} has another state at ${state.index}`)
   }
 
-  /** Checks a message as it leaves its sender: any term, vote or acknowledged entry that it reports must already be on the sender's disk. */
+  /**
+   * Checks a message as it leaves its sender: any term, vote or acknowledged entry that it reports must already be on
+   * the sender's disk.
+   */
   left(from: MemberId, to: MemberId, message: ReplicationMessage, disk: DiskContent): void {
     const { hardState } = disk
     const claimsTerm =
@@ -191,7 +194,10 @@ export class Invariants {
     }
   }
 
-  /** Terms, commit indexes and applied indexes never fall within one process. `DiskContent.store` checks the stored terms and commit indexes. */
+  /**
+   * Terms, commit indexes and applied indexes never fall within one process. `DiskContent.store` checks the stored
+   * terms and commit indexes.
+   */
   observe(member: MemberId, group: ReplicationGroup): void {
     const seen = this.#seen.get(member)
     const now: Seen = { term: group.term, commitIndex: group.commitIndex, appliedIndex: group.appliedIndex, vote: 0 }
@@ -215,8 +221,8 @@ export class Invariants {
   }
 
   /**
-   * A voter of the newest committed configuration must not be deleted. Nor must a learner of that configuration once the configuration is in its log,
-   * because such a learner might soon be promoted to voter.
+   * A voter of the newest committed configuration must not be deleted. Nor must a learner of that configuration once
+   * the configuration is in its log, because such a learner might soon be promoted to voter.
    */
   deleted(member: MemberId, inForce: LoggedConfiguration): void {
     const { index, configuration } = this.#newest
@@ -239,7 +245,10 @@ export class Invariants {
     if (index > this.visibleIndex) this.visibleIndex = index
   }
 
-  /** A linearizable read must see every write that was visible when the read began: acknowledged to a client, or seen by another read. */
+  /**
+   * A linearizable read must see every write that was visible when the read began: acknowledged to a client, or seen by
+   * another read.
+   */
   read(member: MemberId, state: MachineState, visibleBefore: number): void {
     demand(
       state.index >= visibleBefore,

@@ -127,7 +127,8 @@ suite('leading', ({ test }) => {
   test('a follower that is behind is probed with one append at a time, going back one term each', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6], term: 7 } }).lead()
     expect.equal(sentTo(bench, 2), [[10, 1]])
-    bench.step(2, refused(8, 7, 3)) // the follower's log has the terms 1 1 1 2 2 2 3 3 3 3 3, so its entry 10 is not of term 6
+    // The follower's log has the terms 1 1 1 2 2 2 3 3 3 3 3, so its entry 10 is not of term 6.
+    bench.step(2, refused(8, 7, 3))
     expect.equal(sentTo(bench, 2), [[3, 8]])
     bench.propose()
     expect.equal(sentTo(bench, 2), [])
@@ -303,7 +304,10 @@ suite('leading', ({ test }) => {
 
   test('time during which the node was stalled does not count against a leader', () => {
     const bench = new Bench().leadReady()
-    /** Stalls the leader for almost an election timeout. It can hear no answers in that time, so it must not blame the followers. */
+    /**
+     * Stalls the leader for almost an election timeout. It can hear no answers in that time, so it must not blame the
+     * followers.
+     */
     const stall = (): void => {
       bench.nowMs = bench.group.nextDeadlineMs + 950
       bench.group.tick(bench.nowMs)

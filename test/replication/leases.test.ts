@@ -3,8 +3,8 @@ import { accepted, append, Bench, member, readRequest, timeoutNow, voteReply, vo
 import type { BenchOptions } from './bench.js'
 
 /**
- * With these options, a follower's promise not to elect another leader lasts 300 ms (three heartbeat intervals). The leader's lease is 20 % shorter,
- * to allow for clock drift: 240 ms.
+ * With these options, a follower's promise not to elect another leader lasts 300 ms (three heartbeat intervals). The
+ * leader's lease is 20 % shorter, to allow for clock drift: 240 ms.
  */
 const LEASES = { clockDriftPercentMax: 20 }
 const PROMISE_MS = 300
@@ -17,7 +17,10 @@ function promise(bench: Bench, followers: readonly number[], promiseMs = PROMISE
     bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, round), promiseMs })
 }
 
-/** A leader that has committed an entry of its own term and has just begun a heartbeat round, which no follower has answered yet. */
+/**
+ * A leader that has committed an entry of its own term and has just begun a heartbeat round, which no follower has
+ * answered yet.
+ */
 function beatingLeader(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, ...options }).leadReady()
   bench.pass(100 - (bench.nowMs % 100))

@@ -17,8 +17,8 @@ export class DiskContent {
   hardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: toLogIndex(0) }
   start: LogStart
   /**
-   * An earlier replica on this disk, since removed from its group (retired), may have acknowledged entries up to this index. The next replica does
-   * not vote until its log reaches this index.
+   * An earlier replica on this disk, since removed from its group (retired), may have acknowledged entries up to this
+   * index. The next replica does not vote until its log reaches this index.
    */
   voteFloor = toLogIndex(0)
   entries: LogEntry[] = []
@@ -99,11 +99,13 @@ class Batch {
 }
 
 /**
- * A disk that separates pending from durable writes. Batches become durable in order, one flush at a time. A crash loses
- * the batches that were not flushed; the one in flight may or may not survive. With group commit, everything collected during a
- * flush is the next batch. Without it, each turn (one pass of the node's main loop) is a batch of its own, so that many batches can be pending.
+ * A disk that separates pending from durable writes. Batches become durable in order, one flush at a time. A crash
+ * loses the batches that were not flushed; the one in flight may or may not survive. With group commit, everything
+ * collected during a flush is the next batch. Without it, each turn (one pass of the node's main loop) is a batch of
+ * its own, so that many batches can be pending.
  *
- * Unlike the simulator's `VirtualDisk`, which stores keys and bytes for a whole node, this disk stores the log entries and hard state of one replica.
+ * Unlike the simulator's `VirtualDisk`, which stores keys and bytes for a whole node, this disk stores the log entries
+ * and hard state of one replica.
  */
 export class LogDisk {
   readonly content: DiskContent

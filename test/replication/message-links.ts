@@ -18,7 +18,10 @@ export interface LinkBehaviour {
   readonly delayMsMax: number
   readonly lossPerMille: number
   readonly duplicatePerMille: number
-  /** How many messages in a thousand get an extra delay. It is heavy-tailed: up to `tailMsMax`, but usually much shorter. */
+  /**
+   * How many messages in a thousand get an extra delay. It is heavy-tailed: up to `tailMsMax`, but usually much
+   * shorter.
+   */
   readonly tailPerMille: number
   readonly tailMsMax: number
   /** Messages between two members never overtake each other. */
@@ -36,8 +39,9 @@ export const calmLinks: LinkBehaviour = {
 }
 
 /**
- * Links between members, each direction separately. They lose, duplicate and reorder single messages, all of which Raft must tolerate. The
- * simulator's `VirtualNetwork` instead models connections between peers, which carry frames of bytes.
+ * Links between members, each direction separately. They lose, duplicate and reorder single messages, all of which Raft
+ * must tolerate. The simulator's `VirtualNetwork` instead models connections between peers, which carry frames of
+ * bytes.
  */
 export class MessageLinks {
   behaviour: LinkBehaviour

@@ -9,7 +9,10 @@ const tuning = { heartbeatMs: 200, electionTimeoutMsMin: 800 }
 const [p, q] = [toPartitionId(5), toPartitionId(6)]
 const term = toTerm(3)
 
-/** Seeds for the leader and the follower, chosen so that the leader draws the greater random session number and therefore sends heartbeats first. */
+/**
+ * Seeds for the leader and the follower, chosen so that the leader draws the greater random session number and
+ * therefore sends heartbeats first.
+ */
 const [BEGINS, ANSWERS] = ['begins', 'answers']
 
 const livenessOf = (seed: string): NodeLiveness => new NodeLiveness(tuning, new Prng(seed))
@@ -22,7 +25,10 @@ function beat(liveness: NodeLiveness, nowMs: number): NodeHeartbeat {
   return due.heartbeat
 }
 
-/** Two nodes that share two Raft groups, both quiescent (idle, with no heartbeats of their own) since time 0. The first node leads both. */
+/**
+ * Two nodes that share two Raft groups, both quiescent (idle, with no heartbeats of their own) since time 0. The first
+ * node leads both.
+ */
 function agreed(): { leader: NodeLiveness; follower: NodeLiveness } {
   const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
   for (const partition of [p, q]) {

@@ -6,8 +6,8 @@ import { Cluster } from './cluster.js'
 import type { Node } from './virtual-node.js'
 
 /**
- * An idle Raft group becomes quiescent: it stops its own heartbeats and relies on node heartbeats, which all groups on a pair of nodes share. This is
- * the session id in another node's node heartbeats.
+ * An idle Raft group becomes quiescent: it stops its own heartbeats and relies on node heartbeats, which all groups on
+ * a pair of nodes share. This is the session id in another node's node heartbeats.
  */
 const SESSION = 77
 
@@ -304,7 +304,8 @@ suite('a quiescent group', ({ test }) => {
 
   test('keeps its leader when a slave reads after a long time', () => {
     const { cluster, leader } = quiescentCluster('long rest')
-    cluster.runFor(10_000) // the group gets no input in this time, so it has not noted the latest node heartbeats when the read begins
+    // The group gets no input in this time, so it has not noted the latest node heartbeats when the read begins.
+    cluster.runFor(10_000)
     cluster.read(cluster.nodes.find((node) => node !== leader) as Node)
     cluster.runFor(3000)
     expect.is(cluster.leaderChanges, 1)
@@ -380,7 +381,8 @@ suite('a quiescent group', ({ test }) => {
     }
   })
 
-  // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, so resharding waited for it for ever.
+  // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, so resharding waited
+  // for it for ever.
   test('recognises that a member is up to date although its last answers were lost', () => {
     const { cluster, leader } = quiescentCluster('lost answers')
     const mute = cluster.nodes.find((node) => node !== leader)
@@ -395,7 +397,8 @@ suite('a quiescent group', ({ test }) => {
     )
   })
 
-  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to ask and learners never campaign.
+  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to
+  // ask and learners never campaign.
   test('includes a learner that is created while the others are quiescent', () => {
     const cluster = new Cluster({ voters: 3, spares: 1, seed: 'late learner' })
     for (const number of [1, 2, 3]) cluster.start(cluster.node(number))

@@ -2,7 +2,9 @@ import type { DiskRoom } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { accepted, append, Bench, member, timeoutNow } from './bench.js'
 
-/** Follower `from` reports its free disk space (`room`), and acknowledges the log up to `index`: by default, all of it. */
+/**
+ * Follower `from` reports its free disk space (`room`), and acknowledges the log up to `index`: by default, all of it.
+ */
 const say = (bench: Bench, from: number, room: DiskRoom, index: number = bench.group.lastIndex): void => {
   bench.step(from, { ...accepted(bench.group.term, index), room })
 }

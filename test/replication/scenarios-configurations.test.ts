@@ -25,7 +25,10 @@ const lead = (cluster: Cluster): Node => {
   return cluster.leader
 }
 
-/** Keeps proposing a change to the current leader until the change is accepted, and waits for the commit, as real callers of the Raft group do. */
+/**
+ * Keeps proposing a change to the current leader until the change is accepted, and waits for the commit, as real
+ * callers of the Raft group do.
+ */
 function step(cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): void {
   const member = toMemberId(number)
   const isDone = (): boolean => {
@@ -212,7 +215,8 @@ suite('scenarios with configuration changes', ({ test }) => {
     const cluster = ledByOne({ voters: 2, spares: 1, seed: 'lagging voter' })
     const [one, two, three] = cluster.nodes as [Node, Node, Node]
     expect.is(propose(cluster, one, 'add-learner', 3), 'accepted')
-    // From now on member 2 receives nothing from member 1. Its log has the entry that adds the learner, but it does not learn of the commit.
+    // From now on member 2 receives nothing from member 1. Its log has the entry that adds the learner, but it does not
+    // learn of the commit.
     cluster.hooks.drops = (from, to) => from === one && to === two.member
     expect.ok(
       cluster.runFor(500, () => one.up.isConfigurationCommitted && propose(cluster, one, 'promote', 3) === 'accepted')
@@ -280,7 +284,8 @@ suite('scenarios with configuration changes', ({ test }) => {
     const [one, two, three, four, five] = cluster.nodes as [Node, Node, Node, Node, Node]
     step(cluster, 'add-learner', 5)
     settle(cluster)
-    // Member 1 promotes member 5, and only member 5 receives that entry. In the new configuration, a quorum is three of five.
+    // Member 1 promotes member 5, and only member 5 receives that entry. In the new configuration, a quorum is three of
+    // five.
     cluster.split([one, five], [two, three, four])
     expect.is(propose(cluster, one, 'promote', 5), 'accepted')
     cluster.runFor(50)

@@ -18,7 +18,10 @@ export interface SnapshotCluster {
   turn(node: Node): void
 }
 
-/** Simulates a snapshot transfer: the sender offers its durable state, and the receiver clears its old state and, after a delay, has the new one. */
+/**
+ * Simulates a snapshot transfer: the sender offers its durable state, and the receiver clears its old state and, after
+ * a delay, has the new one.
+ */
 export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: MemberId): void {
   const target = cluster.node(to)
   const { life: senderLife } = sender

@@ -5,7 +5,10 @@ import type { BenchOptions } from './bench.js'
 
 const DELAY_MS = 10
 
-/** Lets `count` heartbeats pass. Each follower answers a heartbeat `afterMs` after it was sent; `answers` must be in the order of `afterMs`. */
+/**
+ * Lets `count` heartbeats pass. Each follower answers a heartbeat `afterMs` after it was sent; `answers` must be in the
+ * order of `afterMs`.
+ */
 function beat(bench: Bench, count: number, answers: ReadonlyArray<readonly [follower: number, afterMs: number]>): void {
   for (let beats = 0; beats < count; beats++) {
     bench.pass(100 - (bench.nowMs % 100))

@@ -23,10 +23,16 @@ export interface ClusterOptions {
   readonly links?: LinkBehaviour
   /** The minimum and maximum duration of a disk flush, in ms. */
   readonly flushMs?: readonly [number, number]
-  /** If true (default), the writes of all turns (passes of a node's main loop) during a flush form one batch. If false, each turn has its own. */
+  /**
+   * If true (default), the writes of all turns (passes of a node's main loop) during a flush form one batch. If false,
+   * each turn has its own.
+   */
   readonly groupCommit?: boolean
   readonly snapshotMs?: readonly [number, number]
-  /** The longest time that a node collects inputs before it handles them in one turn, in ms (default 0: each input gets its own turn). */
+  /**
+   * The longest time that a node collects inputs before it handles them in one turn, in ms (default 0: each input gets
+   * its own turn).
+   */
   readonly turnMsMax?: number
   readonly fault?: PlantedFault
 }

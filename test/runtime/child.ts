@@ -1,7 +1,10 @@
 import { writeSync } from 'node:fs'
 import { createLogger, stderrStream } from '../../src/runtime/index.js'
 
-/** A separate process for logger.test.ts. It logs `count` lines on standard error, and then kills itself if `end` is 'kill'. */
+/**
+ * A separate process for logger.test.ts. It logs `count` lines on standard error, and then kills itself if `end` is
+ * 'kill'.
+ */
 const [, script, count, end] = process.argv
 if (script?.endsWith('child.js') === true) {
   if (end === 'unread') process.stderr.write('') // makes the stderr pipe non-blocking, as it is in a real cluster node

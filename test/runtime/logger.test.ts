@@ -106,7 +106,8 @@ suite('logger', ({ test }) => {
   test(
     'a process does not wait again for each line while the pipe stays full',
     async () => {
-      // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer than a test may run.
+      // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer
+      // than a test may run.
       const child = spawn(process.execPath, [childFile, '5000', 'unread'], {
         stdio: ['ignore', 'ignore', 'pipe'],
         timeout: 20_000

@@ -49,7 +49,10 @@ const PIPELINED: Second = [25, 4, 650]
 const PLAIN: Second = [40, 0.7, 100]
 const RARE: Second = [4, 2, 650]
 
-/** The limit in MiB after each second. The generation grows as soon as it may. @param stallMs the first pause of each second takes this much longer */
+/**
+ * The limit in MiB after each second. The generation grows as soon as it may.
+ * @param stallMs the first pause of each second takes this much longer
+ */
 function limitsMib(seconds: readonly Second[], stallMs = 0): number[] {
   const limit = new YoungLimit()
   let [youngBytes, oldBytes] = [4 * MIB, 20 * MIB]

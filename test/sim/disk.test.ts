@@ -31,7 +31,10 @@ function watched(options: VirtualDiskOptions = {}): {
   return { disk, batches, seen }
 }
 
-/** Every set of keys that is left on a disk, over many seeds, when `pend` queues writes and `crash` then crashes the disk. */
+/**
+ * Every set of keys that is left on a disk, over many seeds, when `pend` queues writes and `crash` then crashes the
+ * disk.
+ */
 function leftovers(pend: (disk: VirtualDisk) => void, crash: (disk: VirtualDisk, random: Prng) => void): string[] {
   const seen = new Set<string>()
   for (let seed = 0; seed < 300; seed++) {

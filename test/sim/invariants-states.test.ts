@@ -42,7 +42,10 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     return script
   }
 
-  /** As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition, `RIGHT`. */
+  /**
+   * As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition,
+   * `RIGHT`.
+   */
   function split(): Script {
     const script = ready()
     for (const node of NODES) script.write(node, ...halves())

@@ -24,7 +24,10 @@ export interface KnownVerdict {
   readonly unknown: number
 }
 
-/** Searches for `shared/histories` upwards from the working directory, then from this module's directory. Returns undefined if there is none. */
+/**
+ * Searches for `shared/histories` upwards from the working directory, then from this module's directory. Returns
+ * undefined if there is none.
+ */
 export function historiesFolder(): string | undefined {
   for (const start of [process.cwd(), dirname(fileURLToPath(import.meta.url))]) {
     for (let folder = start; ; folder = dirname(folder)) {
@@ -72,7 +75,10 @@ interface Pair {
   readonly returnedAt: number
 }
 
-/** Pairs each call with its result. A call with no result, or with the result `info` (outcome unknown), counts as never having returned. */
+/**
+ * Pairs each call with its result. A call with no result, or with the result `info` (outcome unknown), counts as never
+ * having returned.
+ */
 function pairs(events: readonly HistoryEvent[]): Pair[] {
   const open = new Map<string, { readonly event: HistoryEvent; readonly at: number }>()
   const paired: Pair[] = []

@@ -44,7 +44,10 @@ function widen<Operation extends Interval>(random: Prng, operations: readonly Op
   )
 }
 
-/** A model that treats all keys as one object. Each distinct combination of the keys' values is interned, and its number serves as the state. */
+/**
+ * A model that treats all keys as one object. Each distinct combination of the keys' values is interned, and its number
+ * serves as the state.
+ */
 function wholeMapModel(keys: readonly string[]): Model<number, KeyedAppend> {
   const states = [keys.map(() => '')]
   const numbers = new Map([[JSON.stringify(states[0]), 0]])

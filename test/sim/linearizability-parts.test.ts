@@ -3,8 +3,9 @@ import { Configurations } from '../../sim/linearizability/configurations.js'
 import { expect, suite } from '../harness.js'
 
 /**
- * How many configurations the first test adds: enough for about 18 collisions of their 32-bit hashes. A configuration is a step in the search of the
- * linearizability checker (not a Raft configuration): the set of operations linearized so far, and the state after them.
+ * How many configurations the first test adds: enough for about 18 collisions of their 32-bit hashes. A configuration
+ * is a step in the search of the linearizability checker (not a Raft configuration): the set of operations linearized
+ * so far, and the state after them.
  */
 const CONFIGURATIONS = 400_000
 const OPERATIONS = 64

@@ -3,7 +3,8 @@ import { REFUSED } from '../../sim/linearizability/index.js'
 import type { Interval, Model, RegisterOperation } from '../../sim/linearizability/index.js'
 
 /**
- * Checks that `order` is a linearization of the history, or a prefix of one. Returns what is wrong, or undefined if nothing is.
+ * Checks that `order` is a linearization of the history, or a prefix of one. Returns what is wrong, or undefined if
+ * nothing is.
  * @param isDue whether an operation must be part of the order
  */
 export function faultOf<State extends string | number | undefined, Operation extends Interval>(
@@ -35,7 +36,10 @@ export function faultOf<State extends string | number | undefined, Operation ext
   return undefined
 }
 
-/** Brute force: tries every order of the completed operations, with any subset of the writes that never returned. For short histories only. */
+/**
+ * Brute force: tries every order of the completed operations, with any subset of the writes that never returned. For
+ * short histories only.
+ */
 export function isLinearizableByTrying<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
   history: readonly Operation[]
@@ -62,7 +66,10 @@ export function isLinearizableByTrying<State extends string | number | undefined
 
 export interface HistoryShape {
   readonly operations: number
-  /** Operations are called at times below this number. If it is large, few operations overlap; if it is small, some timestamps coincide. */
+  /**
+   * Operations are called at times below this number. If it is large, few operations overlap; if it is small, some
+   * timestamps coincide.
+   */
   readonly time: number
   readonly durationMax: number
   /** How many of 10 operations are sets. */

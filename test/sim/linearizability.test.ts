@@ -149,7 +149,10 @@ suite('the checker of one key', ({ test }) => {
   })
 })
 
-/** Many sets at the same time, two of them with the same value, and a get of a value that was never set: every order must be tried. */
+/**
+ * Many sets at the same time, two of them with the same value, and a get of a value that was never set: every order
+ * must be tried.
+ */
 function hard(clients: number): RegisterOperation[] {
   return [
     ...Array.from({ length: clients }, (_, i) => set(`v${i}`, i, 100 + i)),

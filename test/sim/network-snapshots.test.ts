@@ -62,7 +62,8 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     const begunUs = bench.events.nowUs
     transfer(a, b, 3, 9968)
     await bench.runSettling(1_000_000)
-    // at 1 byte per µs: 16 + 32 bytes to open the stream, then three frames of 10,000 bytes; the link delays each of the four by 1 ms
+    // at 1 byte per µs: 16 + 32 bytes to open the stream, then three frames of 10,000 bytes; the link delays each of
+    // the four by 1 ms
     expect.equal(
       b.told.map(({ atUs }) => atUs - begunUs),
       [1048, 12_048, 23_048, 34_048]

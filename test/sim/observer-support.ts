@@ -158,7 +158,9 @@ export const slice = (
   )
 }
 
-/** The records that a member writes for the new partition (the right half) after a split, except for the state record. */
+/**
+ * The records that a member writes for the new partition (the right half) after a split, except for the state record.
+ */
 export function birth(partition: number, master: number, voters: readonly number[] = [1, 2, 3]): DiskOperation[] {
   const id = toPartitionId(partition)
   const configuration = { index: toLogIndex(0), voters: voters.map(toMemberId), learners: [] }
@@ -181,13 +183,18 @@ export const storageKey = (key: string): Buffer => dataKey(bucketOf(Buffer.from(
 export const data = (key: string, revision: number, value: string): DiskOperation =>
   put(storageKey(key), encodeValueRecord(storageKey(key), toRevision(revision), Buffer.from(value)))
 export const dataGone = (key: string): DiskOperation => ({ kind: 'delete', key: storageKey(key) })
-/** The same data record on the back side of its bucket. A bucket has two storage areas, so that a snapshot can go to the spare one (`Sides`). */
+/**
+ * The same data record on the back side of its bucket. A bucket has two storage areas, so that a snapshot can go to the
+ * spare one (`Sides`).
+ */
 export const onBack = (operation: DiskOperation): DiskOperation => ({
   ...operation,
   key: dataKeyOn(true, operation.key)
 })
 export const allBack = put(sidesKey(), encodeSides(ALL_FRONT.map(() => true)))
-/** The record which says that a snapshot is replacing the data of all buckets (`false`), or has replaced it (`true`). */
+/**
+ * The record which says that a snapshot is replacing the data of all buckets (`false`), or has replaced it (`true`).
+ */
 export const draft = (isReplaced: boolean): DiskOperation =>
   put(draftKey(P), encodeDraft(P, { range: ALL_BUCKETS, isReplaced }))
 export const batchNumber = (number: number): DiskOperation => put(batchKey(), encodeBatchNumber(toBatchNumber(number)))
@@ -361,7 +368,9 @@ export class Script {
     }
   }
 
-  /** Writes a batch to the disk without reporting it as durable, as if the process crashed before the write's callback. */
+  /**
+   * Writes a batch to the disk without reporting it as durable, as if the process crashed before the write's callback.
+   */
   land(name: string, ...operations: DiskOperation[]): void {
     const number = (this.#batches.get(name) ?? 0) + 1
     this.submit(name, ...operations)
@@ -390,13 +399,19 @@ export class Script {
     this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
   }
 
-  /** Ends a turn (one pass of the node's main loop). First advances the clock by 1 s, because the observer asks for reports only at intervals. */
+  /**
+   * Ends a turn (one pass of the node's main loop). First advances the clock by 1 s, because the observer asks for
+   * reports only at intervals.
+   */
   turn(name: string, ...reports: PartitionReport[]): void {
     this.#nowUs += 1_000_000
     this.observer.turned(this.nowUs, name, () => reports)
   }
 
-  /** Lets a candidate win a term with the vote of one other node. The candidate's log ends at `lastIndex` and `lastTerm`. */
+  /**
+   * Lets a candidate win a term with the vote of one other node. The candidate's log ends at `lastIndex` and
+   * `lastTerm`.
+   */
   elect(candidate: string, voter: string, term: number, lastIndex = 0, lastTerm = 0, commitIndex = 0): void {
     const member = NAMES.indexOf(candidate as (typeof NAMES)[number]) + 1
     this.send(candidate, voter, campaign(term, lastIndex, lastTerm, true))

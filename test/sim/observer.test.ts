@@ -202,7 +202,8 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
   test('a torn batch, and a disk that its node refuses to start on', () => {
     const script = settled()
     script.submit('node3', hard(1, 1, 3), log(entry(3, 1)))
-    script.tear('node3', hard(1, 1, 3)) // a torn write: the hard state reaches the disk, but the entry and the batch number do not
+    // A torn write: the hard state reaches the disk, but the entry and the batch number do not.
+    script.tear('node3', hard(1, 1, 3))
     script.crash('node3')
     script.start('node3')
     expect.equal(script.violations, [])
@@ -210,7 +211,8 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
 
   test('a replica without durable records has no state to compare (seed 100821)', () => {
     const script = new Script()
-    for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0)) // a state that came from no log entry, like a cluster's first map
+    // A state that came from no log entry, like a cluster's first map.
+    for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0))
     script.submit('node3', installing(0, 0))
     script.crash('node3')
     script.start('node3')

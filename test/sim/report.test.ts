@@ -440,7 +440,8 @@ suite('the page', ({ test }) => {
       facts,
       violations: [{ invariant: 'vote-once', atUs: 500_001, node: 'node1', partition: 0, text: 'twice' }]
     })
-    // This imitates a browser just far enough for the script to start: whatever the script asks for exists and does nothing.
+    // This imitates a browser just far enough for the script to start: whatever the script asks for exists and does
+    // nothing.
     const anything: unknown = new Proxy(function () {}, {
       get: (_, key) => (key === Symbol.toPrimitive ? () => 0 : anything),
       set: () => true,

@@ -177,7 +177,8 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
       ifSpared: fc.boolean()
     }),
     fc.record({ do: fc.constant('image'), node, as: anyText(1) }),
-    // Never scale beyond the initial number of partitions, because other steps only pick partition numbers below `sizes.partitions`.
+    // Never scale beyond the initial number of partitions, because other steps only pick partition numbers below
+    // `sizes.partitions`.
     fc.record({ do: fc.constant('scale'), partitions: powerOfTwo(sizes.partitions), through: node }),
     fc.record({
       do: fc.constant('edit'),

@@ -4,7 +4,10 @@ import { runScenario } from '../../sim/run/index.js'
 import { readScenario } from '../../sim/scenario/index.js'
 import { expect, suite } from '../harness.js'
 
-/** The directed (hand-written) scenarios are divided among this many test files, because the test runner runs two files at the same time. */
+/**
+ * The directed (hand-written) scenarios are divided among this many test files, because the test runner runs two files
+ * at the same time.
+ */
 const SHARES = 4
 
 const root = process.cwd()
@@ -25,7 +28,10 @@ export function load(directory: string, name: string) {
   return read.scenario
 }
 
-/** Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARES`, and is also the seed of each run. */
+/**
+ * Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARES`, and is also the seed of each
+ * run.
+ */
 export function directedScenarios(share: number): void {
   suite(`directed scenarios, share ${share} of ${SHARES}`, ({ test }) => {
     for (const name of filesOf('scenarios').filter((_, i) => i % SHARES === share - 1)) {

@@ -9,7 +9,10 @@ import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { put, write } from './conformance.js'
 
-/** Whether the backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache and 1,000-byte write buffers. */
+/**
+ * Whether the backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache and 1,000-byte
+ * write buffers.
+ */
 function isLarge(memoryBytes: number, firstTableCount: number): boolean {
   const properties: Record<string, number> = {
     'leveldb.approximate-memory-usage': memoryBytes,

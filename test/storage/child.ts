@@ -5,7 +5,9 @@ import { openLevelDisk } from '../../src/storage/index.js'
 
 /** A separate process for level-disk.test.ts: `child.js open|write DIRECTORY`. It reports each step on a line. */
 
-/** Number of keys in each batch. A batch is complete if all these keys exist and each value contains the batch's number. */
+/**
+ * Number of keys in each batch. A batch is complete if all these keys exist and each value contains the batch's number.
+ */
 export const KEYS_PER_BATCH = 8
 
 const say = (line: string): void => {
@@ -21,7 +23,10 @@ function batch(number: number): DiskOperation[] {
   }))
 }
 
-/** Writes without end, with two batches in flight at any time. Reports every result, and ends the process at the fourth failure. */
+/**
+ * Writes without end, with two batches in flight at any time. Reports every result, and ends the process at the fourth
+ * failure.
+ */
 function writeOn(disk: Disk): void {
   let failures = 0
   const next = (number: number): void => {

@@ -63,7 +63,10 @@ conformsToDisk('LevelDisk', () => openUnderTest(makeDirectory()))
 
 const childFile = fileURLToPath(new URL('./child.js', import.meta.url))
 
-/** Collects the output lines of a child process. `until` resolves with the `count`th matching line, or rejects if the process ends first. */
+/**
+ * Collects the output lines of a child process. `until` resolves with the `count`th matching line, or rejects if the
+ * process ends first.
+ */
 class Child {
   readonly process: ChildProcess
   readonly lines: string[] = []
@@ -110,8 +113,9 @@ class Child {
 }
 
 /**
- * Runs `action` and returns the options of every batch that the `level` package got. They show whether fsync was requested. Killing a process
- * does not show this, because written data survive the end of a process even without fsync.
+ * Runs `action` and returns the options of every batch that the `level` package got. They show whether fsync was
+ * requested. Killing a process does not show this, because written data survive the end of a process even without
+ * fsync.
  */
 async function batchOptions(action: () => Promise<void>): Promise<unknown[]> {
   const options: unknown[] = []
@@ -482,7 +486,8 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
 
   test('after a real write error nothing more is written, and acknowledged batches are there', async () => {
     if (process.platform === 'win32') return
-    // `ulimit` limits each file to 512 KiB or 1 MiB, depending on the shell. LevelDB's log then fails with EFBIG, in the middle of a record.
+    // `ulimit` limits each file to 512 KiB or 1 MiB, depending on the shell. LevelDB's log then fails with EFBIG, in
+    // the middle of a record.
     const child = new Child('/bin/sh', [
       '-c',
       'ulimit -f 1024 && exec "$0" "$@"',

@@ -5,7 +5,10 @@ import type { WriteTarget } from '../../src/storage/write-queue.js'
 import { expect, suite } from '../harness.js'
 import { put, range } from './conformance.js'
 
-/** A target that fails only batch number `failing` and accepts later batches again, as LevelDB does after a torn log record. */
+/**
+ * A target that fails only batch number `failing` and accepts later batches again, as LevelDB does after a torn log
+ * record.
+ */
 class FlakyTarget implements WriteTarget {
   readonly written: string[] = []
   readonly #failing: number
@@ -108,7 +111,8 @@ suite('WriteQueue', ({ test }) => {
 
   class SlowTarget extends FlakyTarget {
     override async write(operations: readonly DiskOperation[]): Promise<void> {
-      // After each step, a clear (the deletion of a key range) pauses for eight times this delay, so three writes fit into one pause.
+      // After each step, a clear (the deletion of a key range) pauses for eight times this delay, so three writes fit
+      // into one pause.
       await new Promise((resolve) => {
         setTimeout(resolve, 20)
       })

@@ -20,7 +20,8 @@ suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
     const node = await startTestNode()
     const connection = await (await startHostileNode()).connect(addressOf(node))
     const stream = await connection.newStream(DHT_PROTOCOL)
-    stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)])) // the beginning of a message of 1 MiB
+    // The beginning of a message of 1 MiB.
+    stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)]))
     await until('the stream is reset', () => stream.status === 'reset', 3000)
     expect.is(connection.status, 'open')
   })
@@ -34,7 +35,11 @@ suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
       node.transport.trust(each.peer, each === member)
     }
     const value = new Uint8Array(1_000_000)
-    /** Queues the values and a short frame on another channel in one tick, so that none has left before the last is queued. @returns how many are dropped */
+    /**
+     * Queues the values and a short frame on another channel in one tick, so that none has left before the last is
+     * queued.
+     * @returns how many are dropped
+     */
     const dropped = ({ peer }: TestNode, count: number): number => {
       const before = node.transport.counters().framesDropped
       for (let i = 0; i < count; i++) node.transport.send(peer, 'values', value)
@@ -56,7 +61,10 @@ suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
       node.transport.trust(hostile.peer, isMember)
       return await connection.newStream(channelTable.membership.protocol)
     }
-    /** Whether the long frame arrives. A short frame is sent after it: once that arrives, the long one has been either delivered or dropped. */
+    /**
+     * Whether the long frame arrives. A short frame is sent after it: once that arrives, the long one has been either
+     * delivered or dropped.
+     */
     const arrives = async (stream: MessageStream): Promise<boolean> => {
       node.inputs.length = 0
       stream.send(Buffer.concat([frame, frameOf(1)]))

@@ -68,7 +68,9 @@ class NoMuxer extends TypedEventEmitter<StreamMuxerEvents> implements StreamMuxe
   async close(): Promise<void> {}
 }
 
-/** Replaces the stream muxer. `onConnection` gets each encrypted connection, so that a test can send any bytes on it. */
+/**
+ * Replaces the stream muxer. `onConnection` gets each encrypted connection, so that a test can send any bytes on it.
+ */
 export function rawMuxer(onConnection: (connection: MessageStream) => void): () => StreamMuxerFactory {
   return () => ({
     protocol: '/yamux/1.0.0',

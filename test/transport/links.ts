@@ -1,7 +1,10 @@
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 
-/** How many bytes a link buffers in each direction of a connection. Beyond that, it stops reading from the sender (back-pressure). */
+/**
+ * How many bytes a link buffers in each direction of a connection. Beyond that, it stops reading from the sender
+ * (back-pressure).
+ */
 const AHEAD_BYTES_MAX = 64 * 1024
 
 export interface LinkOptions {
@@ -22,7 +25,10 @@ export async function closeLinks(): Promise<void> {
   )
 }
 
-/** A TCP proxy in front of a node on this machine. It simulates a network link that can be slow, drop everything silently, or be cut. */
+/**
+ * A TCP proxy in front of a node on this machine. It simulates a network link that can be slow, drop everything
+ * silently, or be cut.
+ */
 export class Link {
   #to: number
   readonly #rate: number
@@ -49,7 +55,10 @@ export class Link {
     return this.#port
   }
 
-  /** Starts accepting connections, or resumes after `refuse`. @param to the port to which new connections lead from now on */
+  /**
+   * Starts accepting connections, or resumes after `refuse`.
+   * @param to the port to which new connections lead from now on
+   */
   async listen(to = this.#to): Promise<void> {
     this.#to = to
     const server = createServer((near) => {

@@ -197,7 +197,8 @@ suite('transport robustness', ({ test, afterEach }) => {
     await until('it is connected', () => node.transport.isConnected(hostile.peer))
     const before = heldMb()
     const frame = Buffer.alloc(100_000)
-    let framesSent = 0 // counts only the first stream; on a slow machine, that stream might be reset before the loop ends
+    // Counts only the first stream; on a slow machine, that stream might be reset before the loop ends.
+    let framesSent = 0
     for (let i = 0; i < 80; i++) {
       // 400 MB
       for (let j = 0; j < 50; j++) node.transport.send(hostile.peer, 'kv', Buffer.from(frame))

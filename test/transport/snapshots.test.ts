@@ -153,7 +153,8 @@ suite('transport snapshots', ({ test, afterEach }) => {
     expect.is((await nextInput(b, stream)).kind, 'snapshot-closed')
     b.transport.snapshotClose(stream, undefined)
     await until('the sender is notified', () => outcome.ok === true)
-    // `aheadMax` is the peak of snapshot bytes buffered on both sides together. Resident memory is not checked, as it depends mainly on the GC.
+    // `aheadMax` is the peak of snapshot bytes buffered on both sides together. Resident memory is not checked, as it
+    // depends mainly on the GC.
     expect.ok(aheadMax < 6_000_000, `${aheadMax} bytes were under way at once`)
   })
 

@@ -6,7 +6,10 @@ import { addressOf, bytes, startTestNode, stopTestNodes, trustEachOther, until }
 
 const KIB = 1024
 
-/** For each delay in `tookMs`, sends as many bytes as the limit allows and confirms them after that delay. Returns each resulting limit, in KiB. */
+/**
+ * For each delay in `tookMs`, sends as many bytes as the limit allows and confirms them after that delay. Returns each
+ * resulting limit, in KiB.
+ */
 function limitsAfter(limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
   let nowMs = 0
   return tookMs.map((ms) => {

@@ -18,8 +18,9 @@ export interface LossyCase {
   readonly faulty: number
   readonly durationMs: number
   /**
-   * The number of lost messages per thousand, for a sender, a receiver and a time. The members are given by their indexes; the faulty ones come
-   * first. The time is in µs since the links became lossy, which happens after a loss-free period at the start of each run.
+   * The number of lost messages per thousand, for a sender, a receiver and a time. The members are given by their
+   * indexes; the faulty ones come first. The time is in µs since the links became lossy, which happens after a
+   * loss-free period at the start of each run.
    */
   readonly loss: Loss
   readonly published: string

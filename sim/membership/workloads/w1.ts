@@ -9,14 +9,17 @@ import type { Workload, WorkloadRequest } from '../workload.js'
 const ANOMALOUS = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 const DURATIONS_MS = [128, 512, 2048, 8192, 16_384, 32_768]
 /**
- * The shortest of `DURATIONS_MS` for which a blocked member is declared dead before it recovers. Declaring it dead takes a probe plus the suspicion
- * timeout, which is 10.54 s with Lifeguard's multiplier α = 5.
+ * The shortest of `DURATIONS_MS` for which a blocked member is declared dead before it recovers. Declaring it dead
+ * takes a probe plus the suspicion timeout, which is 10.54 s with Lifeguard's multiplier α = 5.
  */
 const DETECTABLE_MS = 16_384
 const SEEDS = 3
 const SEEDS_FULL = 10
 
-/** Table V of the Lifeguard paper: seconds until first detection and until full dissemination, each as [median, 99th percentile]. */
+/**
+ * Table V of the Lifeguard paper: seconds until first detection and until full dissemination, each as [median, 99th
+ * percentile].
+ */
 const published: Record<
   ModeName,
   { readonly first: readonly [number, number]; readonly full: readonly [number, number] } | undefined
@@ -29,8 +32,9 @@ const published: Record<
   gokeydb: undefined
 }
 /**
- * Lifeguard's median seconds until first detection and until full dissemination, with the suspicion timeout's multipliers at α = 4 and β = 6.
- * Table VII of the same paper gives them relative to plain SWIM: 83.12 % of 12.44 s, and 84.42 % of 12.90 s.
+ * Lifeguard's median seconds until first detection and until full dissemination, with the suspicion timeout's
+ * multipliers at α = 4 and β = 6. Table VII of the same paper gives them relative to plain SWIM: 83.12 % of 12.44 s,
+ * and 84.42 % of 12.90 s.
  */
 const ALPHA_4_FIRST_S = 10.34
 const ALPHA_4_FULL_S = 10.89
@@ -53,7 +57,10 @@ export function measureThreshold(name: ModeName, request: WorkloadRequest): Late
   return latencies
 }
 
-/** Measures how soon blocked members (which neither send nor handle messages) are declared dead. In each run, several block at the same time. */
+/**
+ * Measures how soon blocked members (which neither send nor handle messages) are declared dead. In each run, several
+ * block at the same time.
+ */
 export const w1: Workload = {
   id: 'W1',
   title: 'threshold: C of 128 block for D',

@@ -4,7 +4,10 @@ import { runLossy } from './lossy.js'
 const SIZE = 32
 const DURATION_MS = 300_000
 
-/** From section 7.3 of the paper on the Rapid membership protocol: two members cannot reach each other, while all others reach both. */
+/**
+ * From section 7.3 of the paper on the Rapid membership protocol: two members cannot reach each other, while all others
+ * reach both.
+ */
 export const w12: Workload = {
   id: 'W12',
   title: `one link of ${SIZE} members is a black hole, ${DURATION_MS / 1000} s`,

@@ -16,8 +16,9 @@ const FULL = {
 const SUBSET = { anomalous: [4, 16, 32], durationsMs: [2048, 16_384], pausesMs: [64, 4096], seeds: 3 }
 
 /**
- * Table IV of the Lifeguard paper, as percentages of plain SWIM's figures. The columns are: false positives raised by any member (FP), false
- * positives raised by healthy members (FP-), messages, bytes. The last row, `gokeydb`, is not from Table IV.
+ * Table IV of the Lifeguard paper, as percentages of plain SWIM's figures. The columns are: false positives raised by
+ * any member (FP), false positives raised by healthy members (FP-), messages, bytes. The last row, `gokeydb`, is not
+ * from Table IV.
  */
 const published: Record<ModeName, readonly [number, number, number, number] | undefined> = {
   swim: [100, 100, 100, 100],
@@ -29,8 +30,8 @@ const published: Record<ModeName, readonly [number, number, number, number] | un
 }
 
 /**
- * Runs one mode (a variant of the membership protocol) with every parameter combination, and adds up the results. Bytes are only measured in the
- * first seed's runs, because encoding every message takes most of the time.
+ * Runs one mode (a variant of the membership protocol) with every parameter combination, and adds up the results. Bytes
+ * are only measured in the first seed's runs, because encoding every message takes most of the time.
  * `deal` selects a shard of the runs: those whose number modulo `parts` equals `part`.
  */
 export function measureInterval(
@@ -67,8 +68,8 @@ export function measureInterval(
 }
 
 /**
- * Counts false positives (healthy members declared dead) while some members stall repeatedly. Each count is given as a percentage of a baseline:
- * the count that our own implementation produces when it is configured as plain SWIM.
+ * Counts false positives (healthy members declared dead) while some members stall repeatedly. Each count is given as a
+ * percentage of a baseline: the count that our own implementation produces when it is configured as plain SWIM.
  */
 export const w2: Workload = {
   id: 'W2',

@@ -29,7 +29,10 @@ function slowDown(world: MembershipWorld, node: MemberNode, random: Prng): void 
   world.after(exponential(ON_MS, random.uint32()), block)
 }
 
-/** Approximates the CPU stress experiments of the paper on Lifeguard, an extension of SWIM. CPU stress itself cannot be modelled exactly. */
+/**
+ * Approximates the CPU stress experiments of the paper on Lifeguard, an extension of SWIM. CPU stress itself cannot be
+ * modelled exactly.
+ */
 export const w3: Workload = {
   id: 'W3',
   title: 'slow members: S of 100 run 200 ms and block 800 ms, on average, for 5 minutes',

@@ -6,7 +6,10 @@ import type { Workload } from '../workload.js'
 const SIZES = [8, 16, 28, 40, 55]
 const PERIODS = 40
 
-/** The number of messages in a healthy, idle cluster. There is nothing to gossip about, so all messages are probes or anti-entropy. */
+/**
+ * The number of messages in a healthy, idle cluster. There is nothing to gossip about, so all messages are probes or
+ * anti-entropy.
+ */
 export const w4: Workload = {
   id: 'W4',
   title: `load: idle, ${PERIODS} periods`,

@@ -8,8 +8,9 @@ import type { Workload } from '../workload.js'
 
 const SIZES = [8, 40, 128, 512]
 /**
- * This workload reports two results, (a) and (b). Result (a) is the round in which a crashed member is first probed. Each round lasts one probe
- * period, and round 1 starts at the crash. This array holds the expected mean of (a) for each cluster size in `SIZES`, if probe targets are random.
+ * This workload reports two results, (a) and (b). Result (a) is the round in which a crashed member is first probed.
+ * Each round lasts one probe period, and round 1 starts at the crash. This array holds the expected mean of (a) for
+ * each cluster size in `SIZES`, if probe targets are random.
  */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
 /** Likewise for result (b): the time from the crash until that probe begins, in probe periods. */
@@ -22,15 +23,19 @@ const TOLERANCE = 0.05
 const PERIODS = 40
 /** The simulation then runs for this many more periods, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
-/** Number of processes that `hintedWaits` kills, one after another. Their connections close, which gives the other members a hint of the crash. */
+/**
+ * Number of processes that `hintedWaits` kills, one after another. Their connections close, which gives the other
+ * members a hint of the crash.
+ */
 const HINTED = 5
 const HINTED_SIZE_MAX = 128
 const HINTED_GAP_MS = 30_000
 
 /**
- * Picks `crashes` random times, each with a random member, and measures the wait until the next probe of that member begins, in periods. No member
- * really has to crash: until that probe begins, the others behave the same whether it is alive or not. Each member begins exactly one probe per
- * period. So the wait, rounded up, is the number of the round that finds the crash, which is result (a).
+ * Picks `crashes` random times, each with a random member, and measures the wait until the next probe of that member
+ * begins, in periods. No member really has to crash: until that probe begins, the others behave the same whether it is
+ * alive or not. Each member begins exactly one probe per period. So the wait, rounded up, is the number of the round
+ * that finds the crash, which is result (a).
  */
 function waits(
   mode: Mode,
@@ -61,7 +66,10 @@ function waits(
   return { waits: found, virtualS }
 }
 
-/** The waits if members really crash, one after another: the connections of a killed process close, which triggers a probe. */
+/**
+ * The waits if members really crash, one after another: the connections of a killed process close, which triggers a
+ * probe.
+ */
 function hintedWaits(
   mode: Mode,
   size: number,

@@ -12,7 +12,10 @@ const SETTLING_MS = 20_000
 const STABLE_MS = 120_000
 const SEEDS = 10
 
-/** Joins the members one by one. Then measures the smallest cluster size that any of them sees, and how often a member is considered dead. */
+/**
+ * Joins the members one by one. Then measures the smallest cluster size that any of them sees, and how often a member
+ * is considered dead.
+ */
 export function runJoins(
   seed: string,
   mode: ReturnType<typeof modeOf>,

@@ -7,8 +7,8 @@ import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
 
 /**
- * Results for the memberlist library (Rapid paper, Table 1). Key: the number of members started. Value: how many different cluster sizes they
- * reported during the bootstrap.
+ * Results for the memberlist library (Rapid paper, Table 1). Key: the number of members started. Value: how many
+ * different cluster sizes they reported during the bootstrap.
  */
 const PUBLISHED_SIZES: ReadonlyMap<number, number> = new Map([
   [1000, 901],
@@ -50,7 +50,10 @@ export function runBootstrap(
   }
 }
 
-/** The bootstrap experiment of the Rapid paper (section 7.1). Cluster size is limited to 1024, the most member records that fit in a `sync`. */
+/**
+ * The bootstrap experiment of the Rapid paper (section 7.1). Cluster size is limited to 1024, the most member records
+ * that fit in a `sync`.
+ */
 export const w8: Workload = {
   id: 'W8',
   title: 'bootstrap: one seed, N - 1 join at once',

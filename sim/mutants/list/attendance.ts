@@ -2,8 +2,8 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs in the handling of absent members. They are planted to test whether the simulator finds them. Nothing may wait for an absent member for ever,
- * and its old data must be checked when it returns.
+ * Bugs in the handling of absent members. They are planted to test whether the simulator finds them. Nothing may wait
+ * for an absent member for ever, and its old data must be checked when it returns.
  */
 export const attendanceMutants: readonly Mutant[] = [
   {

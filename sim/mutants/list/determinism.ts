@@ -1,6 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs that make a run depend on real time, unseeded randomness or the OS process. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs that make a run depend on real time, unseeded randomness or the OS process. They are planted to test whether the
+ * simulator finds them.
+ */
 export const determinismMutants: readonly Mutant[] = [
   {
     id: 'clock-read-in-a-core',

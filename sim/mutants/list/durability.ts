@@ -2,8 +2,8 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs that break the rule that Raft's terms, votes and entries are on disk before a message that depends on them is sent. The bugs are planted to
- * test whether the simulator finds them.
+ * Bugs that break the rule that Raft's terms, votes and entries are on disk before a message that depends on them is
+ * sent. The bugs are planted to test whether the simulator finds them.
  */
 export const durabilityMutants: readonly Mutant[] = [
   {

@@ -1,6 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in the handling of nodes whose disk or event loop is slow. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in the handling of nodes whose disk or event loop is slow. They are planted to test whether the simulator finds
+ * them.
+ */
 export const fitnessMutants: readonly Mutant[] = [
   {
     id: 'unfit-master-stays',

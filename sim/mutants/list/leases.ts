@@ -1,8 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
 /**
- * Lease bugs, planted to test whether the simulator finds them. While a master (Raft leader) holds a lease, it answers reads without asking its
- * slaves (followers). The lease rests on their promises not to elect another master for some time.
+ * Lease bugs, planted to test whether the simulator finds them. While a master (Raft leader) holds a lease, it answers
+ * reads without asking its slaves (followers). The lease rests on their promises not to elect another master for some
+ * time.
  */
 export const leaseMutants: readonly Mutant[] = [
   {

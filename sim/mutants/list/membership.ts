@@ -1,7 +1,9 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in the failure detector and the gossip about members. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in the failure detector and the gossip about members. They are planted to test whether the simulator finds them.
+ */
 export const membershipMutants: readonly Mutant[] = [
   {
     id: 'suspicion-never-refuted',

@@ -1,7 +1,10 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in linearizable reads, and in the reported age of local reads. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in linearizable reads, and in the reported age of local reads. They are planted to test whether the simulator
+ * finds them.
+ */
 export const readMutants: readonly Mutant[] = [
   {
     id: 'reads-from-local-state-of-a-leader',

@@ -1,7 +1,10 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in forwarding requests to masters, and in the answers to clients. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in forwarding requests to masters, and in the answers to clients. They are planted to test whether the simulator
+ * finds them.
+ */
 export const routingMutants: readonly Mutant[] = [
   {
     id: 'unknown-reported-as-unchanged',

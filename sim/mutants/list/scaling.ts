@@ -2,8 +2,8 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs in partition splits and merges, and in the plans (changes to the number of partitions) that drive them. The bugs are planted to test whether
- * the simulator finds them.
+ * Bugs in partition splits and merges, and in the plans (changes to the number of partitions) that drive them. The bugs
+ * are planted to test whether the simulator finds them.
  */
 export const scalingMutants: readonly Mutant[] = [
   {

@@ -2,9 +2,10 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs that are planted in the session code to test whether the simulator finds them. A session is a partition's record of the writes that came
- * through one node, and ensures that a repeated write is applied only once. Its floor is the lowest sequence number for which it knows whether the
- * write was applied. A node's generation counts the starts of its process.
+ * Bugs that are planted in the session code to test whether the simulator finds them. A session is a partition's record
+ * of the writes that came through one node, and ensures that a repeated write is applied only once. Its floor is the
+ * lowest sequence number for which it knows whether the write was applied. A node's generation counts the starts of its
+ * process.
  */
 export const sessionMutants: readonly Mutant[] = [
   {

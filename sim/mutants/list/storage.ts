@@ -1,7 +1,10 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in how a node stores its data, its log records and its disk's identity. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in how a node stores its data, its log records and its disk's identity. They are planted to test whether the
+ * simulator finds them.
+ */
 export const storageMutants: readonly Mutant[] = [
   {
     id: 'data-a-batch-after-the-applied-index',

@@ -1,6 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the promise of `STORE_PROMISES` that must fire. */
+/**
+ * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the promise of `STORE_PROMISES` that
+ * must fire.
+ */
 export const storeMutants: readonly Mutant[] = [
   {
     id: 'transaction-reads-locally',

@@ -20,7 +20,10 @@ import { View } from './view.js'
 
 /** When the page zooms in on an event, it shows at least this much time before and after the event, in µs. */
 const CLOSE_US = 20_000
-/** Preferred heights of the panes for nodes and for keys, in px. If both do not fit, they share the space in this proportion. */
+/**
+ * Preferred heights of the panes for nodes and for keys, in px. If both do not fit, they share the space in this
+ * proportion.
+ */
 const NODES_PX = 800
 const KEYS_PX = 380
 /** The margin to the right of the time axis, in px. */
@@ -106,7 +109,10 @@ export class App {
     this.draw()
   }
 
-  /** Goes to a violation, by index or by offset from the current one. For a linearizability violation, goes to the offending operation. */
+  /**
+   * Goes to a violation, by index or by offset from the current one. For a linearizability violation, goes to the
+   * offending operation.
+   */
   jump(to: { readonly violation: number } | { readonly by: number }): void {
     const { length } = this.model.data.violations
     if (length === 0) return

@@ -8,7 +8,9 @@ import type { View } from './view.js'
 const TICK_PX_MIN = 90
 const STEPS = [1, 2, 5]
 
-/** The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels. */
+/**
+ * The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels.
+ */
 export function tickUs(view: View): number {
   const leastUs = (view.spanUs * TICK_PX_MIN) / view.width
   for (let power = 1; ; power *= 10) {

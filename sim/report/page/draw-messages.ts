@@ -14,7 +14,8 @@ const LOST_SHARE = 0.4
 const LOST_PX = 24
 
 /**
- * Counts the messages that pass the filter and are in flight during the visible time. In the result, `first` lists the first `ARROWS_MAX` of them.
+ * Counts the messages that pass the filter and are in flight during the visible time. In the result, `first` lists the
+ * first `ARROWS_MAX` of them.
  */
 export function messagesInView(
   { model, view }: Pick<NodesScene, 'model' | 'view'>,
@@ -99,7 +100,10 @@ function fillHead(context: CanvasRenderingContext2D, x0: number, y0: number, x1:
 }
 
 const TEXT_CHARACTERS_MAX = 44
-/** Label positions, as fractions of the arrow's length. They vary so that the labels of messages sent together do not overlap. */
+/**
+ * Label positions, as fractions of the arrow's length. They vary so that the labels of messages sent together do not
+ * overlap.
+ */
 const TEXT_SHARES = [0.2, 0.5, 0.35, 0.65]
 
 /** Draws text with its own background. */

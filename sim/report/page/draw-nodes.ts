@@ -10,7 +10,10 @@ import { termColour } from './theme.js'
 import type { Colours } from './theme.js'
 import type { View } from './view.js'
 
-/** Everything that is needed to draw the nodes' lanes. A lane shows a node's process, its replicas, and their events over time. */
+/**
+ * Everything that is needed to draw the nodes' lanes. A lane shows a node's process, its replicas, and their events
+ * over time.
+ */
 export interface NodesScene {
   readonly surface: Surface
   readonly model: Model
@@ -111,7 +114,10 @@ function drawCross({ context }: Surface, x: number, y: number, colour: string): 
   context.stroke()
 }
 
-/** Draws a thin line for each replica while its process runs, and bars for the times in which it is master, candidate, or installing a snapshot. */
+/**
+ * Draws a thin line for each replica while its process runs, and bars for the times in which it is master, candidate,
+ * or installing a snapshot.
+ */
 export function drawBands(scene: NodesScene): void {
   const { surface, model, view, colours, rows } = scene
   const { context } = surface
@@ -168,7 +174,10 @@ const ENTRY_MARKS_MAX = 6000
 /** The kinds of facts that are drawn, as positions in `FACT_KINDS` (../columns.ts). */
 const [TERM, VOTED, WON, APPENDED, ACKNOWLEDGED, COMMITTED] = [2, 3, 4, 6, 7, 8]
 
-/** Draws facts (events on nodes) on the replicas' bands: terms and votes, and when zoomed in also appends, acknowledgements and commits. */
+/**
+ * Draws facts (events on nodes) on the replicas' bands: terms and votes, and when zoomed in also appends,
+ * acknowledgements and commits.
+ */
 export function drawFacts({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const { facts } = model.data

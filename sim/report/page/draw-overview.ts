@@ -6,7 +6,10 @@ import type { View } from './view.js'
 
 const BIN_PX = 2
 
-/** Draws an overview of the whole run: its message rate, faults and violations, with a box around the time range that is currently in view. */
+/**
+ * Draws an overview of the whole run: its message rate, faults and violations, with a box around the time range that is
+ * currently in view.
+ */
 export function drawOverview(surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
   const context = surface.begin()
   const { data } = model

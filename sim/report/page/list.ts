@@ -5,7 +5,10 @@ import type { Model } from './model.js'
 import type { View } from './view.js'
 
 const ROW_PX = 19
-/** Some browsers draw elements incorrectly if they are taller than this. If the list would be taller, it scrolls by less than `ROW_PX` per row. */
+/**
+ * Some browsers draw elements incorrectly if they are taller than this. If the list would be taller, it scrolls by less
+ * than `ROW_PX` per row.
+ */
 const SCROLL_PX_MAX = 8_000_000
 
 /** The list of events. Only the visible lines are in the document. */
@@ -49,7 +52,10 @@ export class EventList {
     this.follow()
   }
 
-  /** Scrolls to the first event of the time range in view, unless the pointer is over the list or the list has the focus. */
+  /**
+   * Scrolls to the first event of the time range in view, unless the pointer is over the list or the list has the
+   * focus.
+   */
   follow(): void {
     if (!this.#box.matches(':hover') && document.activeElement !== this.#box)
       this.#scrollTo(this.#first(this.#view.startUs))

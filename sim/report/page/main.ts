@@ -8,4 +8,5 @@ const app = new App(JSON.parse(element('data').textContent) as PageData)
 attachControls(app)
 if (app.model.data.violations.length > 0) app.jump({ violation: 0 })
 app.view.fit()
-app.list.revealSelected() // `fit` has scrolled the event list to the start of the run, so scroll back to the selected event
+// `fit` has scrolled the event list to the start of the run, so scroll back to the selected event.
+app.list.revealSelected()

@@ -31,9 +31,15 @@ export class Model {
   /** All events, sorted by time. */
   readonly events: Float64Array<ArrayBuffer>
   readonly operationByNumber: ReadonlyMap<number, number>
-  /** For each operation, its position in the order that the linearizability check found for its key, or -1 if that order omits the operation. */
+  /**
+   * For each operation, its position in the order that the linearizability check found for its key, or -1 if that order
+   * omits the operation.
+   */
   readonly placeInOrder: Int32Array
-  /** Indexes into `data.operations`: for each key that is not linearizable, the first operation that cannot be placed (`KeyStory.blocked`). */
+  /**
+   * Indexes into `data.operations`: for each key that is not linearizable, the first operation that cannot be placed
+   * (`KeyStory.blocked`).
+   */
   readonly blocked: ReadonlySet<number>
 
   constructor(data: PageData) {

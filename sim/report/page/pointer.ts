@@ -14,7 +14,10 @@ const PIXELS_PER_LINE = 16
 /** How far the pointer must move to start a drag, in px. A shorter movement counts as a click. */
 const DRAG_PX = 4
 
-/** The wheel zooms at the pointer. Shift+wheel or horizontal scrolling pans, and Alt+wheel scrolls the rows. Dragging pans and scrolls. */
+/**
+ * The wheel zooms at the pointer. Shift+wheel or horizontal scrolling pans, and Alt+wheel scrolls the rows. Dragging
+ * pans and scrolls.
+ */
 export function attachPointer(surface: Surface, host: PointerHost): void {
   const { box, canvas } = surface
   const { view } = host

@@ -30,7 +30,9 @@ const FAULT_ROWS_MAX = 6
 const TEXTS_ACROSS = 8
 const PAD = 6
 const LANE_GAP = 12
-/** Pairs of [maximum total number of bands, band height in px]: the more bands there are, the thinner they are drawn. */
+/**
+ * Pairs of [maximum total number of bands, band height in px]: the more bands there are, the thinner they are drawn.
+ */
 const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [
   [24, 13],
   [60, 11],
@@ -108,7 +110,10 @@ const LINES_MAX = 20
 /** Drawn length of an operation without an answer, µs. */
 const OPEN_US = 300_000
 
-/** Lays out one row per key. A row has as many lines as it needs to draw the key's concurrent operations without overlap, up to `LINES_MAX`. */
+/**
+ * Lays out one row per key. A row has as many lines as it needs to draw the key's concurrent operations without
+ * overlap, up to `LINES_MAX`.
+ */
 export function layOutKeys(data: PageData): KeyRows {
   const byKey = new Map<string, number[]>()
   data.operations.forEach(({ key }, i) => {

@@ -53,7 +53,10 @@ export class Surface {
     this.box.style.flexBasis = `${Math.ceil(Math.min(height, wanted))}px`
   }
 
-  /** Clears the canvas and returns its context. Coordinates are in px from the top of the visible part, so callers must subtract `scrollTop`. */
+  /**
+   * Clears the canvas and returns its context. Coordinates are in px from the top of the visible part, so callers must
+   * subtract `scrollTop`.
+   */
   begin(): CanvasRenderingContext2D {
     const { canvas, context } = this
     const ratio = devicePixelRatio

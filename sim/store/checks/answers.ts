@@ -9,7 +9,9 @@ import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
 
-/** Checks all answers against the model, in the order of their times, because each raises the floor for later requests. */
+/**
+ * Checks all answers against the model, in the order of their times, because each raises the floor for later requests.
+ */
 export function checkAnswers(
   given: Omit<Evidence, 'floors'>,
   clients: StoreClients,

@@ -4,7 +4,10 @@ import { show, textOf } from '../text.js'
 import type { ReadSnapshot } from '../workloads/backups.js'
 import type { Evidence } from './evidence.js'
 
-/** A snapshot has exactly the keys that were visible after the log entry that it names, in order, and is no older than any earlier answer. */
+/**
+ * A snapshot has exactly the keys that were visible after the log entry that it names, in order, and is no older than
+ * any earlier answer.
+ */
 export function checkSnapshot(
   { model, floors, report, totals }: Evidence,
   { calledUs, bucket: first, held, keys }: ReadSnapshot

@@ -1,4 +1,7 @@
-/** Compares what replicas have on their disks with the model at their applied indexes. What equals the model also equals the other replicas. */
+/**
+ * Compares what replicas have on their disks with the model at their applied indexes. What equals the model also equals
+ * the other replicas.
+ */
 import { DecodeError, toPartitionId } from '../../../src/base/index.js'
 import type { Slice } from '../../../src/base/index.js'
 import {

@@ -1,7 +1,8 @@
 /**
- * What clients have seen of each bucket, and when. A linearizable request must not see less than what any answer showed before the request was sent.
- * The checks take the answers in the order of their times, and give each read the earliest step that explains it. As the order of the writes is
- * known, this finds a valid order whenever there is one, without a search.
+ * What clients have seen of each bucket, and when. A linearizable request must not see less than what any answer showed
+ * before the request was sent. The checks take the answers in the order of their times, and give each read the earliest
+ * step that explains it. As the order of the writes is known, this finds a valid order whenever there is one, without a
+ * search.
  */
 export class Floors {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()

@@ -1,4 +1,7 @@
-/** Promises that are checked from the clients' answers alone, without the model. They would notice a mistake that the store and the model share. */
+/**
+ * Promises that are checked from the clients' answers alone, without the model. They would notice a mistake that the
+ * store and the model share.
+ */
 import { nameOf, show, textOf } from '../text.js'
 import type { Counter } from '../workloads/counters.js'
 import type { Lock } from '../workloads/locks.js'
@@ -13,7 +16,10 @@ export function counterProblem({ database, key, raisedCount }: Counter, values: 
     : `${show(key)} in database ${database} was raised ${raisedCount} times, but shows ${shown}`
 }
 
-/** Tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the writes were applied. */
+/**
+ * Tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the writes
+ * were applied.
+ */
 export function fencingProblem({ key, tokens, writes }: Lock): string | undefined {
   for (const { token, revision } of writes) {
     const newer = tokens.find((other) => other > token && other < revision)

@@ -24,7 +24,10 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
   const missing = new Set(
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
   )
-  /** `adapt` changes what the read finds. The answer's revision is that of the partition, which the keys' own revisions only bound from below. */
+  /**
+   * `adapt` changes what the read finds. The answer's revision is that of the partition, which the keys' own revisions
+   * only bound from below.
+   */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {
       const item = model.timelines.find(request.database, key)?.at(step)

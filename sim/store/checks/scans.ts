@@ -47,7 +47,10 @@ export function checkPage({ model, floors, report, isOverdue }: Evidence, call: 
   }
 }
 
-/** The keys come in order, and none is left out that was visible from the first call to the last answer. To be called after all `checkPage`. */
+/**
+ * The keys come in order, and none is left out that was visible from the first call to the last answer. To be called
+ * after all `checkPage`.
+ */
 export function checkScan({ model, floors, report, totals }: Evidence, { request, pages, isComplete }: Scan): void {
   const [first] = pages
   const last = pages.at(-1)
@@ -87,7 +90,10 @@ export function checkScan({ model, floors, report, totals }: Evidence, { request
   )
 }
 
-/** A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is exactly one of its states. */
+/**
+ * A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is
+ * exactly one of its states.
+ */
 export function checkCount({ model, floors, report, totals }: Evidence, call: CountCall): void {
   const { request: database, answer, calledUs, returnedUs } = call
   if (answer?.kind !== 'count') return

@@ -6,13 +6,19 @@ import type { Model } from '../model/model.js'
 import { trueWallMs } from '../wall-time.js'
 import type { Evidence, Report } from './evidence.js'
 
-/** How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and watches. */
+/**
+ * How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and
+ * watches.
+ */
 export const READ_LATE_MS_MAX = 50
 export const SCAN_LATE_MS_MAX = 2000
 
 /** Rounding, and the changes of a clock that a node takes for noise. */
 const EXACT_ERROR_MS = 5
-/** A clock that is read over a link is off by up to half the longest round trip that counts, and agreeing clocks by 250 ms (`cluster-time.ts`). */
+/**
+ * A clock that is read over a link is off by up to half the longest round trip that counts, and agreeing clocks by 250
+ * ms (`cluster-time.ts`).
+ */
 const READING_ERROR_MS = 1000 + 250
 /** A node does not notice a jump of its monotonic clock up to this many ms. */
 const UNNOTICED_JUMP_MS = 250
@@ -21,7 +27,10 @@ const RECONNECT_US = 20_000_000
 /** The workloads' keys end within seconds, or after a day. */
 const SOON_MS = 3_600_000
 
-/** How far a node's estimate may be from the true time, in ms, provided that most wall clocks are right. With exact clocks, it must be exact too. */
+/**
+ * How far a node's estimate may be from the true time, in ms, provided that most wall clocks are right. With exact
+ * clocks, it must be exact too.
+ */
 function errorOf({ nodes, clocks, steps, durationUs }: Scenario): number {
   const actions = steps.map(({ action }) => action)
   const ppm = Math.max(
@@ -49,7 +58,10 @@ export class TimeRules {
     this.#calmUs = calmUs
   }
 
-  /** A read has the master log the time, or fails. A scan does not, and without a master nothing expires, so it is only late in a calm cluster. */
+  /**
+   * A read has the master log the time, or fails. A scan does not, and without a master nothing expires, so it is only
+   * late in a calm cluster.
+   */
   readonly isOverdue: Evidence['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false
     return (

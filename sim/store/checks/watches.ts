@@ -16,7 +16,9 @@ export interface WatchVerdict {
   readonly resetCount: number
 }
 
-/** The changes that a watcher must get from one bucket of one database. Their order holds through all splits and merges. */
+/**
+ * The changes that a watcher must get from one bucket of one database. Their order holds through all splits and merges.
+ */
 interface Lane {
   readonly database: number
   readonly bucket: number
@@ -25,7 +27,10 @@ interface Lane {
 
 /** How far a watcher has come. */
 interface Progress {
-  /** For each lane, the indexes that may be that of its next change. Where a watch began is not known exactly, until its first change arrives. */
+  /**
+   * For each lane, the indexes that may be that of its next change. Where a watch began is not known exactly, until its
+   * first change arrives.
+   */
   readonly places: Map<Lane, readonly number[]>
   /** For `latestOnly`, the step of the last change of each key. A clear counts for the empty key of its lane. */
   readonly latest: Map<string, number>
@@ -36,7 +41,10 @@ const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 const laneName = (database: number, bucket: number): string => `${database} ${bucket}`
 
-/** A prefix in database 0 concerns all buckets, unless it has a tag. Of the buckets without keys, every 64th shows whether a clear is delivered. */
+/**
+ * A prefix in database 0 concerns all buckets, unless it has a tag. Of the buckets without keys, every 64th shows
+ * whether a clear is delivered.
+ */
 function bucketsOf({ database, kind, key }: WatchTarget): number[] {
   const isSpread = kind === 'prefix' && database === 0 && !/\{[^}]+\}/.test(textOf(key))
   return isSpread ? Array.from({ length: BUCKET_COUNT / 64 }, (_, i) => 64 * i) : [bucketFor(database, textOf(key))]
@@ -158,7 +166,10 @@ class Follower {
     return undefined
   }
 
-  /** In each lane, the state must be the result of its changes up to some point, which is not before those that were delivered. */
+  /**
+   * In each lane, the state must be the result of its changes up to some point, which is not before those that were
+   * delivered.
+   */
   #current(state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
     this.#state = undefined
     this.#progress.latest.clear()
@@ -174,7 +185,9 @@ class Follower {
     return undefined
   }
 
-  /** The indexes before which the lane's changes leave just these keys. Keys that have ended by `atUs` may be missing. */
+  /**
+   * The indexes before which the lane's changes leave just these keys. Keys that have ended by `atUs` may be missing.
+   */
   #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
     const held = new Map<string, Change>()
     const names = new Set(keys.map(({ key }) => textOf(key)))
@@ -215,7 +228,8 @@ class Follower {
     for (const [lane, { step, partition }] of last) {
       const next = lane.changes[this.#progress.places.get(lane)?.[0] ?? 0]
       if (next?.step === step) return `it lacks ${show(next)}, which is of the same transaction`
-      // After a split, each half delivers its part of the common past on its own. So lanes are in order with each other only without splits.
+      // After a split, each half delivers its part of the common past on its own. So lanes are in order with each other
+      // only without splits.
       if (this.#model.reslicedUs.length > 0) continue
       if (step < (this.#lastSteps.get(partition) ?? 0)) return `it follows a later change of partition ${partition}`
       this.#lastSteps.set(partition, step)
@@ -225,7 +239,10 @@ class Follower {
     return undefined
   }
 
-  /** A change of a partition was delivered, so none of its lanes can have begun after that. @returns an earlier change that should have come first */
+  /**
+   * A change of a partition was delivered, so none of its lanes can have begun after that.
+   * @returns an earlier change that should have come first
+   */
   #passed(partition: number, step: number): Change | undefined {
     for (const [lane, all] of this.#progress.places) {
       if (lane.changes[0]?.partition !== partition) continue

@@ -1,4 +1,7 @@
-/** Pairs the commands in the logs with the clients' calls. Every answer must be the model's result, and no command may be left without a caller. */
+/**
+ * Pairs the commands in the logs with the clients' calls. Every answer must be the model's result, and no command may
+ * be left without a caller.
+ */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
@@ -49,7 +52,8 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // The simulator's other clients (`../../run/clients.ts`) send the short form. Their answers are checked for linearizability.
+    // The simulator's other clients (`../../run/clients.ts`) send the short form. Their answers are checked for
+    // linearizability.
     if (command.isShort || isPartOfClear(command, clients.clears)) continue
     report('store-answers', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
@@ -131,7 +135,10 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
   })
 }
 
-/** Whether a command deletes only keys with a prefix that its node was asked to clear before. A clear that says "unchanged" may have found them gone. */
+/**
+ * Whether a command deletes only keys with a prefix that its node was asked to clear before. A clear that says
+ * "unchanged" may have found them gone.
+ */
 const isPartOfClear = (
   { peer, loggedUs, result, transaction: { database, operations } }: AppliedTransaction,
   clears: readonly ClearCall[]
@@ -151,7 +158,10 @@ const isPartOfClear = (
     return operations.every(({ op, key }) => op === 'delete' && textOf(key).startsWith(prefix))
   })
 
-/** A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says "unchanged" may have found nothing. */
+/**
+ * A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says
+ * "unchanged" may have found nothing.
+ */
 function checkClears({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
@@ -193,7 +203,9 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
   }
 }
 
-/** A prefix is not cleared atomically, but no key with it may be visible from the call to the answer without a change. */
+/**
+ * A prefix is not cleared atomically, but no key with it may be visible from the call to the answer without a change.
+ */
 export function checkPrefixCleared({ model, floors, report, totals }: Evidence, call: ClearCall): void {
   const { request, answer, calledUs, returnedUs } = call
   if (answer?.kind !== 'cleared' || !('prefix' in request) || request.prefix === undefined) return

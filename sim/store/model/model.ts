@@ -61,8 +61,8 @@ export interface Change extends Moment {
 const IDEMPOTENCY_MS = 600_000
 
 /**
- * Replays the committed logs of all partitions, across splits and merges, and remembers everything that happened. From the product it takes only the
- * decoders of entries and record keys, and the hash function of buckets.
+ * Replays the committed logs of all partitions, across splits and merges, and remembers everything that happened. From
+ * the product it takes only the decoders of entries and record keys, and the hash function of buckets.
  */
 export class Model {
   readonly timelines = new Timelines()
@@ -102,7 +102,10 @@ export class Model {
     return this.#partitions.get(partition)?.positions.get(index)
   }
 
-  /** Replays what has been committed since the last call. A merge waits until the log of the right partition has come as far as its seal. */
+  /**
+   * Replays what has been committed since the last call. A merge waits until the log of the right partition has come as
+   * far as its seal.
+   */
   advance(): void {
     for (let hasMoved = true; hasMoved;) {
       hasMoved = false
@@ -128,7 +131,9 @@ export class Model {
     return true
   }
 
-  /** A command that follows an older map than the one before it, or that does not fit the partition, changes nothing. */
+  /**
+   * A command that follows an older map than the one before it, or that does not fit the partition, changes nothing.
+   */
   #reslice(partition: Partition, command: SliceCommand): boolean {
     if (command.mapEpoch < partition.mapEpoch) return true
     partition.mapEpoch = command.mapEpoch

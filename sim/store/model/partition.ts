@@ -21,7 +21,10 @@ export class Partition implements Position {
   last: number
   revision = 0
   timeMs = 0
-  /** The index of the last entry that was replayed, and when that entry or any before it was first passed to a disk, whichever is later. */
+  /**
+   * The index of the last entry that was replayed, and when that entry or any before it was first passed to a disk,
+   * whichever is later.
+   */
   index = 0
   loggedUs = 0
   /** The epoch of the seal, while the partition is sealed. */
@@ -69,7 +72,10 @@ export class Partition implements Position {
     return right
   }
 
-  /** Goes on from the greater of the two partitions' counters, times and floors. Not from `loggedUs`: a sealed log may grow after it was absorbed. */
+  /**
+   * Goes on from the greater of the two partitions' counters, times and floors. Not from `loggedUs`: a sealed log may
+   * grow after it was absorbed.
+   */
   inherit(other: Partition): void {
     this.step = Math.max(this.step, other.step)
     this.revision = Math.max(this.revision, other.revision)

@@ -1,4 +1,7 @@
-/** What the model remembers of the past: every version of every key. A step is the number of one thing that the model did, counted over all logs. */
+/**
+ * What the model remembers of the past: every version of every key. A step is the number of one thing that the model
+ * did, counted over all logs.
+ */
 import { nameOf } from '../text.js'
 
 /** A key as it is stored. */
@@ -6,7 +9,10 @@ export interface Item {
   readonly value: string
   readonly revision: number
   readonly expiresAtMs: number | undefined
-  /** The logged time has reached `expiresAtMs`. The key is invisible, but stays on the disk and is counted until it is removed. */
+  /**
+   * The logged time has reached `expiresAtMs`. The key is invisible, but stays on the disk and is counted until it is
+   * removed.
+   */
   readonly isEnded: boolean
 }
 

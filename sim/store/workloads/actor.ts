@@ -25,7 +25,10 @@ export interface Stage {
 /** How long a client waits before it looks again for a node that takes requests, in µs. */
 const LOOK_AGAIN_US = 50_000
 
-/** One simulated client. It has random numbers of its own, so that leaving out one workload does not change what the others draw. */
+/**
+ * One simulated client. It has random numbers of its own, so that leaving out one workload does not change what the
+ * others draw.
+ */
 export class Actor {
   readonly stage: Stage
   readonly name: string
@@ -66,7 +69,10 @@ export class Actor {
     this.stage.world.events.after(this.random.between(1, 2 * Math.ceil(meanUs)), next)
   }
 
-  /** Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for answers. */
+  /**
+   * Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for
+   * answers.
+   */
   keepSending(share: number, step: () => void): void {
     this.loop(share, (again) => {
       step()
@@ -88,7 +94,10 @@ export class Actor {
     })
   }
 
-  /** Calls `use` with a random node that takes requests, as soon as there is one. It is not the node `avoided`, unless there is no other. */
+  /**
+   * Calls `use` with a random node that takes requests, as soon as there is one. It is not the node `avoided`, unless
+   * there is no other.
+   */
   withNode(use: (node: VirtualNode) => void, avoided?: string): void {
     const { world } = this.stage
     const open = world.running().filter((node) => node.isOpen)
@@ -106,7 +115,9 @@ export class Actor {
     }, avoided)
   }
 
-  /** Repeats a transaction through changing nodes until it has a result. It must only read, or have an idempotency key. */
+  /**
+   * Repeats a transaction through changing nodes until it has a result. It must only read, or have an idempotency key.
+   */
   insist(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
     this.transact(
       transaction,

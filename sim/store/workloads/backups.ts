@@ -1,4 +1,7 @@
-/** The workload `backups`: clients read snapshots of partitions slowly, each page through another node, while the other workloads change the keys. */
+/**
+ * The workload `backups`: clients read snapshots of partitions slowly, each page through another node, while the other
+ * workloads change the keys.
+ */
 import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'

@@ -1,4 +1,7 @@
-/** The workload `counters`: each increment has an idempotency key, and is repeated through other nodes until it has a result. */
+/**
+ * The workload `counters`: each increment has an idempotency key, and is repeated through other nodes until it has a
+ * result.
+ */
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'
 import { Actor } from './actor.js'

@@ -1,4 +1,6 @@
-/** The last requests of a run, in a calm cluster: they read what must be there, and see keys end while no client writes. */
+/**
+ * The last requests of a run, in a calm cluster: they read what must be there, and see keys end while no client writes.
+ */
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { TimeRules } from '../checks/time.js'
 import { READ_LATE_MS_MAX, SCAN_LATE_MS_MAX } from '../checks/time.js'
@@ -24,7 +26,10 @@ export class Finale extends Actor {
   readonly #broken: (text: string) => void
   #openCount = 0
 
-  /** The finale's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all others. */
+  /**
+   * The finale's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all
+   * others.
+   */
   constructor(stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
     super(stage, 'finale')
     this.#scans = scans

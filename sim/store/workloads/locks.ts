@@ -1,4 +1,6 @@
-/** The workload `locks`: clients take a lock, write under it, renew and release it. Some pause for longer than it lasts. */
+/**
+ * The workload `locks`: clients take a lock, write under it, renew and release it. Some pause for longer than it lasts.
+ */
 import type { Revision } from '../../../src/base/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'

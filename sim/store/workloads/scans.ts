@@ -1,4 +1,7 @@
-/** The workload `scans`: clients list ranges in small pages, each page through another node, while the other workloads change the keys. */
+/**
+ * The workload `scans`: clients list ranges in small pages, each page through another node, while the other workloads
+ * change the keys.
+ */
 import type { KeyBound, ScanRequest } from '../../../src/ports/index.js'
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { ScanCall } from '../clients.js'
@@ -16,7 +19,10 @@ export interface Scan {
   isComplete: boolean
 }
 
-/** Keys that are written once, and so stand throughout most scans: in every partition of database 0, and among the keys of each space. */
+/**
+ * Keys that are written once, and so stand throughout most scans: in every partition of database 0, and among the keys
+ * of each space.
+ */
 const STANDING_PREFIX = 'standing/'
 const STANDING_COUNT = 32
 /** A scan that has more pages than this does not advance. */

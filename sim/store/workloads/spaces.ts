@@ -1,4 +1,7 @@
-/** The keys that the workloads of transactions, expiry, scans and watches share. There are few, so that clients often meet. */
+/**
+ * The keys that the workloads of transactions, expiry, scans and watches share. There are few, so that clients often
+ * meet.
+ */
 import { bytesOf } from '../text.js'
 
 /** Keys that one transaction may combine. */
@@ -9,7 +12,10 @@ export interface Space {
   readonly keys: readonly Buffer[]
 }
 
-/** Endings of keys: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with 0xFF. */
+/**
+ * Endings of keys: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with
+ * 0xFF.
+ */
 const ENDINGS = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
 
 const spaceOf = (database: number, prefix: string): Space => ({

@@ -80,8 +80,8 @@ class Writer extends Actor {
   }
 
   /**
-   * The checker recognizes a transaction in the logs by its content and its node. If this node has had the same one, a check is added that always
-   * holds, and that no other transaction has.
+   * The checker recognizes a transaction in the logs by its content and its node. If this node has had the same one, a
+   * check is added that always holds, and that no other transaction has.
    */
   #distinct(transaction: Transaction, { keys }: Space, node: string): Transaction {
     const text = `${node} ${canonical(transaction)}`
@@ -191,7 +191,10 @@ export function runTransactions(stage: Stage): void {
   })
 }
 
-/** Counts databases, and clears prefixes and databases above 0. With the workload `clears`, also clears database 0 and everything. */
+/**
+ * Counts databases, and clears prefixes and databases above 0. With the workload `clears`, also clears database 0 and
+ * everything.
+ */
 export function runClears(stage: Stage): void {
   const actor = new Actor(stage, 'clear')
   const requests: ClearRequest[] = [

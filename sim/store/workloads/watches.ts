@@ -1,4 +1,7 @@
-/** The workload `watches`: clients follow keys, prefixes and databases. They disconnect, fall behind, and resume through other nodes. */
+/**
+ * The workload `watches`: clients follow keys, prefixes and databases. They disconnect, fall behind, and resume through
+ * other nodes.
+ */
 import type { WatchEvent, WatchHandle, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import { NEVER_DESERVED } from '../clients.js'
@@ -163,7 +166,10 @@ export class StoreWatcher extends Actor implements WatchStory {
   }
 }
 
-/** Watches everything, briefly and always from now on, at the node of its host, which already follows some of the buckets. */
+/**
+ * Watches everything, briefly and always from now on, at the node of its host, which already follows some of the
+ * buckets.
+ */
 class Visitor extends StoreWatcher {
   readonly #host: StoreWatcher
 

@@ -5,7 +5,10 @@ import { unescapedBytes } from './escapes.js'
 
 const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
-/** The flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns something harmless instead. */
+/**
+ * The flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns something
+ * harmless instead.
+ */
 export class Arguments {
   readonly #given: GivenFlags
   readonly #env: Environment
@@ -60,7 +63,8 @@ export class Arguments {
 
   /** The bytes of a key or value. @param source how the message names it if it is wrong */
   bytes(source: string, text: string): Buffer {
-    // Node.js has already replaced the bytes of an argument that are not UTF-8. To store the replacement would damage the data silently.
+    // Node.js has already replaced the bytes of an argument that are not UTF-8. To store the replacement would damage
+    // the data silently.
     if (text.includes('\ufffd'))
       this.refuse(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
     const bytes = this.has('escaped') ? unescapedBytes(text) : Buffer.from(text)

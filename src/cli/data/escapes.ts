@@ -1,6 +1,8 @@
 import { isUtf8 } from 'node:buffer'
 
-/** The backslash, control characters, line separators, and the invisible characters that change the direction of text. */
+/**
+ * The backslash, control characters, line separators, and the invisible characters that change the direction of text.
+ */
 const UNSAFE = /[\\\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 const UNESCAPED: Readonly<Record<string, string>> = Object.fromEntries(
@@ -10,7 +12,10 @@ const UNESCAPED: Readonly<Record<string, string>> = Object.fromEntries(
 const hexOf = (bytes: Buffer): string => bytes.toString('hex').replace(/../g, '\\x$&')
 const escapeOf = (character: string): string => SHORT[character] ?? hexOf(Buffer.from(character))
 
-/** Bytes as one line that a terminal only shows. `unescapedBytes` reverts this. If the bytes are not UTF-8, all but ASCII are written `\xNN`. */
+/**
+ * Bytes as one line that a terminal only shows. `unescapedBytes` reverts this. If the bytes are not UTF-8, all but
+ * ASCII are written `\xNN`.
+ */
 export function escapedText(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString().replace(UNSAFE, escapeOf)
   return bytes.toString('latin1').replace(/[^ -~]|\\/g, (byte) => SHORT[byte] ?? hexOf(Buffer.from(byte, 'latin1')))
@@ -20,7 +25,10 @@ export function escapedText(bytes: Buffer): string {
 export const harmlessText = (text: string): string =>
   text.replace(UNSAFE, (character) => ('\\\n\t'.includes(character) ? character : escapeOf(character)))
 
-/** One line of JSON. `JSON.stringify` alone leaves the control characters from U+007F on as they are, and some terminals obey them. */
+/**
+ * One line of JSON. `JSON.stringify` alone leaves the control characters from U+007F on as they are, and some terminals
+ * obey them.
+ */
 export const jsonLine = (value: unknown): string =>
   `${JSON.stringify(value).replace(UNSAFE, (character) => (character === '\\' ? character : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`))}\n`
 

@@ -1,7 +1,12 @@
-/** The exit codes of the commands that read and write data (`README.md`, "Data on the command line"). Bad usage is 2, as for all commands. */
+/**
+ * The exit codes of the commands that read and write data (`README.md`, "Data on the command line"). Bad usage is 2, as
+ * for all commands.
+ */
 export const EXIT = { done: 0, failed: 1, missing: 3, conflict: 4, unknown: 5, partly: 6 } as const
 
-/** `lock` passes on its command's exit code, so its own are those that few commands use, as with timeout(1) and shells. */
+/**
+ * `lock` passes on its command's exit code, so its own are those that few commands use, as with timeout(1) and shells.
+ */
 export const LOCK_EXIT = { lost: 123, busy: 124, failed: 125, cannotRun: 126, notFound: 127, signalBase: 128 } as const
 
 export const EXIT_TEXT =

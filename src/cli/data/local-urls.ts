@@ -15,8 +15,8 @@ export function localPort(env: Environment): string | undefined {
 }
 
 /**
- * The cluster on this machine: the nodes that a `config.yaml` in the working directory places on the loopback address, or else the default address.
- * `GOKEYDB_NETWORK_PORT` moves both, as it moves the nodes.
+ * The cluster on this machine: the nodes that a `config.yaml` in the working directory places on the loopback address,
+ * or else the default address. `GOKEYDB_NETWORK_PORT` moves both, as it moves the nodes.
  * Neighbouring ports are not simply tried, because a write must not reach another program or another cluster.
  */
 export function localUrls(

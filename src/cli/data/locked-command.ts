@@ -10,8 +10,9 @@ import type { LockAction } from './read-command.js'
 import type { Session } from './session.js'
 
 /**
- * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would otherwise end this process, and leave
- * the command running without the lock. Left out are the signals of a crash, such as SIGSEGV, and SIGPROF, which belongs to V8's profiler.
+ * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would
+ * otherwise end this process, and leave the command running without the lock. Left out are the signals of a crash, such
+ * as SIGSEGV, and SIGPROF, which belongs to V8's profiler.
  */
 const PASSED_SIGNALS = (
   [
@@ -29,7 +30,10 @@ const PASSED_SIGNALS = (
     'SIGIO'
   ] as const
 ).filter((name) => name in constants.signals)
-/** No event says that the last process of a group has ended. The pause between two checks doubles from the first to the second of these. */
+/**
+ * No event says that the last process of a group has ended. The pause between two checks doubles from the first to the
+ * second of these.
+ */
 const GONE_CHECK_MS_MIN = 16
 const GONE_CHECK_MS_MAX = 512
 
@@ -102,7 +106,10 @@ interface RunningCommand {
   stop(graceMs: number): Promise<void>
 }
 
-/** The command gets a process group of its own, so that signals also reach the processes that it starts, and reach each of them only once. */
+/**
+ * The command gets a process group of its own, so that signals also reach the processes that it starts, and reach each
+ * of them only once.
+ */
 function startCommand(
   { urls, database, streams }: Session,
   { key, command: [program, ...args] }: LockAction,
@@ -156,7 +163,10 @@ function startCommand(
   return { ended, signal, stop }
 }
 
-/** Waits for the processes that the command has left behind. A shell ends at once on SIGTERM, for example, while its child may still finish its work. */
+/**
+ * Waits for the processes that the command has left behind. A shell ends at once on SIGTERM, for example, while its
+ * child may still finish its work.
+ */
 async function awaitGroup(groupId: number, streams: Session['streams']): Promise<void> {
   for (let pauseMs = GONE_CHECK_MS_MIN; isGroupRunning(groupId); pauseMs *= 2) {
     if (pauseMs === GONE_CHECK_MS_MAX)
@@ -165,7 +175,10 @@ async function awaitGroup(groupId: number, streams: Session['streams']): Promise
   }
 }
 
-/** The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not go on either. */
+/**
+ * The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not go
+ * on either.
+ */
 function followTerminal(signal: (name: NodeJS.Signals) => void): void {
   process.on('SIGTSTP', () => {
     signal('SIGSTOP')

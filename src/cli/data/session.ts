@@ -11,7 +11,10 @@ export interface Session {
   readonly streams: Streams
 }
 
-/** Says on stderr why a command ends with `exitCode`, and with `--json` also on stdout, in the form of the nodes' errors. */
+/**
+ * Says on stderr why a command ends with `exitCode`, and with `--json` also on stdout, in the form of the nodes'
+ * errors.
+ */
 export async function refusal(
   { json, streams }: Session,
   exitCode: number,

@@ -26,7 +26,8 @@ export class Streams {
 
   /**
    * Writes to stdout, and waits until it has taken the data, so that a slow reader slows the command down.
-   * @returns false if the pipe is closed, as with `| head` @throws {Error} if the data cannot be written, as on a full disk
+   * @returns false if the pipe is closed, as with `| head` @throws {Error} if the data cannot be written, as on a full
+   * disk
    */
   print(data: string | Buffer): Promise<boolean> {
     return new Promise((resolve, reject) => {
@@ -36,7 +37,8 @@ export class Streams {
         else reject(new Error(`the output cannot be written: ${error.message}`))
       }
       if (stdout.fd === undefined || stdout instanceof Socket) return void stdout.write(data, done)
-      // Not a pipe or a terminal. Node.js's stream reports success if a file takes only a part of the data, and discards what goes to a block device.
+      // Not a pipe or a terminal. Node.js's stream reports success if a file takes only a part of the data, and
+      // discards what goes to a block device.
       try {
         writeFileSync(stdout.fd, data)
         done()

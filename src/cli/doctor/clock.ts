@@ -17,7 +17,10 @@ export const distanceText = (aheadMs: number): string =>
 /** Whether a clock is certainly far from another. @param errorMs how uncertain the measurement is */
 export const isFar = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > FAR_MS
 
-/** Compares this machine's clock with those of running nodes. If none runs, it asks systemd whether NTP has set the clock. */
+/**
+ * Compares this machine's clock with those of running nodes. If none runs, it asks systemd whether NTP has set the
+ * clock.
+ */
 export async function clockDiagnosis(
   others: ReadonlyArray<Endpoint & { readonly name: string }>,
   machine: Machine
@@ -60,7 +63,10 @@ export async function clockDiagnosis(
   )
 }
 
-/** By how much this machine's clock is ahead of the `Date` header of a node, which counts whole seconds. Empty if there is no such answer. */
+/**
+ * By how much this machine's clock is ahead of the `Date` header of a node, which counts whole seconds. Empty if there
+ * is no such answer.
+ */
 function clockAt(
   { host, port }: Endpoint,
   machine: Machine

@@ -9,7 +9,10 @@ import type { Machine } from './machine.js'
 
 const { ok, warning, critical } = diagnosesOf('configuration')
 
-/** With fewer descriptors, a node serves fewer than about 1,600 clients at once, and LevelDB keeps fewer tables open than it may. */
+/**
+ * With fewer descriptors, a node serves fewer than about 1,600 clients at once, and LevelDB keeps fewer tables open
+ * than it may.
+ */
 const DESCRIPTORS_MIN = 4096
 
 export const invalid = (problem: ConfigProblem): Diagnosis =>

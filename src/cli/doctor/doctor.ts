@@ -91,7 +91,8 @@ async function byOptions(options: Options, machine: Machine): Promise<Diagnosis[
     ...diskDiagnoses(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
-  // A node in a container has written a process id that means nothing here, so any node that has been started is looked for at its port.
+  // A node in a container has written a process id that means nothing here, so any node that has been started is looked
+  // for at its port.
   const reached =
     facts !== undefined && 'exists' in facts && facts.exists
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))

@@ -45,7 +45,10 @@ export interface Machine {
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
-  /** Reads the command's token and client certificate. @param withKey whether `--data` names a key, rather than a node's future directory */
+  /**
+   * Reads the command's token and client certificate.
+   * @param withKey whether `--data` names a key, rather than a node's future directory
+   */
   present(withKey: boolean): Promise<WithToken>
   /** Makes proofs of the key in a data directory. Rejects if it has none. */
   keyProofs(directory: string): Promise<() => string>

@@ -106,7 +106,10 @@ export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: S
   return found
 }
 
-/** What can be said before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any use to them. */
+/**
+ * What can be said before a node starts: whether it reaches the others and has their secret, and whether its addresses
+ * are of any use to them.
+ */
 export async function reachDiagnoses(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
   const { name, nodes, join, listen, announce } = settings
   const others = [

@@ -122,7 +122,10 @@ function clockDiagnoses({ clock }: Contact, doMembersAgree: boolean): Diagnosis[
   return doMembersAgree ? [ok('clock', 'The clocks of this machine and of the connected members agree.')] : []
 }
 
-/** A node can be ready although the cluster does not follow its file, or has lost writes that it holds. Only its readiness checks say so. */
+/**
+ * A node can be ready although the cluster does not follow its file, or has lost writes that it holds. Only its
+ * readiness checks say so.
+ */
 function notesIn(body: unknown): Diagnosis[] {
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
   return checks.filter(isObject).flatMap(({ name, detail }) => {

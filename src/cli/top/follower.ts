@@ -69,7 +69,10 @@ export class Follower {
     }
   }
 
-  /** @returns why the stream has ended. Undefined if only its credential has: a signature lasts a minute, and the next request has a new one */
+  /**
+   * @returns why the stream has ended. Undefined if only its credential has: a signature lasts a minute, and the next
+   * request has a new one
+   */
   async #readEvents(): Promise<string | undefined> {
     const node = this.#node
     const abort = new AbortController()

@@ -4,7 +4,8 @@ import { frameOf } from './frame.js'
 import { Screen } from './screen.js'
 
 /**
- * `gokeydb top`. If stdout is no terminal, it prints one frame. Otherwise it resolves when the user quits, and the caller has to end the process.
+ * `gokeydb top`. If stdout is no terminal, it prints one frame. Otherwise it resolves when the user quits, and the
+ * caller has to end the process.
  * @throws {Error} if the node does not answer at first, or refuses
  */
 export async function runTop(url: string, presented: WithToken): Promise<void> {

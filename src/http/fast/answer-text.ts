@@ -5,7 +5,9 @@ import type { Answer } from '../base-exchange.js'
 /** Writes the status lines and headers of answers, byte for byte as node:http does. */
 export class HeadWriter {
   readonly #keepAlive: string
-  /** When the cached `Date` header expires: the end of the second that it shows, on the clock of `performance.now()`. */
+  /**
+   * When the cached `Date` header expires: the end of the second that it shows, on the clock of `performance.now()`.
+   */
   #secondEndsAtMs = -Infinity
   /** `Date` and all headers after it, for a connection that is kept open and for one that is closed. */
   #endIfKeptOpen = ''
@@ -35,7 +37,10 @@ export class HeadWriter {
   }
 }
 
-/** Returns the body's bytes as a Latin-1 string, so that head and body can be written as one string, which is faster than writing two buffers. */
+/**
+ * Returns the body's bytes as a Latin-1 string, so that head and body can be written as one string, which is faster
+ * than writing two buffers.
+ */
 export function asLatin1(body: string | Uint8Array, sizeBytes: number): string {
   if (typeof body !== 'string')
     return (Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.length)).toString('latin1')

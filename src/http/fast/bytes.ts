@@ -1,6 +1,6 @@
 /**
- * The result of parsing a request, or a part of it. A `plain` request is complete, and simple enough to be handled without node:http. An `unfinished`
- * one is simple so far, but incomplete. An `unsupported` one is left to node:http.
+ * The result of parsing a request, or a part of it. A `plain` request is complete, and simple enough to be handled
+ * without node:http. An `unfinished` one is simple so far, but incomplete. An `unsupported` one is left to node:http.
  */
 export type ParseResult = 'plain' | 'unfinished' | 'unsupported'
 
@@ -9,7 +9,9 @@ const DOT = 0x2e
 const COLON = 0x3a
 /** Setting this bit turns an ASCII letter into lower case. It leaves a hyphen unchanged. */
 const LOWER_CASE = 0x20
-/** Maximum number of digits in a `Content-Length`. A longer body cannot arrive in one read, and is left to node:http. */
+/**
+ * Maximum number of digits in a `Content-Length`. A longer body cannot arrive in one read, and is left to node:http.
+ */
 const LENGTH_DIGITS_MAX = 7
 
 const NAME = 1
@@ -19,7 +21,10 @@ const classes = new Uint8Array(256)
 for (let byte = 0x20; byte < 0x7f; byte++)
   classes[byte] = /[A-Za-z0-9_-]/.test(String.fromCharCode(byte)) ? NAME | TEXT : TEXT
 
-/** Whether a byte is printable ASCII. This parser accepts such bytes in header values and, except for the space, in request targets. */
+/**
+ * Whether a byte is printable ASCII. This parser accepts such bytes in header values and, except for the space, in
+ * request targets.
+ */
 export function isTextByte(byte: number): boolean {
   return classes[byte] !== 0
 }
@@ -30,8 +35,8 @@ export function isNameByte(byte: number): boolean {
 }
 
 /**
- * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left to node:http, and its `Host`
- * header is then validated in ../router.ts.
+ * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left
+ * to node:http, and its `Host` header is then validated in ../router.ts.
  */
 export function isPlainHost(bytes: Buffer, start: number, end: number): boolean {
   let at = start
@@ -58,7 +63,10 @@ export function match(bytes: Buffer, start: number, expected: Buffer): ParseResu
   return size === expected.length ? 'plain' : 'unfinished'
 }
 
-/** Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked them with `isNameByte`. */
+/**
+ * Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked them
+ * with `isNameByte`.
+ */
 export function isNameAt(bytes: Buffer, start: number, lowerCase: Buffer): boolean {
   for (let at = 0; at < lowerCase.length; at++)
     if (((bytes[start + at] as number) | LOWER_CASE) !== lowerCase[at]) return false

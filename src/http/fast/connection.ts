@@ -37,8 +37,8 @@ export interface FastConnections {
 }
 
 /**
- * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request arrives, the earlier
- * requests are answered first, and then the connection is handed over to node:http.
+ * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request
+ * arrives, the earlier requests are answered first, and then the connection is handed over to node:http.
  */
 export class FastConnection {
   readonly record: Connection
@@ -54,8 +54,8 @@ export class FastConnection {
   /** Reading is paused until answers are sent, or until the next time slice. */
   #paused = false
   /**
-   * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client counts as slow. The
-   * connection then goes to node:http, which has timeouts for slow clients.
+   * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client
+   * counts as slow. The connection then goes to node:http, which has timeouts for slow clients.
    */
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
@@ -63,7 +63,9 @@ export class FastConnection {
   /** The work since then is not counted in the time slice yet. */
   #sinceMs = 0
   #corked = false
-  /** The connection is closed after the answers in progress, because the client has asked for that or may not keep it. */
+  /**
+   * The connection is closed after the answers in progress, because the client has asked for that or may not keep it.
+   */
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
@@ -97,7 +99,10 @@ export class FastConnection {
     this.#onData(unread)
   }
 
-  /** Called every `checkIntervalMs`. Hands slow requests over to node:http, and closes connections that have been idle for too long. */
+  /**
+   * Called every `checkIntervalMs`. Hands slow requests over to node:http, and closes connections that have been idle
+   * for too long.
+   */
   tick(): void {
     keepOpen(this.record)
     const { options } = this.#front.shared
@@ -137,7 +142,8 @@ export class FastConnection {
   readonly #onSlice = (): void => {
     if (!this.#paused || this.#socket.destroyed) return
     this.#resume()
-    if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read() // emits what `#pause` has given back at once, within this slice
+    // Emits what `#pause` has given back at once, within this slice.
+    if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read()
   }
 
   readonly #onEnd = (): void => {
@@ -151,7 +157,9 @@ export class FastConnection {
     this.#front.forget(this)
   }
 
-  /** Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request. */
+  /**
+   * Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request.
+   */
   #read(bytes: Buffer, nowMs = performance.now()): void {
     const { slice } = this.#front.shared.gate.limits
     this.#endLarge()
@@ -217,7 +225,10 @@ export class FastConnection {
     this.#large = undefined
   }
 
-  /** Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol has taken the connection. */
+  /**
+   * Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol
+   * has taken the connection.
+   */
   #isHttp(other: OtherProtocol, bytes: Buffer): boolean {
     if (bytes.length === 0) return false
     const isOther = this.#front.headReader.read(bytes, 0) !== 'plain' && other.claims(bytes)
@@ -269,7 +280,8 @@ export class FastConnection {
   }
 
   #pause(unread: Buffer): void {
-    // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http could not take the connection.
+    // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http
+    // could not take the connection.
     const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
     this.#paused = true
@@ -284,7 +296,10 @@ export class FastConnection {
     if (unread !== undefined) this.#read(unread)
   }
 
-  /** Ends the connection after the client has closed its sending side and all answers are sent. An incomplete last request gets an error. */
+  /**
+   * Ends the connection after the client has closed its sending side and all answers are sent. An incomplete last
+   * request gets an error.
+   */
   #endOwnSide(): void {
     if (this.#unread === undefined) this.#socket.end()
     else endWithError(this.#socket, cutShort, this.#front.shared)

@@ -50,7 +50,10 @@ export class FastExchange extends BaseExchange {
     return false
   }
 
-  /** Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequest`, so it is smaller than any route's limit. */
+  /**
+   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequest`, so it is smaller than any
+   * route's limit.
+   */
   override withBody(_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)
   }

@@ -11,16 +11,20 @@ import { HeadReader } from './head.js'
 import type { LargeRequestRoom } from './large-request.js'
 
 /**
- * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128 small answers can be
- * pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
+ * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128
+ * small answers can be pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
  */
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
-/** Requests that are being collected may take this share of the memory for bodies, in addition. None are on a node whose bodies take turns. */
+/**
+ * Requests that are being collected may take this share of the memory for bodies, in addition. None are on a node whose
+ * bodies take turns.
+ */
 const LARGE_REQUESTS_SHARE = 1 / 8
 
 /**
- * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every connection starts here. At
- * the first request of another kind, the connection is handed over to node:http, and stays there.
+ * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
+ * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
+ * there.
  */
 export class FastFront implements FastConnections {
   readonly shared: HttpShared
@@ -72,8 +76,9 @@ export class FastFront implements FastConnections {
 
   #tick(): void {
     const { connections, options } = this.shared
-    // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from the count at once. Such a
-    // connection stays open if a request has just arrived on it. Checking afterwards could stop the timer while that connection still needs it.
+    // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from
+    // the count at once. Such a connection stays open if a request has just arrived on it. Checking afterwards could
+    // stop the timer while that connection still needs it.
     if (connections.count === 0) {
       clearInterval(this.#checkTimer)
       this.#checkTimer = undefined

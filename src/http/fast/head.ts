@@ -2,9 +2,9 @@ import { KEY_PATH } from '../paths.js'
 import { type ParseResult, isNameAt, isNameByte, isPlainHost, isTextByte, match, readLength } from './bytes.js'
 
 /**
- * Parses the request line and headers of a simple request without node:http: one of `ROUTES`, and with a `Content-Length` if it has a
- * body. Everything else is `unsupported` and left to node:http. This parser must never be more lenient than node:http, because that would allow
- * request smuggling (RFC 9112 section 11.2).
+ * Parses the request line and headers of a simple request without node:http: one of `ROUTES`, and with a
+ * `Content-Length` if it has a body. Everything else is `unsupported` and left to node:http. This parser must never be
+ * more lenient than node:http, because that would allow request smuggling (RFC 9112 section 11.2).
  */
 
 const CR = 0x0d
@@ -55,9 +55,10 @@ const VERSION = Buffer.from(' HTTP/1.')
 const LINE_END = Buffer.from('\r\n')
 
 /**
- * How this parser treats each header. It ignores headers that are not listed, so the list must include every header that is read by node:http, by
- * the handlers of `ROUTES`, or by middleware. A header marked `text`, `term` or `proxy` may have any value. A request is left to node:http if it has a header
- * marked `unsupported`, or has any listed header twice.
+ * How this parser treats each header. It ignores headers that are not listed, so the list must include every header
+ * that is read by node:http, by the handlers of `ROUTES`, or by middleware. A header marked `text`, `term` or `proxy`
+ * may have any value. A request is left to node:http if it has a header marked `unsupported`, or has any listed header
+ * twice.
  */
 const meanings = {
   host: 'host',
@@ -102,7 +103,10 @@ type ConnectionOption = 'keep' | 'close' | 'nothing'
 /** Options in `Connection` that only name other headers. This parser skips these options. */
 const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
 
-/** Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory options. */
+/**
+ * Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory
+ * options.
+ */
 function connectionOptionOf(connection: string): ConnectionOption | undefined {
   if (connection === 'keep-alive') return 'keep'
   if (connection === 'close') return 'close'
@@ -141,12 +145,16 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries())
   (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
 
 /**
- * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the head and a small body
- * separately. A larger incomplete request is `unsupported`. If only its body is missing, `bodyEnd` is set, and it may become a `LargeRequest`.
+ * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the
+ * head and a small body separately. A larger incomplete request is `unsupported`. If only its body is missing,
+ * `bodyEnd` is set, and it may become a `LargeRequest`.
  */
 const UNFINISHED_BYTES_MAX = 4096
 
-/** The values of `Content-Type` and `Accept` that most clients send. Comparing bytes is quicker than making a new string for each request. */
+/**
+ * The values of `Content-Type` and `Accept` that most clients send. Comparing bytes is quicker than making a new string
+ * for each request.
+ */
 const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*/*'].map((text) => ({
   text,
   bytes: Buffer.from(text)
@@ -181,8 +189,8 @@ export class HeadReader {
   readonly #ends = new Uint32Array(Object.keys(meanings).length)
 
   /**
-   * @param sizeBytesMax heads of this size or larger are left to node:http. It might still accept them, because it measures a head as slightly
-   * smaller than this parser does
+   * @param sizeBytesMax heads of this size or larger are left to node:http. It might still accept them, because it
+   * measures a head as slightly smaller than this parser does
    */
   constructor(sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
@@ -208,7 +216,8 @@ export class HeadReader {
 
   #read(bytes: Buffer, start: number): ParseResult {
     this.#bytes = bytes
-    for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0 // quicker than `fill`, which calls into C++
+    // Quicker than `fill`, which calls into C++.
+    for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0
     this.#bodySizeBytes = -1
     this.#connection = undefined
     this.hasTerms = false
@@ -220,7 +229,8 @@ export class HeadReader {
     if (headers !== 'plain') return headers
     if ((!this.#has(HOST) && !this.#isHttp10) || this.bodyStart - start >= this.#sizeBytesMax) return 'unsupported'
     if (this.route.hasBody ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
-    // Probably a browser, whose answer needs extra headers. The fetch of Node.js also sends `Accept-Language`, but with `Sec-Fetch-Mode`.
+    // Probably a browser, whose answer needs extra headers. The fetch of Node.js also sends `Accept-Language`, but with
+    // `Sec-Fetch-Mode`.
     if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported'
     this.isLast = this.#isHttp10 ? this.#connection !== 'keep' : this.#connection === 'close'
     this.bodyEnd = this.route.hasBody ? this.bodyStart + this.#bodySizeBytes : this.bodyStart
@@ -315,7 +325,8 @@ export class HeadReader {
           this.#connection = connectionOptionOf(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined
         }
-        // Java's HTTP client sends `Upgrade: h2c` (an offer to switch to HTTP/2) with each request, and node:http ignores the offer.
+        // Java's HTTP client sends `Upgrade: h2c` (an offer to switch to HTTP/2) with each request, and node:http
+        // ignores the offer.
         case 'upgrade':
           return end - start === 3 && bytes.toString('latin1', start, end) === 'h2c'
         case 'length': {

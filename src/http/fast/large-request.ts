@@ -1,9 +1,15 @@
 /** Larger requests are left to node:http. Every route that is parsed here allows a body of this size. */
 const REQUEST_BYTES_MAX = 256 * 1024
-/** A request that takes longer than this many ms to arrive is left to node:http, which can refuse it by its head, and has timeouts. */
+/**
+ * A request that takes longer than this many ms to arrive is left to node:http, which can refuse it by its head, and
+ * has timeouts.
+ */
 const ARRIVAL_MS_MAX = 50
 
-/** A server's memory budget for `LargeRequest`s. It is separate from the per-client budgets, because these requests are not authenticated yet. */
+/**
+ * A server's memory budget for `LargeRequest`s. It is separate from the per-client budgets, because these requests are
+ * not authenticated yet.
+ */
 export interface LargeRequestRoom {
   freeBytes: number
 }

@@ -5,14 +5,18 @@ import type { NodeApi } from '../../ports/index.js'
 import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
 
 /**
- * What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the route is given. A route that
- * writes and may give an audit line needs only `read` here, or a reader would be refused before the route has named the act.
+ * What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the
+ * route is given. A route that writes and may give an audit line needs only `read` here, or a reader would be refused
+ * before the route has named the act.
  */
 export type Need = 'nothing' | 'read' | 'write' | 'admin'
 
 const BEARER = /^bearer +/i
 
-/** Finds out who has sent a request, refuses it if that is not enough for its route or its client is over a limit, and logs administrative acts. */
+/**
+ * Finds out who has sent a request, refuses it if that is not enough for its route or its client is over a limit, and
+ * logs administrative acts.
+ */
 export class AccessControl implements Middleware {
   readonly #gate: Gate
   readonly #api: NodeApi
@@ -42,7 +46,8 @@ export class AccessControl implements Middleware {
     request.principal = principal
     if (need === 'nothing') return undefined
     if (need === 'admin' && method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
-    // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of that address.
+    // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of
+    // that address.
     const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
     if (excess !== undefined) return excess
     request.api = this.#apiOf(principal, request.client)

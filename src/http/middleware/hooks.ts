@@ -28,14 +28,20 @@ export interface ArrivingRequest extends RequestInfo {
   api: NodeApi
   /** Whose limits the request counts against, from `countAgainstLimits` on. */
   readonly client: Client
-  /** Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that exceeds a limit. */
+  /**
+   * Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that
+   * exceeds a limit.
+   */
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
   /**
-   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a header that is not a `HeaderName`,
-   * add it to `meanings` in `src/http/fast/head.ts`.
+   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a
+   * header that is not a `HeaderName`, add it to `meanings` in `src/http/fast/head.ts`.
    */
   header(name: HeaderName): string | undefined
-  /** Adds headers to the answer, even if it is an error. The list is flat: `addHeaders('Vary', 'Origin', 'Retry-After', 1)`. */
+  /**
+   * Adds headers to the answer, even if it is an error. The list is flat:
+   * `addHeaders('Vary', 'Origin', 'Retry-After', 1)`.
+   */
   addHeaders(...headers: Header[]): void
 }
 
@@ -55,11 +61,14 @@ export interface AnsweredRequest extends RequestInfo {
   readonly durationMs: number
 }
 
-/** Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to add middleware. */
+/**
+ * Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to
+ * add middleware.
+ */
 export interface Middleware {
   /**
-   * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined. `onRequest` of later middleware
-   * is not called for a refused request.
+   * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined.
+   * `onRequest` of later middleware is not called for a refused request.
    */
   onRequest?(request: ArrivingRequest): KvErrorDetail | undefined
   /** Called exactly once for each request when its answer is decided, even if the request was refused or malformed. */

@@ -15,8 +15,9 @@ export interface MiddlewareSettings {
 }
 
 /**
- * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs here. The server appends
- * `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these counts for `/status`.
+ * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs
+ * here. The server appends `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these
+ * counts for `/status`.
  */
 export function middlewareOf(
   { origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings,

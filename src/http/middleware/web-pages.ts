@@ -11,9 +11,9 @@ const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms, X-Expires-At, Server-
 const PREFLIGHT_SECONDS = 7200
 
 /**
- * Decides which web pages may use a node from a browser. Without this check, a page of any site could write to a node on its visitor's machine, even
- * if the node listens only on localhost. If the site also pointed its own host name at that machine (DNS rebinding), its page could read all data
- * too.
+ * Decides which web pages may use a node from a browser. Without this check, a page of any site could write to a node
+ * on its visitor's machine, even if the node listens only on localhost. If the site also pointed its own host name at
+ * that machine (DNS rebinding), its page could read all data too.
  */
 export class WebPages implements Middleware {
   readonly #origins: ReadonlySet<string>
@@ -22,7 +22,8 @@ export class WebPages implements Middleware {
 
   /**
    * @param origins origins of allowed pages, such as `https://shop.example`; `*` allows every page
-   * @param hosts host names of this node; the host names in `origins` are accepted too, because a proxy may serve a page and the node under one name
+   * @param hosts host names of this node; the host names in `origins` are accepted too, because a proxy may serve a
+   * page and the node under one name
    */
   constructor(origins: readonly string[], hosts: readonly string[]) {
     this.#origins = new Set(origins)
@@ -36,13 +37,17 @@ export class WebPages implements Middleware {
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     if (!isFromBrowser(request)) return undefined
     const origin = request.header('origin')
-    // `#refusal` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets `Origin` and no page can forge it.
+    // `#refusal` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets
+    // `Origin` and no page can forge it.
     if (!this.#isAllowed(origin)) return this.#refusal(request, origin)
     if (origin !== undefined) this.#addCorsHeaders(request, origin)
     return undefined
   }
 
-  /** Adds the headers that let an allowed page's script read the answer. For a preflight request, they also list what the script may send. */
+  /**
+   * Adds the headers that let an allowed page's script read the answer. For a preflight request, they also list what
+   * the script may send.
+   */
   #addCorsHeaders(request: ArrivingRequest, origin: string): void {
     request.addHeaders(
       'Access-Control-Allow-Origin',
@@ -52,8 +57,9 @@ export class WebPages implements Middleware {
       'Vary',
       'Origin'
     )
-    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are listed by name get the header,
-    // not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of it may use them to authenticate visitors.
+    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are
+    // listed by name get the header, not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of
+    // it may use them to authenticate visitors.
     if (this.#origins.has(origin)) request.addHeaders('Access-Control-Allow-Credentials', 'true')
     const method = request.header('access-control-request-method')
     if (request.method !== 'OPTIONS' || method === undefined) return
@@ -70,14 +76,17 @@ export class WebPages implements Middleware {
       request.addHeaders('Access-Control-Allow-Private-Network', 'true')
   }
 
-  /** Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe to accept. */
+  /**
+   * Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe
+   * to accept.
+   */
   #refusal(request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
     if (isLinkToPage(request, origin)) return undefined
-    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even if `Referer` is allowed,
-    // because an allowed page could link to an attacker's host name that resolves to this node. The browser would treat the answer as part of the
-    // attacker's site, and let that site's pages read it.
+    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even
+    // if `Referer` is allowed, because an allowed page could link to an attacker's host name that resolves to this
+    // node. The browser would treat the answer as part of the attacker's site, and let that site's pages read it.
     const referer = originOf(request.header('referer'))
     if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
@@ -100,9 +109,9 @@ export class WebPages implements Middleware {
 }
 
 /**
- * Whether a browser sent the request. `Origin` and `Sec-Fetch-Site` prove it, but browsers do not always send them. `Sec-Fetch-Site` is sent only to
- * HTTPS addresses and localhost, and some `GET` requests have no `Origin`. However, browsers always send `Accept-Language`, and no script can remove
- * that header.
+ * Whether a browser sent the request. `Origin` and `Sec-Fetch-Site` prove it, but browsers do not always send them.
+ * `Sec-Fetch-Site` is sent only to HTTPS addresses and localhost, and some `GET` requests have no `Origin`. However,
+ * browsers always send `Accept-Language`, and no script can remove that header.
  *
  * Two clients that are not browsers also send `Accept-Language`, and are recognised by other headers:
  * - The fetch of Node.js sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`. Browsers send both or neither.
@@ -115,7 +124,10 @@ function isFromBrowser(request: ArrivingRequest): boolean {
   return !(/\bbr\b/.test(encodings) && !encodings.includes('deflate'))
 }
 
-/** Whether a link has led to the node's own page. That is the same file for everyone, and the linking site can neither read nor frame it. */
+/**
+ * Whether a link has led to the node's own page. That is the same file for everyone, and the linking site can neither
+ * read nor frame it.
+ */
 const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boolean =>
   origin === undefined &&
   request.method === 'GET' &&
@@ -134,8 +146,9 @@ function originOf(url: string | undefined): string | undefined {
 }
 
 /**
- * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from the address bar. A request
- * with neither `Sec-Fetch-Site` nor `Origin` also counts as such, because pages of other sites cannot read its answer.
+ * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from
+ * the address bar. A request with neither `Sec-Fetch-Site` nor `Origin` also counts as such, because pages of other
+ * sites cannot read its answer.
  */
 function isFromOwnPage(request: ArrivingRequest, host: string, origin: string | undefined): boolean {
   const site = request.header('sec-fetch-site')

@@ -142,7 +142,10 @@ const scanParameters = [
   )
 ]
 
-/** `key` is only in the description: as a parameter, it would make generated clients check each page for being a value instead. */
+/**
+ * `key` is only in the description: as a parameter, it would make generated clients check each page for being a value
+ * instead.
+ */
 const listKeys: Operation = {
   operationId: 'listKeys',
   summary: 'List keys',

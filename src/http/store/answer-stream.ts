@@ -7,7 +7,10 @@ import type { CommonHeaders } from '../reply.js'
 /** A stream is full while it holds this many bytes that the kernel has not taken. */
 const FULL_BYTES = 32 * 1024
 
-/** A part of an answer, which many streams can send without copying it. A large one counts once against the server's limit for answers. */
+/**
+ * A part of an answer, which many streams can send without copying it. A large one counts once against the server's
+ * limit for answers.
+ */
 export class Piece {
   /** The bytes of a small piece as Latin-1, so that many pieces can be joined cheaply. */
   readonly content: string | Buffer
@@ -24,13 +27,17 @@ export class Piece {
 export interface StreamOwner {
   /** The stream was full, and has room again. */
   onRoom(): void
-  /** The request has failed after its answer had begun, for example because the server stops. The owner has to end the stream. */
+  /**
+   * The request has failed after its answer had begun, for example because the server stops. The owner has to end the
+   * stream.
+   */
   onFail(detail: KvErrorDetail): void
 }
 
 /**
- * At most this many streams are flushed in one turn of the event loop. Each takes a system call, so an event for a thousand watchers would otherwise
- * stall every other client of the node. The streams that wait collect further events meanwhile, and send them in the same call.
+ * At most this many streams are flushed in one turn of the event loop. Each takes a system call, so an event for a
+ * thousand watchers would otherwise stall every other client of the node. The streams that wait collect further events
+ * meanwhile, and send them in the same call.
  */
 const TURN_STREAMS_MAX = 16
 
@@ -53,8 +60,8 @@ function flushSome(): void {
 }
 
 /**
- * An answer whose body is sent piece by piece. What is written in one turn of the event loop goes out in one system call. A client that reads nothing
- * is disconnected by `Connections.closeStalled`.
+ * An answer whose body is sent piece by piece. What is written in one turn of the event loop goes out in one system
+ * call. A client that reads nothing is disconnected by `Connections.closeStalled`.
  */
 export class AnswerStream {
   readonly #exchange: Exchange
@@ -84,7 +91,10 @@ export class AnswerStream {
     this.#text += latin1
   }
 
-  /** Writes text whose only use is to break a silence. Not while earlier bytes wait: they would pile up, and hide that the client reads nothing. */
+  /**
+   * Writes text whose only use is to break a silence. Not while earlier bytes wait: they would pile up, and hide that
+   * the client reads nothing.
+   */
   writeIfIdle(latin1: string): void {
     if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
   }
@@ -132,7 +142,10 @@ export class AnswerStream {
     this.#send(text, this.#onSent)
   }
 
-  /** Ends the answer. If it is not `complete`, the connection is closed in mid-answer, so that even a client that reads no error notices. */
+  /**
+   * Ends the answer. If it is not `complete`, the connection is closed in mid-answer, so that even a client that reads
+   * no error notices.
+   */
   end(how: 'complete' | 'broken'): void {
     this.flush()
     const {
@@ -141,7 +154,8 @@ export class AnswerStream {
       shared
     } = this.#exchange
     this.#exchange.abandon(200)
-    // node:http treats a connection as idle once its answer has ended, and might close it before the kernel has everything.
+    // node:http treats a connection as idle once its answer has ended, and might close it before the kernel has
+    // everything.
     response.write('', () => {
       if (how === 'complete')
         response.end(() => {
@@ -156,7 +170,8 @@ export class AnswerStream {
     if (this.#exchange.settled) return
     this.#exchange.answerBytes += content.length
     this.#exchange.client.countBytes(content.length)
-    // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client keeps up.
+    // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client
+    // keeps up.
     response.socket?.cork()
     response.write(content, 'latin1', onSent)
     response.socket?.uncork()

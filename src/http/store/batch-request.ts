@@ -28,9 +28,15 @@ import { setOperation } from './one-key.js'
 
 /** Parses the body of `POST /v1/batch`. */
 
-/** The most bytes outside a batch's strings, for the reason given in `json-body.ts`: 256 for each operation and check, enough for any indentation. */
+/**
+ * The most bytes outside a batch's strings, for the reason given in `json-body.ts`: 256 for each operation and check,
+ * enough for any indentation.
+ */
 const OUTSIDE_STRINGS_BYTES_MAX = 2 * TRANSACTION_OPERATION_COUNT_MAX * 256
-/** The limit for the body. The largest batch fits as base64, and as text in which all that is not ASCII is escaped, as Python does it. */
+/**
+ * The limit for the body. The largest batch fits as base64, and as text in which all that is not ASCII is escaped, as
+ * Python does it.
+ */
 export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * OUTSIDE_STRINGS_BYTES_MAX
 
 /** If a batch is not atomic, its `onFailure` is `continue`, it has no checks, and its keys may lie in any buckets. */
@@ -74,7 +80,10 @@ export function parseBatch(body: Buffer): Batch | Refusal {
     : batch
 }
 
-/** Refuses a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted without parsing. */
+/**
+ * Refuses a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
+ * without parsing.
+ */
 function refuseStructure(body: Buffer): Refusal {
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
   const count = body.toString('latin1').split('"op"', 1_000_000).length - 1

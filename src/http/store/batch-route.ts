@@ -22,7 +22,10 @@ import { ANSWER_LOST, errorOf, invalidOperation } from './outcomes.js'
 
 const queryFields = formFields('timeout', 'consistency')
 
-/** `POST /v1/batch`. The body is JSON, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
+/**
+ * `POST /v1/batch`. The body is JSON, also if it is labelled as a form or as text, which is what `curl -d` and `fetch`
+ * do.
+ */
 export function batch(exchange: BaseExchange, query: Buffer): void {
   const fields = refuseConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
@@ -41,7 +44,8 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined)
       return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
-    const forbidden = isAtomic ? undefined : transactionProblem(exchange.principal, parsed) // otherwise its allowed part would be carried out
+    // Otherwise its allowed part would be carried out.
+    const forbidden = isAtomic ? undefined : transactionProblem(exchange.principal, parsed)
     if (forbidden !== undefined) return exchange.fail(forbidden)
     exchange.runInOrder(onlyKey(parsed), () => {
       if (isAtomic)
@@ -55,7 +59,10 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
   })
 }
 
-/** The key of a batch that concerns only one, such as a compare-and-set. Pipelined batches for different keys then need not wait for each other. */
+/**
+ * The key of a batch that concerns only one, such as a compare-and-set. Pipelined batches for different keys then need
+ * not wait for each other.
+ */
 function onlyKey({ checks, operations }: Batch): Uint8Array {
   const first = operations[0]?.key
   if (first === undefined || operations.length > 1) return MANY_KEYS
@@ -93,7 +100,10 @@ type Outcome =
   | { readonly revision: Revision; readonly result: OperationResult | undefined }
   | { readonly error: KvErrorDetail }
 
-/** Runs a batch that is not atomic. If any operation fails, the status is 207, and that operation has an error in place of its result. */
+/**
+ * Runs a batch that is not atomic. If any operation fails, the status is 207, and that operation has an error in place
+ * of its result.
+ */
 function runEach(exchange: BaseExchange, { database, operations }: Batch, options: StoreOptions): void {
   const outcomes = new Array<Outcome>(operations.length)
   const groups = groupsOf(database, operations)
@@ -129,7 +139,10 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
   }
 }
 
-/** The indexes of the operations, by transaction. Those for the same key share one, which keeps their order. So does a whole database above 0. */
+/**
+ * The indexes of the operations, by transaction. Those for the same key share one, which keeps their order. So does a
+ * whole database above 0.
+ */
 function groupsOf(database: number, operations: readonly Operation[]): number[][] {
   const byKey = new Map<string, number[]>()
   for (const [index, { key }] of operations.entries()) {

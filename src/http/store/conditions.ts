@@ -4,17 +4,24 @@ import type { BaseExchange } from '../base-exchange.js'
 import { badValue } from '../fields.js'
 import { Refusal, badRequest } from '../refusal.js'
 
-/** The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its revision. */
+/**
+ * The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its
+ * revision.
+ */
 
 /** `*` for any revision, or a list of revisions, in which 0 stands for an absent key. */
 export type Revisions = '*' | readonly number[]
 
-/** An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes. Neither changes the revision. */
+/**
+ * An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes.
+ * Neither changes the revision.
+ */
 const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
 
 /**
- * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision, such as a proxy's `"2-gzip"`.
- * `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it, because a client would answer a 412 by trying again for ever.
+ * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision,
+ * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it,
+ * because a client would answer a 412 by trying again for ever.
  */
 export function revisionsIn(
   exchange: BaseExchange,
@@ -40,7 +47,10 @@ export function revisionsIn(
 export const matches = (revisions: Revisions, revision: number): boolean =>
   revisions === '*' ? revision > 0 : revisions.includes(revision)
 
-/** The check that a key is at a revision. A failed check reports 0 for an absent key, so a client that tries again with 0 means "still absent". */
+/**
+ * The check that a key is at a revision. A failed check reports 0 for an absent key, so a client that tries again with
+ * 0 means "still absent".
+ */
 export const revisionCheck = (key: Uint8Array, revision: number): Check =>
   revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
 

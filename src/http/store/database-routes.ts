@@ -34,7 +34,10 @@ export function clear(exchange: Exchange, query: string): void {
   })
 }
 
-/** No field that is forgotten or empty, such as an unset variable of a script, makes the request delete a whole database. */
+/**
+ * No field that is forgotten or empty, such as an unset variable of a script, makes the request delete a whole
+ * database.
+ */
 function parseClear([prefix, db, all]: ReadonlyArray<Buffer | undefined>): ClearRequest | Refusal {
   const isAll = checkSwitch('all', all, false)
   if (isAll instanceof Refusal) return isAll

@@ -3,8 +3,9 @@ import { JsonWriter } from '../json-writer.js'
 import { Piece } from './answer-stream.js'
 
 /**
- * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a transaction the same objects
- * for its changes, in the same turn, so an event is encoded once however many readers it has.
+ * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a
+ * transaction the same objects for its changes, in the same turn, so an event is encoded once however many readers it
+ * has.
  */
 const encoded = new Map<KeyChange | undefined, { readonly changes: readonly KeyChange[]; readonly piece: Piece }>()
 

@@ -1,4 +1,7 @@
-/** The keys of a scan as JSON. A page has up to 10,000, so writing them is most of what a listing costs once its keys are in memory. */
+/**
+ * The keys of a scan as JSON. A page has up to 10,000, so writing them is most of what a listing costs once its keys
+ * are in memory.
+ */
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
 import type { ScannedKey } from '../../ports/index.js'
 import { JsonWriter, Literal } from '../json-writer.js'
@@ -17,7 +20,10 @@ const EXPIRY_BYTES = 26
 /** Shorter pages are written quickly enough. */
 const KEPT_KEY_COUNT_MIN = 100
 const KEPT_PAGE_COUNT_MAX = 16
-/** After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written anew. */
+/**
+ * After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written
+ * anew.
+ */
 const GAP_KEY_COUNT_MAX = 128
 
 function sizeGuess(keys: readonly ScannedKey[]): number {
@@ -53,8 +59,9 @@ const memoryOf = ({ keys, bytes }: WrittenPage): number =>
   SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
 
 /**
- * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key until that key changes. So the
- * JSON of such a page is kept, and the next time only the changed keys are written. The others are copied.
+ * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key
+ * until that key changes. So the JSON of such a page is kept, and the next time only the changed keys are written. The
+ * others are copied.
  */
 export class PageWriter {
   readonly #bytesMax: number
@@ -111,7 +118,8 @@ function writePage(
     const shift = json.size - from
     for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
       starts[at++] = (before.starts[oldAt++] as number) + shift
-    json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',') // the last key has a bracket in place of its comma
+    // The last key has a bracket in place of its comma.
+    json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',')
   }
   starts[keys.length] = json.size
   return {

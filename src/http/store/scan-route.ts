@@ -37,7 +37,10 @@ const scanFields = formFields(
   'limit',
   'cursor'
 )
-/** HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to upstreams by default. */
+/**
+ * HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to
+ * upstreams by default.
+ */
 const streamNeedsChunks = badRequest(
   'Accept',
   `${NDJSON} needs HTTP/1.1, because over HTTP/1.0 a broken scan would look complete; ` +
@@ -122,7 +125,10 @@ function answerPage(exchange: Exchange, answer: ScanAnswer): void {
   exchange.succeed(exchange.shared.pages.write(answer.keys, answer.cursor), readJsonHeaders)
 }
 
-/** A whole scan as one answer, with a line for each key. The next page is read only when the client has taken the one before. */
+/**
+ * A whole scan as one answer, with a line for each key. The next page is read only when the client has taken the one
+ * before.
+ */
 class ScanStream implements StreamOwner {
   readonly #exchange: Exchange
   readonly #request: ScanRequest

@@ -5,11 +5,17 @@ import { type ReadOptions, readKey } from './one-key.js'
 
 /** The longest `?wait=`, in ms. */
 export const WAIT_MS_MAX = 600_000
-/** The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might still read, or might be gone. */
+/**
+ * The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might
+ * still read, or might be gone.
+ */
 const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
-/** A key is read again this many ms after its end by this node's estimate of the time, which may be a little ahead of the master's. */
+/**
+ * A key is read again this many ms after its end by this node's estimate of the time, which may be a little ahead of
+ * the master's.
+ */
 const END_MARGIN_MS = 20
 
 export interface Wait {
@@ -21,7 +27,9 @@ export interface Wait {
   readonly known: Revisions
 }
 
-/** Whether what a local read has found differs from what the client knows, but may only do so because the replica lags. */
+/**
+ * Whether what a local read has found differs from what the client knows, but may only do so because the replica lags.
+ */
 function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
   if (found.kind === 'missing') return !matches(known, 0)
   return (
@@ -33,9 +41,10 @@ function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
 }
 
 /**
- * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when the time is over. Each answer
- * comes from a read. The watch only says when to read again: once it has begun, since the key may have changed just before, and at each change.
- * The key is also read again when it ends, because a watch learns of that up to two seconds later.
+ * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when
+ * the time is over. Each answer comes from a read. The watch only says when to read again: once it has begun, since the
+ * key may have changed just before, and at each change. The key is also read again when it ends, because a watch learns
+ * of that up to two seconds later.
  */
 export class WaitingRead {
   readonly #exchange: BaseExchange
@@ -89,7 +98,10 @@ export class WaitingRead {
     this.#timers.add(timer)
   }
 
-  /** Only the first read may be local. One after a change might not see that change yet, and nothing would make this class read again. */
+  /**
+   * Only the first read may be local. One after a change might not see that change yet, and nothing would make this
+   * class read again.
+   */
   #read(options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
     if (this.#exchange.settled) return
     this.#isOutdated = this.#isReading

@@ -30,11 +30,17 @@ export const eventHeaders = new CommonHeaders(
   'no'
 )
 const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
-/** About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and the other fields. */
+/**
+ * About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and
+ * the other fields.
+ */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The position that asks for `reset` and the present state. */
 const START = 'start'
-/** A comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies give up on a silent connection. */
+/**
+ * A comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies give up on a
+ * silent connection.
+ */
 const SIGN_OF_LIFE = ': resetting\n'
 
 /** `GET /v1/watch`: changes as server-sent events (WHATWG HTML, section 9.2). */
@@ -67,7 +73,8 @@ const tooManyTargets = (found: number | 'more'): Refusal =>
 /** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
 function parseWatch(query: Buffer, lastEventId: string): WatchRequest | Refusal {
   const repeated: Record<string, Buffer[]> = { key: [], prefix: [], db: [] }
-  // Beyond the limit a field is no longer repeatable, which stops the parser. A form has room for half a million short ones.
+  // Beyond the limit a field is no longer repeatable, which stops the parser. A form has room for half a million short
+  // ones.
   const fields = parseForm(
     query,
     watchFields,
@@ -87,7 +94,10 @@ function parseWatch(query: Buffer, lastEventId: string): WatchRequest | Refusal 
   return { targets, since: since === '' ? undefined : since, withPrevious, latestOnly }
 }
 
-/** Each key and prefix is watched in each database. Without any, the whole databases are. The keys are views of the form. */
+/**
+ * Each key and prefix is watched in each database. Without any, the whole databases are. The keys are views of the
+ * form.
+ */
 function targetsOf({
   key: keys = [],
   prefix: prefixes = [],

@@ -6,17 +6,26 @@ import type { ClusterMap, MapCommand, RefusalCode } from '../../../protocols/clu
 export type Presence =
   | { readonly kind: 'running' }
   | { readonly kind: 'awaited' }
-  /** If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is undefined. */
+  /**
+   * If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is
+   * undefined.
+   */
   | { readonly kind: 'gone'; readonly needed: string | undefined }
 
-/** A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the cluster needs none. */
+/**
+ * A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the
+ * cluster needs none.
+ */
 export interface Joining {
   readonly name: NodeName
   readonly peer: PeerId
   readonly invite?: PeerId
 }
 
-/** The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes to the cluster map. */
+/**
+ * The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes
+ * to the cluster map.
+ */
 export type Admission =
   | { readonly kind: 'propose'; readonly command: MapCommand }
   | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: string }
@@ -24,8 +33,9 @@ export type Admission =
   | { readonly kind: 'nothing' }
 
 /**
- * Decides whether a peer becomes a member. A node that has lost its disk returns with the same name and a new peer id. It then replaces the old
- * member as soon as an operator has declared that member lost, or the member has been absent for `awaitedMs`.
+ * Decides whether a peer becomes a member. A node that has lost its disk returns with the same name and a new peer id.
+ * It then replaces the old member as soon as an operator has declared that member lost, or the member has been absent
+ * for `awaitedMs`.
  */
 export function admissionOf(
   map: ClusterMap,

@@ -20,7 +20,10 @@ export interface AdmitterParts {
   readonly entry: Pick<EntryCheck, 'inviteOf'>
 }
 
-/** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
+/**
+ * Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the
+ * peer has waited too long.
+ */
 export function admit(
   { cluster, owner, system, handshakes, exchange, levels, entry }: AdmitterParts,
   peer: PeerId,

@@ -4,19 +4,35 @@ import { TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type { ClockReading } from '../../../protocols/membership/index.js'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.js'
 
-/** Clocks that differ by at most this many ms agree. While few members are heard, a wrong clock can move the estimate by half as much. */
+/**
+ * Clocks that differ by at most this many ms agree. While few members are heard, a wrong clock can move the estimate by
+ * half as much.
+ */
 const AGREE_MS = 500
 /** If the distance between this node's two clocks changes by more than this many ms at once, one of them has jumped. */
 const JUMP_MS = 250
-/** A smaller change of that distance, in ms, comes from rounding, and from reading the two clocks one after the other. */
+/**
+ * A smaller change of that distance, in ms, comes from rounding, and from reading the two clocks one after the other.
+ */
 const NOISE_MS = 2
-/** An answer that took longer than this many ms says too little about the clock. The error of any other is at most its round trip. */
+/**
+ * An answer that took longer than this many ms says too little about the clock. The error of any other is at most its
+ * round trip.
+ */
 const ROUND_TRIP_MS_MAX = 2000
-/** A member's clock counts for this many ms after it was read. A mesh of 200 members is probed once in 200 s, and monotonic clocks drift. */
+/**
+ * A member's clock counts for this many ms after it was read. A mesh of 200 members is probed once in 200 s, and
+ * monotonic clocks drift.
+ */
 const READING_AGE_MS_MAX = 300_000
-/** Without a full mesh a node hears only the members that it is connected to. They stand for the cluster, but as if they were at least this many. */
+/**
+ * Without a full mesh a node hears only the members that it is connected to. They stand for the cluster, but as if they
+ * were at least this many.
+ */
 const SAMPLE_COUNT_MIN = 5
-/** A node warns if its own clock is more than this many ms from the estimate, and until it is within half as much again. */
+/**
+ * A node warns if its own clock is more than this many ms from the estimate, and until it is within half as much again.
+ */
 const FAR_MS = 2000
 /** How often old readings are dropped, and the own clock is compared with the estimate, in ms. */
 const CHECK_EVERY_MS = 1000
@@ -24,8 +40,9 @@ const CHECK_EVERY_MS = 1000
 const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math.floor(timeMs)))
 
 /**
- * The median of `offsets`, which come from some of `memberCount` clocks, if no minority of those clocks can have decided it; otherwise undefined.
- * That is so if the wrong clocks are a minority even among those that were heard, or if more than half of all clocks agree.
+ * The median of `offsets`, which come from some of `memberCount` clocks, if no minority of those clocks can have
+ * decided it; otherwise undefined. That is so if the wrong clocks are a minority even among those that were heard, or
+ * if more than half of all clocks agree.
  */
 export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
   const sorted = [...offsets].sort((a, b) => a - b)
@@ -38,19 +55,25 @@ export function trustedMedian(offsets: readonly number[], memberCount: number): 
 }
 
 /**
- * This node's estimate of the time: the median of the members' wall clocks, moved on by this node's monotonic clock (`../DESIGN.md`, "The time").
- * Every clock is kept as its offset: what has to be added to this node's monotonic time to get the clock's reading.
+ * This node's estimate of the time: the median of the members' wall clocks, moved on by this node's monotonic clock
+ * (`../DESIGN.md`, "The time"). Every clock is kept as its offset: what has to be added to this node's monotonic time
+ * to get the clock's reading.
  */
 export class ClusterTime implements TimeEstimate {
   readonly #clock: WallClock
   readonly #log: Logger
   readonly #options: Pick<NodeOptions, 'peer' | 'tuning'>
-  /** The clocks of connected peers. Those of peers that are not members do not count, but their nodes may be members in the next map. */
+  /**
+   * The clocks of connected peers. Those of peers that are not members do not count, but their nodes may be members in
+   * the next map.
+   */
   readonly #readings = new Map<PeerId, { readonly offsetMs: number; readonly atMs: number }>()
   #members: ReadonlySet<PeerId> = new Set()
   #ownOffsetMs: number
   #offsetMs: number
-  /** `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too few clocks have been heard. */
+  /**
+   * `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too few clocks have been heard.
+   */
   #source: TimeReport['source'] = 'guess'
   #isFar = false
   #checkAtMs = -Infinity
@@ -92,7 +115,10 @@ export class ClusterTime implements TimeEstimate {
     }
   }
 
-  /** By how many ms the clock of this node or of a connected peer is ahead of the estimate. Undefined if that clock has not been heard. */
+  /**
+   * By how many ms the clock of this node or of a connected peer is ahead of the estimate. Undefined if that clock has
+   * not been heard.
+   */
   clockAheadMs(peer: PeerId): number | undefined {
     const offsetMs = peer === this.#options.peer ? this.#ownOffsetMs : this.#readings.get(peer)?.offsetMs
     return offsetMs === undefined ? undefined : offsetMs - this.#offsetMs
@@ -120,7 +146,8 @@ export class ClusterTime implements TimeEstimate {
   heard(peer: PeerId, { askedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (askedMs > nowMs || nowMs - askedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
-    // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's jitter moves nothing.
+    // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's
+    // jitter moves nothing.
     const offsetOf = (timeMs: number, expectedMs: number): number =>
       expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - askedMs
         ? expectedMs
@@ -163,8 +190,8 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /**
-   * After a jump, this node cannot tell which of its clocks has jumped. If it was the monotonic one, as when a virtual machine is resumed, all offsets
-   * are wrong. So the time is unknown until the next answer of a member.
+   * After a jump, this node cannot tell which of its clocks has jumped. If it was the monotonic one, as when a virtual
+   * machine is resumed, all offsets are wrong. So the time is unknown until the next answer of a member.
    */
   #readOwnClock(): void {
     const offsetMs = this.#clock.offsetMs()

@@ -2,8 +2,8 @@ import type { ClusterId, Epoch, MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
 /**
- * Gives other parts of the node read access to the cluster's members and to the cluster map (the replicated list of all members and partitions).
- * `Cluster` implements this interface.
+ * Gives other parts of the node read access to the cluster's members and to the cluster map (the replicated list of all
+ * members and partitions). `Cluster` implements this interface.
  */
 export interface ClusterView {
   /** Undefined until this node belongs to a cluster. */
@@ -12,7 +12,10 @@ export interface ClusterView {
   readonly map: ClusterMap | undefined
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
-  /** The level of commands that all members know, according to this node's map (`COMMAND_LEVEL_KNOWN`). It never falls. 1 if there is no map. */
+  /**
+   * The level of commands that all members know, according to this node's map (`COMMAND_LEVEL_KNOWN`). It never falls.
+   * 1 if there is no map.
+   */
   readonly level: number
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined

@@ -54,12 +54,15 @@ import { OwnAdmission } from './own-admission.js'
 import { OwnNodeRecord } from './own-record.js'
 import { describeCopy, describeStaleDisk } from '../persistence/stale-disk.js'
 
-/** If the coordinator has at most this many connected peers, it sends them each change of the map. Otherwise, nodes learn of changes by gossip. */
+/**
+ * If the coordinator has at most this many connected peers, it sends them each change of the map. Otherwise, nodes
+ * learn of changes by gossip.
+ */
 const MAP_PUSH_PEERS_MAX = 32
 
 /**
- * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new versions (epochs) of the cluster map
- * (`../../cluster-map/DESIGN.md`).
+ * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new
+ * versions (epochs) of the cluster map (`../../cluster-map/DESIGN.md`).
  */
 export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, FounderOwner {
   readonly #parts: ClusterParts
@@ -139,14 +142,18 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Whether this node's map might be outdated. True if this node recently rejected a peer's claim to have a newer map, and its own map had no quorum
-   * at the time (see `map-trust.ts`). Such a claim is rejected because this node's map does not list the peer.
+   * Whether this node's map might be outdated. True if this node recently rejected a peer's claim to have a newer map,
+   * and its own map had no quorum at the time (see `map-trust.ts`). Such a claim is rejected because this node's map
+   * does not list the peer.
    */
   get mayLackNewerMap(): boolean {
     return this.#trust.hasDoubted(this.#nowMs)
   }
 
-  /** Asks some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes back that far. */
+  /**
+   * Asks some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes
+   * back that far.
+   */
   requestOldChanges(after: Epoch): void {
     this.#exchange.requestOldChanges(after)
   }
@@ -192,7 +199,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return peer === undefined || isRevoked(this.map, peer) ? undefined : peer
   }
 
-  /** Peers that hold replicas of the same partitions as this node. Connections to them stay open, so that an election need not dial first. */
+  /**
+   * Peers that hold replicas of the same partitions as this node. Connections to them stay open, so that an election
+   * need not dial first.
+   */
   replicaPeers(): ReadonlySet<PeerId> {
     const self = this.selfMember
     const members = this.map === undefined || self === undefined ? [] : membersBeside(this.map, self)
@@ -232,7 +242,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.knownDisks
   }
 
-  /** To be called when gossip no longer lists a peer. Drops the information about that peer's disk, unless the peer is still in the cluster map. */
+  /**
+   * To be called when gossip no longer lists a peer. Drops the information about that peer's disk, unless the peer is
+   * still in the cluster map.
+   */
   forget(peer: PeerId): void {
     if (!this.isMember(peer)) this.#handshakes.forget(peer)
   }
@@ -298,8 +311,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * A second process with the identity of a connected peer has connected. The first process is alive and stays connected. The second process is
-   * refused, and the first process is sent the second one's address.
+   * A second process with the identity of a connected peer has connected. The first process is alive and stays
+   * connected. The second process is refused, and the first process is sent the second one's address.
    */
   duplicateConnected(peer: PeerId, remote: Multiaddr, refuse: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
@@ -321,8 +334,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * A second process with this node's identity has connected to another node, so it must be running on a copy of this node's disk. This node writes a
-   * new mark to its own disk, so that the two disks can be told apart.
+   * A second process with this node's identity has connected to another node, so it must be running on a copy of this
+   * node's disk. This node writes a new mark to its own disk, so that the two disks can be told apart.
    */
   heardOfCopy(by: string, multiaddr: Multiaddr): void {
     this.notices.selfDuplicated(by, multiaddr)
@@ -330,8 +343,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Members have accepted a copy of this node whose generation (start count) is `announced`. This node raises its own generation above `announced`,
-   * so that the members accept it instead of the copy.
+   * Members have accepted a copy of this node whose generation (start count) is `announced`. This node raises its own
+   * generation above `announced`, so that the members accept it instead of the copy.
    */
   supersedeCopy(announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
@@ -354,20 +367,29 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.notices.dialFailed(target, reason, this.map?.members, nowMs, known)
   }
 
-  /** A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the answer to such a probe. */
+  /**
+   * A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the
+   * answer to such a probe.
+   */
   heard(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.heard(peer, durableBatch)
     if (epoch > this.epoch && this.#believes(peer)) this.#exchange.ask(peer, this.map?.epoch)
   }
 
-  /** Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other member is connected. */
+  /**
+   * Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other
+   * member is connected.
+   */
   #believes(peer: PeerId): boolean {
     if (this.#trust.believes(peer, this.#nowMs)) return true
     if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
   }
 
-  /** Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition lacks replicas. */
+  /**
+   * Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition
+   * lacks replicas.
+   */
   get isNewcomer(): boolean {
     return this.#record.now.isNewcomer
   }
@@ -377,12 +399,17 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#record.update({ isNewcomer: false })
   }
 
-  /** Persists the pending edits: changes that were made in this node's configuration file, and that the cluster has not yet applied or discarded. */
+  /**
+   * Persists the pending edits: changes that were made in this node's configuration file, and that the cluster has not
+   * yet applied or discarded.
+   */
   storeEdits(edits: readonly SettingEdit[]): void {
     this.#record.update({ edits })
   }
 
-  /** A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one. */
+  /**
+   * A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one.
+   */
   compare(peer: PeerId, epoch: Epoch): void {
     if (epoch > this.epoch && this.#believes(peer))
       this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#parts.turn.nowMs)
@@ -411,7 +438,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
       case 'refuse':
-        if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return // meant for another process with this identity, or about an older handshake
+        // Meant for another process with this identity, or about an older handshake.
+        if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
         this.#refused(from, hello, message.code, message.reason)
         this.#founder.step(
           {
@@ -511,7 +539,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         peer: from,
         name: hello.name,
         clusterId: hello.clusterId,
-        // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we have a cluster id to compare.
+        // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we
+        // have a cluster id to compare.
         clusterName:
           hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined
             ? this.#setup.clusterName
@@ -564,8 +593,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable together, and take effect only
-   * then.
+   * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable
+   * together, and take effect only then.
    */
   belong(map: ClusterMap): void {
     const { commit, log } = this.#parts
@@ -591,7 +620,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /**
    * Makes a map the current one if it is newer. `ClusterOwner.mapStored` is called once it is durable.
-   * @param command the change that leads from the current map to this one, or undefined if it is not known or there are several
+   * @param command the change that leads from the current map to this one, or undefined if it is not known or there are
+   * several
    */
   takeMap(map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#parts

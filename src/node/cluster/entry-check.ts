@@ -15,7 +15,10 @@ import type { EntryVerdict, Hello } from '../connections/handshakes-owner.js'
 import type { ClusterTime } from './cluster-time.js'
 import type { ClusterView } from './cluster-view.js'
 
-/** A member that has left keeps its rights for this many ms. It has to learn that it has left, and to finish its clients' requests. */
+/**
+ * A member that has left keeps its rights for this many ms. It has to learn that it has left, and to finish its
+ * clients' requests.
+ */
 const LEAVER_MS = 60_000
 /** How often the accepted peers are checked again, in ms. Invites expire, and so do the rights of former members. */
 const CHECK_EVERY_MS = 1000
@@ -35,8 +38,9 @@ const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INV
 const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', reason })
 
 /**
- * Decides which peers this node talks to, by its own copy of the cluster map (`../../cluster-map/DESIGN.md`, "Invites and revoked nodes"). Revoked
- * peers get nothing. If the cluster is closed, a peer with an invite gets the map and gossip, and only members get keys and may ask for changes.
+ * Decides which peers this node talks to, by its own copy of the cluster map (`../../cluster-map/DESIGN.md`,
+ * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
+ * and gossip, and only members get keys and may ask for changes.
  */
 export class EntryCheck {
   readonly #parts: EntryCheckParts
@@ -113,7 +117,10 @@ export class EntryCheck {
     return this.#parts.believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
   }
 
-  /** The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at its invite. */
+  /**
+   * The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at
+   * its invite.
+   */
   inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
     const { map } = this.#parts.cluster
     if (map === undefined || !isClosed(map)) return undefined
@@ -138,8 +145,8 @@ export class EntryCheck {
   }
 
   /**
-   * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the newer map, this is the only way
-   * to tell a node that joined in the meantime from an outsider.
+   * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the
+   * newer map, this is the only way to tell a node that joined in the meantime from an outsider.
    */
   #byIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
     const { cluster, signatures } = this.#parts
@@ -153,7 +160,10 @@ export class EntryCheck {
     return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
   }
 
-  /** Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite names. */
+  /**
+   * Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite
+   * names.
+   */
   mayAdopt(from: PeerId, { clusterId }: ClusterMap): boolean {
     return this.#invite === undefined || (this.#invite.clusterId === clusterId && this.#invite.members.includes(from))
   }

@@ -10,7 +10,10 @@ import type { MapExchange } from './map-exchange.js'
 
 /** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
 export interface FounderOwner {
-  /** This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the map describes. */
+  /**
+   * This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the
+   * map describes.
+   */
   belong(map: ClusterMap): void
   /** This node refuses a peer. */
   peerRefused(peer: PeerId, code: RefusalCode, reason: string): void
@@ -25,9 +28,10 @@ export interface FounderParts {
 }
 
 /**
- * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return effects, which this class
- * carries out. A message is sent only when everything that earlier effects wrote to disk is durable. That way, even after a crash, this node
- * remembers what it has promised its peers, such as accepting a proposed cluster id.
+ * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return
+ * effects, which this class carries out. A message is sent only when everything that earlier effects wrote to disk is
+ * durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
+ * proposed cluster id.
  */
 export class Founder {
   readonly #parts: FounderParts
@@ -74,7 +78,10 @@ export class Founder {
     this.step({ kind: 'tick' }, nowMs)
   }
 
-  /** A peer that knows only this level of commands is about to be counted as a founding member, so the cluster must not begin with a higher one. */
+  /**
+   * A peer that knows only this level of commands is about to be counted as a founding member, so the cluster must not
+   * begin with a higher one.
+   */
   limitLevel(level: number): void {
     if (level < (this.#setup.level ?? 1)) this.#setup = { ...this.#setup, level }
   }

@@ -5,17 +5,21 @@ import type { MemberContacts } from './member-contacts.js'
 import type { OwnNodeRecord } from './own-record.js'
 
 /**
- * If no other member is connected this many ms after the process starts, the process assumes that it runs on the node's original disk. The disk could
- * be a copy, but no member is there to detect that. With a higher value, the first node of a restarted cluster is ready later. With a lower value, a
- * copy on a slow network seems ready before it is refused.
+ * If no other member is connected this many ms after the process starts, the process assumes that it runs on the node's
+ * original disk. The disk could be a copy, but no member is there to detect that. With a higher value, the first node
+ * of a restarted cluster is ready later. With a lower value, a copy on a slow network seems ready before it is refused.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * If a member refuses this process as a copy, the process normally exits. But if the process was first accepted at least this many ms ago and other
- * members are connected, it ignores the refusal. Those members would have refused a real copy immediately.
+ * If a member refuses this process as a copy, the process normally exits. But if the process was first accepted at
+ * least this many ms ago and other members are connected, it ignores the refusal. Those members would have refused a
+ * real copy immediately.
  */
 const ESTABLISHED_MS = 10_000
-/** When a node hears of a copy of its disk, it writes a new mark (a random number) to its own disk, but at most once in this many ms. */
+/**
+ * When a node hears of a copy of its disk, it writes a new mark (a random number) to its own disk, but at most once in
+ * this many ms.
+ */
 const MARK_EVERY_MS = 600_000
 
 /** The part of the cluster that `Identity` uses. `Cluster` implements it. */
@@ -25,8 +29,9 @@ export interface IdentityOwner extends MemberContacts {
 }
 
 /**
- * Finds out whether this process is the original node or runs on a copy of the node's disk (`../DESIGN.md`, "Identity of a disk"). Both disks contain
- * the same private key. So each process adds a random number, its mark, to its disk when it starts, and members tell the disks apart by their marks.
+ * Finds out whether this process is the original node or runs on a copy of the node's disk (`../DESIGN.md`,
+ * "Identity of a disk"). Both disks contain the same private key. So each process adds a random number, its mark, to
+ * its disk when it starts, and members tell the disks apart by their marks.
  */
 export class Identity {
   readonly #cluster: IdentityOwner
@@ -34,17 +39,27 @@ export class Identity {
   readonly #record: OwnNodeRecord
   readonly #random: Prng
   readonly #startedMs: number
-  /** The disk's durable marks. If a mark were announced before it was durable, a crash could lose it, and this node would look like a copy. */
+  /**
+   * The disk's durable marks. If a mark were announced before it was durable, a crash could lose it, and this node
+   * would look like a copy.
+   */
   #lineage: Lineage
   /**
-   * Whether an earlier process of this node announced the same lineage. If the disk was copied since then, the copy could announce this lineage too.
+   * Whether an earlier process of this node announced the same lineage. If the disk was copied since then, the copy
+   * could announce this lineage too.
    */
   readonly #isLineageInherited: boolean
-  /** Until a member accepts this process, the node keeps announcing this storage batch (group commit) as its newest one. Undefined after that. */
+  /**
+   * Until a member accepts this process, the node keeps announcing this storage batch (group commit) as its newest one.
+   * Undefined after that.
+   */
   #unrecognisedSince: BatchNumber | undefined
   /** The time at which this process last added a mark because a copy was seen. */
   #markedMs = -Infinity
-  /** The time at which a member first accepted this process as the node that it claims to be, or Infinity if none has yet. */
+  /**
+   * The time at which a member first accepted this process as the node that it claims to be, or Infinity if none has
+   * yet.
+   */
   #welcomeMs = Infinity
 
   /** @param seed of the random marks */
@@ -64,8 +79,9 @@ export class Identity {
     this.#startedMs = nowMs
     this.#lineage = lineage
     this.#unrecognisedSince = unrecognisedSince
-    // At startup, `claimDisk` wrote this process's first batch, `durableBatch`. Normally it also added a mark and set `unrecognisedSince` to
-    // `durableBatch - 1`. But if no member accepted the previous process, it left both the lineage and `unrecognisedSince` unchanged.
+    // At startup, `claimDisk` wrote this process's first batch, `durableBatch`. Normally it also added a mark and set
+    // `unrecognisedSince` to `durableBatch - 1`. But if no member accepted the previous process, it left both the
+    // lineage and `unrecognisedSince` unchanged.
     this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
   }
 
@@ -74,16 +90,18 @@ export class Identity {
   }
 
   /**
-   * The number of the newest durable storage batch that this node may announce. It does not grow until a member has accepted this process. Otherwise
-   * a copy could catch up with the original's number just by restarting, because each start writes a batch.
+   * The number of the newest durable storage batch that this node may announce. It does not grow until a member has
+   * accepted this process. Otherwise a copy could catch up with the original's number just by restarting, because each
+   * start writes a batch.
    */
   get announcedBatch(): BatchNumber {
     return this.#unrecognisedSince ?? this.#commit.durable
   }
 
   /**
-   * Whether this process counts as the original node: a member has accepted it, there are no other members, or `UNCONTRADICTED_MS` have passed and no
-   * member is connected. Members refuse a process on a copy of a running node's disk.
+   * Whether this process counts as the original node: a member has accepted it, there are no other members, or
+   * `UNCONTRADICTED_MS` have passed and no member is connected. Members refuse a process on a copy of a running node's
+   * disk.
    */
   isRecognised(nowMs: number): boolean {
     if (this.#welcomeMs !== Infinity || !this.#cluster.hasOthers) return true
@@ -109,7 +127,10 @@ export class Identity {
     if (this.#isLineageInherited) this.#extendLineage()
   }
 
-  /** A process on a copy of this disk has connected to a member. From now on, a new mark distinguishes this disk from the copy. */
+  /**
+   * A process on a copy of this disk has connected to a member. From now on, a new mark distinguishes this disk from
+   * the copy.
+   */
   copied(nowMs: number): void {
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
     this.#markedMs = nowMs
@@ -127,8 +148,9 @@ export class Identity {
   }
 
   /**
-   * A process on a copy of this disk has announced this generation (number of starts), and other members believe that the copy is the newest process
-   * of this node. If this process is established (`isEstablished`), it moves to generation `announced + 1`, so that the members accept it again.
+   * A process on a copy of this disk has announced this generation (number of starts), and other members believe that
+   * the copy is the newest process of this node. If this process is established (`isEstablished`), it moves to
+   * generation `announced + 1`, so that the members accept it again.
    */
   supersedeCopy(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return

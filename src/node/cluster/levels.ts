@@ -20,8 +20,8 @@ export interface LevelsParts {
 }
 
 /**
- * Which level of commands this node knows, which one its disk requires, and which members keep the cluster from a higher one
- * (`../../cluster-map/DESIGN.md`, "Levels").
+ * Which level of commands this node knows, which one its disk requires, and which members keep the cluster from a
+ * higher one (`../../cluster-map/DESIGN.md`, "Levels").
  */
 export class Levels {
   /** The highest level that this version knows. */
@@ -38,7 +38,10 @@ export class Levels {
     this.#promised = levels.stored
   }
 
-  /** The highest level that was passed to `promise`, whether or not it is durable yet. This node helps to admit no peer that knows less. */
+  /**
+   * The highest level that was passed to `promise`, whether or not it is durable yet. This node helps to admit no peer
+   * that knows less.
+   */
   get required(): number {
     return this.#required
   }
@@ -49,8 +52,8 @@ export class Levels {
   }
 
   /**
-   * Records in the next disk batch that no version below `level` may start here. Does nothing if that is recorded already, or if this version does
-   * not know the level.
+   * Records in the next disk batch that no version below `level` may start here. Does nothing if that is recorded
+   * already, or if this version does not know the level.
    * @returns whether a record is written
    */
   promise(level: number): boolean {
@@ -64,7 +67,10 @@ export class Levels {
     return true
   }
 
-  /** The highest level that a member's process knows according to its handshake, or undefined if the member is not connected. */
+  /**
+   * The highest level that a member's process knows according to its handshake, or undefined if the member is not
+   * connected.
+   */
   knownBy(member: MemberId): number | undefined {
     const { cluster, handshakes } = this.#parts
     if (member === cluster.selfMember) return this.known
@@ -125,7 +131,8 @@ export class Levels {
       owner
     } = this.#parts
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): LevelHolder[] => {
-      const known = peer === undefined ? level : this.knownBy(id) // a name without a node holds no data, and its node will be checked when it comes
+      // A name without a node holds no data, and its node will be checked when it comes.
+      const known = peer === undefined ? level : this.knownBy(id)
       if (known !== undefined) return known < level ? [{ name, reason: 'older' }] : []
       return [{ name, reason: owner.isPresent(id) ? 'unconnected' : 'absent' }]
     })

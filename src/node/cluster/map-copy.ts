@@ -38,9 +38,10 @@ export class MapCopy {
   }
 
   /**
-   * Makes a newer map the current one, and stores it with the next storage batch. If more maps arrive before that batch is written, only the last one
-   * is stored.
-   * @param command the change that leads from the current map to this one, or undefined if the change is unknown or took several commands
+   * Makes a newer map the current one, and stores it with the next storage batch. If more maps arrive before that batch
+   * is written, only the last one is stored.
+   * @param command the change that leads from the current map to this one, or undefined if the change is unknown or
+   * took several commands
    */
   take(map: ClusterMap, command: MapCommand | undefined): void {
     const before = this.#map
@@ -62,10 +63,12 @@ export class MapCopy {
   }
 
   /**
-   * Computes the map after each of the changes that a peer sent, without modifying the current map. Skips changes that the current map already has.
+   * Computes the map after each of the changes that a peer sent, without modifying the current map. Skips changes that
+   * the current map already has.
    * @param after the epoch before the first of these changes
-   * @returns the new maps, or undefined if earlier changes are missing, `commands` is empty, or a change cannot be applied. Applying
-   * changes is deterministic, so the last case means that the peer has a different map or runs another version of the program.
+   * @returns the new maps, or undefined if earlier changes are missing, `commands` is empty, or a change cannot be
+   * applied. Applying changes is deterministic, so the last case means that the peer has a different map or runs
+   * another version of the program.
    */
   follow(after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
     let map = this.#map

@@ -10,8 +10,9 @@ const ASK_AGAIN_MS = 100
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
- * Sends the cluster map (the list of members and partitions) to other nodes, and requests it from them. If the sender still knows all changes that
- * the receiver lacks, it sends those. Otherwise it sends the whole map (`../../cluster-map/DESIGN.md`, "How it spreads").
+ * Sends the cluster map (the list of members and partitions) to other nodes, and requests it from them. If the sender
+ * still knows all changes that the receiver lacks, it sends those. Otherwise it sends the whole map
+ * (`../../cluster-map/DESIGN.md`, "How it spreads").
  */
 export class MapExchange {
   readonly #copy: MapCopy
@@ -37,7 +38,10 @@ export class MapExchange {
     this.#askedMs.delete(peer)
   }
 
-  /** Asks some peers, different ones each time, for the changes after an epoch (map version). Used if this node does not remember that far back. */
+  /**
+   * Asks some peers, different ones each time, for the changes after an epoch (map version). Used if this node does not
+   * remember that far back.
+   */
   requestOldChanges(after: Epoch): void {
     const peers = this.#handshakes.accepted()
     for (let count = 0; count < Math.min(OLD_CHANGES_PEERS_MAX, peers.length); count++) {
@@ -46,7 +50,10 @@ export class MapExchange {
     }
   }
 
-  /** Returns one map for each new change that a peer sent. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
+  /**
+   * Returns one map for each new change that a peer sent. If the changes cannot be applied, asks the peer for the
+   * missing ones or the whole map.
+   */
   follow(
     from: PeerId,
     { after, commands }: ClusterMessage & { readonly kind: 'map-changes' },
@@ -59,7 +66,10 @@ export class MapExchange {
     return []
   }
 
-  /** Like `ask`, for an occasion that may come with every frame. If a request is lost, another one follows when gossip announces the newer epoch. */
+  /**
+   * Like `ask`, for an occasion that may come with every frame. If a request is lost, another one follows when gossip
+   * announces the newer epoch.
+   */
   askUnlessJustAsked(peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
     if (nowMs - (this.#askedMs.get(peer) ?? -Infinity) < ASK_AGAIN_MS) return
     this.#askedMs.set(peer, nowMs)
@@ -72,7 +82,8 @@ export class MapExchange {
   }
 
   /**
-   * Sends a peer the changes after the epoch of its map. If this node no longer knows these changes, it sends the whole map.
+   * Sends a peer the changes after the epoch of its map. If this node no longer knows these changes, it sends the whole
+   * map.
    * @param after the epoch of the peer's map, or undefined if the peer needs the whole map
    * @param changesOnly if true, the whole map is never sent, even if the changes are no longer known
    */

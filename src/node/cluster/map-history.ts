@@ -10,8 +10,9 @@ interface KeptChange {
 }
 
 /**
- * The most recent changes of the cluster map. They are consecutive, and end at this node's newest version (epoch). They are sent to nodes with an
- * older map, and to clients that watch the map. They are only in memory, so a new process starts without them.
+ * The most recent changes of the cluster map. They are consecutive, and end at this node's newest version (epoch). They
+ * are sent to nodes with an older map, and to clients that watch the map. They are only in memory, so a new process
+ * starts without them.
  */
 export class MapHistory {
   /** The epoch of the map that the oldest kept change was applied to. */
@@ -26,7 +27,9 @@ export class MapHistory {
     return this.#since
   }
 
-  /** Drops all changes and restarts the history at `epoch`. Used when the changes that led to that epoch are not known. */
+  /**
+   * Drops all changes and restarts the history at `epoch`. Used when the changes that led to that epoch are not known.
+   */
   begin(epoch: Epoch): void {
     this.#since = epoch
     this.#changes = []
@@ -55,7 +58,10 @@ export class MapHistory {
     this.#since = toEpoch(this.#since + 1)
   }
 
-  /** Adds older changes that another node has sent. If there is not enough room for all, only the newest of them are added. */
+  /**
+   * Adds older changes that another node has sent. If there is not enough room for all, only the newest of them are
+   * added.
+   */
   precede(after: Epoch, commands: readonly MapCommand[]): void {
     const missing = this.#since - after
     if (missing <= 0 || missing > commands.length) return
@@ -72,7 +78,10 @@ export class MapHistory {
     }
   }
 
-  /** The changes after the epoch `after`, up to the epoch `upTo` or the newest. Undefined if `after` is too old, or newer than this node's map. */
+  /**
+   * The changes after the epoch `after`, up to the epoch `upTo` or the newest. Undefined if `after` is too old, or
+   * newer than this node's map.
+   */
   between(after: Epoch, upTo?: Epoch): readonly MapCommand[] | undefined {
     const first = after - this.#since
     if (first < 0 || first > this.#changes.length) return undefined

@@ -8,7 +8,9 @@ import type { MapChange, MapReport } from '../../ports/index.js'
 /** The name of a member, for reports. */
 export type NameOf = (member: MemberId) => string
 
-/** Converts the cluster map (the replicated list of members and partitions) to a report that refers to members by name. */
+/**
+ * Converts the cluster map (the replicated list of members and partitions) to a report that refers to members by name.
+ */
 export function mapReport(map: ClusterMap): MapReport {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? unnamed(member)
   const { plan } = map
@@ -36,7 +38,10 @@ export function mapReport(map: ClusterMap): MapReport {
   }
 }
 
-/** The number of replicas per partition if the cluster places them automatically, or undefined if the configuration file says where they go. */
+/**
+ * The number of replicas per partition if the cluster places them automatically, or undefined if the configuration file
+ * says where they go.
+ */
 const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined =>
   replicaCount === PLACED_BY_FILE ? undefined : replicaCount
 

@@ -5,36 +5,40 @@ import type { ClusterView } from './cluster-view.js'
 import type { MemberContacts } from './member-contacts.js'
 
 /**
- * A cluster map (the replicated list of members and partitions) "has a quorum" while a majority of the members that vote on its changes are present.
- * A member is present if the failure detector considers it alive or only suspect.
+ * A cluster map (the replicated list of members and partitions) "has a quorum" while a majority of the members that
+ * vote on its changes are present. A member is present if the failure detector considers it alive or only suspect.
  *
- * If this node's map has had no quorum for this many ms, most members may have been replaced while the node was away. The node then takes a newer map
- * from any peer that claims to belong to the same cluster. It does so even if some members are connected, because they may have been away as well,
- * and have the same old map.
+ * If this node's map has had no quorum for this many ms, most members may have been replaced while the node was away.
+ * The node then takes a newer map from any peer that claims to belong to the same cluster. It does so even if some
+ * members are connected, because they may have been away as well, and have the same old map.
  */
 const OUTDATED_MS = 60_000
 /** Milliseconds between two checks whether the map has a quorum. */
 const CHECK_EVERY_MS = 1000
 /**
- * A peer that this node's map does not list may claim to have a newer map. This node remembers such a claim for this many ms. A connected peer
- * repeats the claim with every probe.
+ * A peer that this node's map does not list may claim to have a newer map. This node remembers such a claim for this
+ * many ms. A connected peer repeats the claim with every probe.
  */
 const DOUBT_MS = 5000
 /**
- * If such claims continue for this many ms while no other member is connected, operators are told about them. After a start, other members normally
- * connect within this time, so operators get no false alarm.
+ * If such claims continue for this many ms while no other member is connected, operators are told about them. After a
+ * start, other members normally connect within this time, so operators get no false alarm.
  */
 const CONTRADICTED_MS = 10_000
 
 /**
- * Decides from which peers this node accepts a newer map: normally only from the members that its own map lists. Knowing the cluster's id does not
- * prove membership, because the id is in every handshake: anyone who can connect to a node learns it.
+ * Decides from which peers this node accepts a newer map: normally only from the members that its own map lists.
+ * Knowing the cluster's id does not prove membership, because the id is in every handshake: anyone who can connect to a
+ * node learns it.
  */
 export class MapTrust {
   readonly #cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>
   readonly #owner: Pick<ClusterOwner, 'isMajorityPresent'>
   readonly #system: SystemPartition
-  /** The last time at which this node's map had a quorum, or the node had no map. Initially the start time of this process. */
+  /**
+   * The last time at which this node's map had a quorum, or the node had no map. Initially the start time of this
+   * process.
+   */
   #quorumSeenMs: number
   #checkAtMs: number
   /** The last time at which this node, while its map had no quorum, rejected a peer's claim to have a newer map. */
@@ -65,20 +69,24 @@ export class MapTrust {
   /** Whether to believe a peer that claims to have a newer map. */
   believes(peer: PeerId, nowMs: number): boolean {
     const isBelieved = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
-    if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs // with a quorum, this node would already know of a newer map
+    // With a quorum, this node would already know of a newer map.
+    if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs
     if (!isBelieved && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
     return isBelieved
   }
 
   /**
-   * Whether this node recently rejected a claim of a newer map while its own map had no quorum. The claim might be true: the peer could be a member
-   * that joined while this node was away.
+   * Whether this node recently rejected a claim of a newer map while its own map had no quorum. The claim might be
+   * true: the peer could be a member that joined while this node was away.
    */
   hasDoubted(nowMs: number): boolean {
     return nowMs - this.#doubtedMs < DOUBT_MS
   }
 
-  /** Whether untrusted peers have kept claiming to have a newer map, while no other member is connected that could confirm their claim. */
+  /**
+   * Whether untrusted peers have kept claiming to have a newer map, while no other member is connected that could
+   * confirm their claim.
+   */
   isContradicted(nowMs: number): boolean {
     return this.#isAlone && nowMs - this.#contradictedSinceMs >= CONTRADICTED_MS
   }
@@ -95,8 +103,8 @@ export class MapTrust {
   }
 
   /**
-   * Whether this node's map has had no quorum for so long that it is probably outdated. Never true on the coordinator (the leader of the Raft group
-   * that replicates the map).
+   * Whether this node's map has had no quorum for so long that it is probably outdated. Never true on the coordinator
+   * (the leader of the Raft group that replicates the map).
    */
   #isOutdated(nowMs: number): boolean {
     return nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#hasQuorum && this.#system.coordinatorMap === undefined

@@ -8,13 +8,14 @@ import type { Cluster } from './cluster.js'
 import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
- * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry. The HTTP port lets fewer
- * wait, and shares those among its clients (`../../http/lasting-requests.ts`).
+ * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
+ * The HTTP port lets fewer wait, and shares those among its clients (`../../http/lasting-requests.ts`).
  */
 export const MAP_WATCHERS_MAX = 4096
 /**
- * A client may need changes that were made before this process started. Other nodes are asked for them every `REQUEST_EVERY_MS`. The client waits up
- * to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find the other nodes first.
+ * A client may need changes that were made before this process started. Other nodes are asked for them every
+ * `REQUEST_EVERY_MS`. The client waits up to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find
+ * the other nodes first.
  */
 const OLD_CHANGES_MS_MAX = 2000
 const REQUEST_EVERY_MS = 100
@@ -22,14 +23,18 @@ const REQUEST_EVERY_MS = 100
 interface Watcher {
   readonly after: Epoch
   readonly deadlineMs: number
-  /** The time until which this watcher waits for changes that only other nodes know, or undefined if it needs no such changes. */
+  /**
+   * The time until which this watcher waits for changes that only other nodes know, or undefined if it needs no such
+   * changes.
+   */
   requestUntilMs: number | undefined
   readonly answer: MapCallback
 }
 
 /**
- * Clients that wait for the map to change. Each client sends the epoch (version) that it has, and gets all later changes in order, once the newest
- * map is durable here. Epochs are the same on all nodes, so a client may continue at another node.
+ * Clients that wait for the map to change. Each client sends the epoch (version) that it has, and gets all later
+ * changes in order, once the newest map is durable here. Epochs are the same on all nodes, so a client may continue at
+ * another node.
  */
 export class MapWatches {
   readonly #cluster: Cluster
@@ -99,7 +104,10 @@ export class MapWatches {
     this.#nextAtMs = nowMs
   }
 
-  /** Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its history further back. */
+  /**
+   * Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its
+   * history further back.
+   */
   hear(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.history.since) return

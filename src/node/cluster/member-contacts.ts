@@ -1,6 +1,8 @@
 import type { PeerId } from '../../base/index.js'
 
-/** Whether this node is in contact with other members listed in its cluster map. `Cluster` implements this interface. */
+/**
+ * Whether this node is in contact with other members listed in its cluster map. `Cluster` implements this interface.
+ */
 export interface MemberContacts {
   /** Whether the map lists other members with a peer id. */
   readonly hasOthers: boolean

@@ -4,13 +4,15 @@ import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js
 import { WRONG_SECRET } from '../../ports/index.js'
 import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
 
-/** The grace period after startup, in ms, during which unreachable nodes are logged at level `info` instead of `warn`. */
+/**
+ * The grace period after startup, in ms, during which unreachable nodes are logged at level `info` instead of `warn`.
+ */
 const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
 /**
- * After this many refusals for an invite or a version, a line is logged only when their number has doubled. An outsider can make any number of peer
- * ids, and claim another version in each handshake.
+ * After this many refusals for an invite or a version, a line is logged only when their number has doubled. An outsider
+ * can make any number of peer ids, and claim another version in each handshake.
  */
 const STRANGERS_LOGGED_MAX = 32
 
@@ -21,7 +23,10 @@ export interface KnownNodes {
   }>
 }
 
-/** The name of the node with this peer id or address. Undefined if there is none, or if nodes with different names have used the address. */
+/**
+ * The name of the node with this peer id or address. Undefined if there is none, or if nodes with different names have
+ * used the address.
+ */
 function nameAt(target: string, known: KnownNodes | undefined): string | undefined {
   const names = new Set(
     known
@@ -34,8 +39,8 @@ function nameAt(target: string, known: KnownNodes | undefined): string | undefin
 }
 
 /**
- * Tells operators about problems with connecting to peers and joining the cluster. Each message is logged once, however often the attempt is
- * repeated. Until this node is a member, `/status` also shows the latest problem.
+ * Tells operators about problems with connecting to peers and joining the cluster. Each message is logged once, however
+ * often the attempt is repeated. Until this node is a member, `/status` also shows the latest problem.
  */
 export class Notices {
   readonly #log: Logger
@@ -48,7 +53,10 @@ export class Notices {
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
   #obstacle: string | undefined
-  /** Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide this one. */
+  /**
+   * Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide
+   * this one.
+   */
   #ownInviteProblem: string | undefined
   #strangerCount = 0
 
@@ -59,8 +67,9 @@ export class Notices {
   }
 
   /**
-   * The known reasons why this node is not a member. Only one unreachable node is reported: the first in the configuration file's order, because
-   * the file's first node founds the cluster. A node with the wrong secret takes priority, since waiting will not fix that.
+   * The known reasons why this node is not a member. Only one unreachable node is reported: the first in the
+   * configuration file's order, because the file's first node founds the cluster. A node with the wrong secret takes
+   * priority, since waiting will not fix that.
    */
   obstacles(connected: readonly NodeName[]): string[] {
     if (this.#ownInviteProblem !== undefined) return [this.#ownInviteProblem]

@@ -4,10 +4,16 @@ import type { ClusterView } from './cluster-view.js'
 
 /** Milliseconds between two requests to be admitted. */
 const ASK_EVERY_MS = 1000
-/** How soon to ask again after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit this one. */
+/**
+ * How soon to ask again after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit
+ * this one.
+ */
 const ASK_SOON_MS = 20
 
-/** Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until the map lists it. */
+/**
+ * Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until
+ * the map lists it.
+ */
 export class OwnAdmission {
   readonly #cluster: ClusterView
   readonly #outbox: Outbox
@@ -28,8 +34,8 @@ export class OwnAdmission {
   }
 
   /**
-   * The peers to ask: the voters of the system partition. Only that partition's Raft leader, which is called the coordinator, can admit this node.
-   * The list is empty if this node needs no admission.
+   * The peers to ask: the voters of the system partition. Only that partition's Raft leader, which is called the
+   * coordinator, can admit this node. The list is empty if this node needs no admission.
    */
   admitters(): PeerId[] {
     const { map } = this.#cluster

@@ -5,8 +5,8 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ClusterView } from './cluster-view.js'
 
 /**
- * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells a master (Raft leader) that
- * this node will not help to elect another master until the promise expires.
+ * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells
+ * a master (Raft leader) that this node will not help to elect another master until the promise expires.
  */
 export class OwnNodeRecord {
   readonly #commit: GroupCommit
@@ -48,8 +48,8 @@ export class OwnNodeRecord {
   }
 
   /**
-   * Lowers the stored `promiseMs` to this process's value, once all promises made before the restart have expired. The stored value is how long
-   * replicas must wait after a start before they vote or campaign.
+   * Lowers the stored `promiseMs` to this process's value, once all promises made before the restart have expired. The
+   * stored value is how long replicas must wait after a start before they vote or campaign.
    */
   tick(nowMs: number): void {
     const { promiseMs } = this.#record

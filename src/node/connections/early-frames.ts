@@ -4,8 +4,8 @@ import type { ChannelName } from '../../ports/index.js'
 /** How many frames of one peer are kept until its handshake arrives. Further ones are dropped. */
 const FRAMES_PER_PEER_MAX = 8
 /**
- * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. It equals the most that a sender queues on
- * the membership channel while it waits for a connection (`waitingBytesMax`).
+ * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. It equals the
+ * most that a sender queues on the membership channel while it waits for a connection (`waitingBytesMax`).
  */
 const BYTES_PER_PEER_MAX = 256 * 1024
 /** The maximum number of bytes kept for all peers together. */
@@ -22,9 +22,10 @@ interface Kept {
 }
 
 /**
- * Holds frames that arrived before their sender's handshake. Each channel is a separate stream, so frames on other channels can overtake the
- * handshake. Such a frame is usually the ping or client request for which the peer opened the connection. If the frame were dropped, the peer would
- * suspect this node of having failed, or the client would wait a second longer. Frames that have overtaken a revocation wait in the same way.
+ * Holds frames that arrived before their sender's handshake. Each channel is a separate stream, so frames on other
+ * channels can overtake the handshake. Such a frame is usually the ping or client request for which the peer opened the
+ * connection. If the frame were dropped, the peer would suspect this node of having failed, or the client would wait a
+ * second longer. Frames that have overtaken a revocation wait in the same way.
  */
 export class EarlyFrames {
   readonly #keptByPeer = new Map<PeerId, Kept>()
@@ -40,8 +41,9 @@ export class EarlyFrames {
   }
 
   /**
-   * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer, and would keep that whole
-   * buffer in memory. The frames of all channels share one list, since the order of frames from different channels does not matter.
+   * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer,
+   * and would keep that whole buffer in memory. The frames of all channels share one list, since the order of frames
+   * from different channels does not matter.
    */
   keep(peer: PeerId, { channel, payload }: EarlyFrame): void {
     const kept = this.#keptByPeer.get(peer) ?? { frames: [], sizeBytes: 0 }
@@ -58,7 +60,10 @@ export class EarlyFrames {
     this.#keptByPeer.set(peer, kept)
   }
 
-  /** Removes the frames of a peer, and returns them in the order of arrival. Also called to drop the frames of a peer that has disconnected. */
+  /**
+   * Removes the frames of a peer, and returns them in the order of arrival. Also called to drop the frames of a peer
+   * that has disconnected.
+   */
   take(peer: PeerId): readonly EarlyFrame[] {
     const kept = this.#keptByPeer.get(peer)
     if (kept === undefined) return []

@@ -9,28 +9,32 @@ import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
 /**
- * How often this node repeats its handshake to a peer that has not sent one, in ms. A handshake is lost if its stream breaks. Without repetition, two
- * connected nodes might never learn who the other is.
+ * How often this node repeats its handshake to a peer that has not sent one, in ms. A handshake is lost if its stream
+ * breaks. Without repetition, two connected nodes might never learn who the other is.
  */
 const REPEAT_MS = 1000
-/** How long to wait for a peer's handshake, in ms. After that, the connection is closed, so that the peer is dialled again. */
+/**
+ * How long to wait for a peer's handshake, in ms. After that, the connection is closed, so that the peer is dialled
+ * again.
+ */
 const HANDSHAKE_MS_MAX = 5000
 /**
- * A process that runs on a copy of a node's disk can pass for that node. Once a peer's process has been connected for this many ms, it counts as the
- * original node. If it ran on a copy, members that know the original would have refused it by then, and it would have stopped.
+ * A process that runs on a copy of a node's disk can pass for that node. Once a peer's process has been connected for
+ * this many ms, it counts as the original node. If it ran on a copy, members that know the original would have refused
+ * it by then, and it would have stopped.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * How long the connection to a member of another cluster stays open, in ms. By then, the peer has read why it was refused, and the connection only
- * wastes memory.
+ * How long the connection to a member of another cluster stays open, in ms. By then, the peer has read why it was
+ * refused, and the connection only wastes memory.
  */
 const FOREIGN_MS_MAX = 30_000
 /** How long a connection stays open after a refusal, in ms, so that the peer can read the reason. */
 const REFUSAL_READ_MS = 300
 
 /**
- * The coordinator, which decides on admissions, admits a new node within this many ms if the two are connected. A node that waits longer probably
- * cannot reach the coordinator.
+ * The coordinator, which decides on admissions, admits a new node within this many ms if the two are connected. A node
+ * that waits longer probably cannot reach the coordinator.
  */
 const ADMITTED_WITHIN_MS = 3000
 
@@ -51,9 +55,10 @@ export interface HandshakesParts {
 /**
  * The connected peers, what their handshakes say, and whether they belong to this node's cluster.
  *
- * A peer's key does not prove that the peer runs on the original disk, because a copy of the disk contains the same key. So each process adds a
- * random number, its mark, to its disk when it starts. Its handshakes contain the last marks, called the disk's lineage. If a member's handshake
- * lacks the newest mark that this node knows of that member, the disk is a copy or an older state (`../DESIGN.md`, "Identity of a disk").
+ * A peer's key does not prove that the peer runs on the original disk, because a copy of the disk contains the same
+ * key. So each process adds a random number, its mark, to its disk when it starts. Its handshakes contain the last
+ * marks, called the disk's lineage. If a member's handshake lacks the newest mark that this node knows of that member,
+ * the disk is a copy or an older state (`../DESIGN.md`, "Identity of a disk").
  */
 export class Handshakes {
   readonly #parts: HandshakesParts
@@ -63,12 +68,15 @@ export class Handshakes {
   readonly #heard = new Map<PeerId, BatchNumber>()
   /** The newest known mark of each member's disk. */
   readonly #marks = new Map<PeerId, LineageMark>()
-  /** For each peer whose disk was rolled back, the newest mark of that disk. This node recognises the disk by that mark. */
+  /**
+   * For each peer whose disk was rolled back, the newest mark of that disk. This node recognises the disk by that mark.
+   */
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * If a process connects with a member's identity but a different disk, this node announces that member's newest mark to the other members. This
-   * map records those announcements: for each such member, the position of the announced mark in the sequence of that member's marks.
+   * If a process connects with a member's identity but a different disk, this node announces that member's newest mark
+   * to the other members. This map records those announcements: for each such member, the position of the announced
+   * mark in the sequence of that member's marks.
    */
   readonly #copied = new Map<PeerId, number>()
   /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
@@ -119,7 +127,9 @@ export class Handshakes {
     return [...this.#links].flatMap(([peer, { accepted }]) => (accepted ? [peer] : []))
   }
 
-  /** The last handshake of a connected peer. Undefined if none has arrived, or if the peer was refused because of it. */
+  /**
+   * The last handshake of a connected peer. Undefined if none has arrived, or if the peer was refused because of it.
+   */
   helloOf(peer: PeerId): Hello | undefined {
     return this.#links.get(peer)?.hello
   }
@@ -140,7 +150,10 @@ export class Handshakes {
     if (link !== undefined) link.hasWelcomed = true
   }
 
-  /** Whether a member has accepted this process, by sending a `welcome`. Not cached: the sender of a `welcome` may become a member only later. */
+  /**
+   * Whether a member has accepted this process, by sending a `welcome`. Not cached: the sender of a `welcome` may
+   * become a member only later.
+   */
   get isWelcome(): boolean {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.mayJudge(peer))
   }
@@ -155,7 +168,10 @@ export class Handshakes {
     return this.#rolledBack.get(peer)
   }
 
-  /** Whether an accepted peer has been connected for `ADMITTED_WITHIN_MS`: long enough to have been admitted if it could reach the coordinator. */
+  /**
+   * Whether an accepted peer has been connected for `ADMITTED_WITHIN_MS`: long enough to have been admitted if it could
+   * reach the coordinator.
+   */
   isAdmissionOverdue(peer: PeerId, nowMs: number): boolean {
     const link = this.#links.get(peer)
     return link?.accepted === true && nowMs - link.sinceMs >= ADMITTED_WITHIN_MS
@@ -199,10 +215,11 @@ export class Handshakes {
    * Repeats handshakes and closes connections, depending on what the peer has sent:
    * - No handshake: this node repeats its own, and closes the connection after `HANDSHAKE_MS_MAX`.
    * - A handshake without a cluster id: the same, but only if this node belongs to a cluster.
-   * - A handshake with another cluster's id: if this node belongs to a cluster, it closes the connection after `FOREIGN_MS_MAX`.
+   * - A handshake with another cluster's id: if this node belongs to a cluster, it closes the connection after
+   *   `FOREIGN_MS_MAX`.
    *
-   * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`. This node's last
-   * handshake or the `welcome` may have been lost.
+   * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no
+   * `welcome`. This node's last handshake or the `welcome` may have been lost.
    */
   tick(nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
@@ -224,7 +241,10 @@ export class Handshakes {
     }
   }
 
-  /** This node's cluster or lineage has changed: sends all peers a new handshake, and accepts those that belong to the same cluster. */
+  /**
+   * This node's cluster or lineage has changed: sends all peers a new handshake, and accepts those that belong to the
+   * same cluster.
+   */
   repeatAll(nowMs: number): void {
     this.#checkAtMs = nowMs + REPEAT_MS
     for (const [peer, link] of this.#links) {
@@ -234,7 +254,10 @@ export class Handshakes {
     }
   }
 
-  /** Closes the connections of peers that may no longer be here, because the map has changed or their invites have expired. */
+  /**
+   * Closes the connections of peers that may no longer be here, because the map has changed or their invites have
+   * expired.
+   */
   checkEntries(nowMs: number): void {
     for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
   }
@@ -300,9 +323,11 @@ export class Handshakes {
       this.#knownBefore.set(from, { mark: this.#marks.get(from), heardBatch: link.heardBefore, sinceMs: nowMs })
     }
     this.heard(from, hello.durableBatch)
-    // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old connection still seemed open.
+    // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old
+    // connection still seemed open.
     if (link.hello !== undefined && nowMs - link.sentMs >= REPEAT_MS / 2) this.#introduce(from, link, nowMs)
-    // The time limit for a member of another cluster is not extended when it repeats its handshake: otherwise it could stay connected for ever.
+    // The time limit for a member of another cluster is not extended when it repeats its handshake: otherwise it could
+    // stay connected for ever.
     const isStillForeign =
       !link.accepted &&
       link.hello?.clusterId !== undefined &&
@@ -316,8 +341,8 @@ export class Handshakes {
   }
 
   /**
-   * Whether to act on what a peer says about this node: only if the peer is a member of this node's cluster. Otherwise anyone who reaches the port
-   * could say "your disk was rolled back", and so stop a healthy node.
+   * Whether to act on what a peer says about this node: only if the peer is a member of this node's cluster. Otherwise
+   * anyone who reaches the port could say "your disk was rolled back", and so stop a healthy node.
    */
   #mayJudge(peer: PeerId, { clusterId }: Hello): boolean {
     return (
@@ -327,15 +352,19 @@ export class Handshakes {
     )
   }
 
-  /** Whether to act on what a connected peer says about this node: only if it is a member of this node's cluster. False before its handshake. */
+  /**
+   * Whether to act on what a connected peer says about this node: only if it is a member of this node's cluster. False
+   * before its handshake.
+   */
   mayJudge(peer: PeerId): boolean {
     const hello = this.helloOf(peer)
     return hello !== undefined && this.#mayJudge(peer, hello)
   }
 
   /**
-   * Closes the connection to a process that was refused because of its disk or version, so that the right one can connect. The time limit for the
-   * handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the connection.
+   * Closes the connection to a process that was refused because of its disk or version, so that the right one can
+   * connect. The time limit for the handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the
+   * connection.
    */
   #hangUpSoon(link: Link, nowMs: number): void {
     link.sinceMs = Math.min(link.sinceMs, nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX)
@@ -343,8 +372,9 @@ export class Handshakes {
   }
 
   /**
-   * Refuses a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises the disk by its marks. The
-   * batch number is not enough for that: later writes raise it again without restoring the lost data.
+   * Refuses a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises
+   * the disk by its marks. The batch number is not enough for that: later writes raise it again without restoring the
+   * lost data.
    * @returns whether the peer was refused
    */
   #refusesRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
@@ -361,7 +391,8 @@ export class Handshakes {
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
     )
     const newest = lineage === undefined ? undefined : newestMark(lineage)
-    // Only a mark newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be on the original disk too.
+    // Only a mark newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be on the
+    // original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
       this.#parts.cluster.memberMarked(peer)
@@ -370,8 +401,8 @@ export class Handshakes {
   }
 
   /**
-   * Refuses a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older state, or it was copied and the
-   * known mark was written to the other disk.
+   * Refuses a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older
+   * state, or it was copied and the known mark was written to the other disk.
    * @returns whether the peer was refused
    */
   #refusesOtherDisk(peer: PeerId, hello: Hello): boolean {
@@ -395,9 +426,10 @@ export class Handshakes {
   }
 
   /**
-   * Remembers the newest mark of a member's disk. If this node is not a member itself, it relies on what members report instead (`learnMark`).
-   * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if the peer has restarted so
-   * often that its lineage no longer reaches back to the known mark
+   * Remembers the newest mark of a member's disk. If this node is not a member itself, it relies on what members report
+   * instead (`learnMark`).
+   * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if
+   * the peer has restarted so often that its lineage no longer reaches back to the known mark
    */
   #remember(peer: PeerId, { lineage }: Hello, isSure = false): void {
     const { cluster, transport } = this.#parts
@@ -420,8 +452,8 @@ export class Handshakes {
   }
 
   /**
-   * What this node knew about a peer's disk before the peer's newest process connected. Undefined if no process of the peer has connected, or if the
-   * newest one already counts as the original node.
+   * What this node knew about a peer's disk before the peer's newest process connected. Undefined if no process of the
+   * peer has connected, or if the newest one already counts as the original node.
    */
   #knownBeforeOf(peer: PeerId, nowMs: number): KnownBefore | undefined {
     const earlier = this.#knownBefore.get(peer)
@@ -429,9 +461,10 @@ export class Handshakes {
   }
 
   /**
-   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark if it joined recently, or was disconnected when
-   * `peer` last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process is refused, and what it
-   * has announced is forgotten. But if the process was accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
+   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark if it joined recently,
+   * or was disconnected when `peer` last started. If a process with the identity of `peer` is connected here and its
+   * disk lacks the mark, the process is refused, and what it has announced is forgotten. But if the process was
+   * accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */
   learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
     const { cluster, transport } = this.#parts
@@ -468,7 +501,8 @@ export class Handshakes {
     const isMember = this.#parts.cluster.isMember(peer)
     this.#parts.effects.ask({ kind: 'trust', peer, isMember })
     this.#remember(peer, hello)
-    this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello)) // also after a repeated handshake, since the first `welcome` may be lost
+    // Also after a repeated handshake, since the first `welcome` may be lost.
+    this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
     if (!isNew) return
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
     for (const [member, known] of this.#marks)
@@ -498,8 +532,8 @@ export class Handshakes {
   }
 
   /**
-   * @param mark the newest mark of the refused disk. A process whose disk has a different newest mark ignores the refusal. Without `mark`, the
-   * refusal applies to every process.
+   * @param mark the newest mark of the refused disk. A process whose disk has a different newest mark ignores the
+   * refusal. Without `mark`, the refusal applies to every process.
    */
   refuse(peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)
@@ -512,7 +546,10 @@ export class Handshakes {
     })
   }
 
-  /** Refuses the connected peers that do not know `level`, or only the one that is named. Nothing more is taken from them. */
+  /**
+   * Refuses the connected peers that do not know `level`, or only the one that is named. Nothing more is taken from
+   * them.
+   */
   refuseOlder(level: number, nowMs: number, only?: PeerId): void {
     for (const [peer, link] of this.#links) {
       const { hello } = link
@@ -522,8 +559,9 @@ export class Handshakes {
   }
 
   /**
-   * An older version reads a refusal only after a handshake that it understands. That handshake names no cluster: otherwise the peer would accept
-   * this node, and apply the log entries that it is sent, skipping those that it cannot decode.
+   * An older version reads a refusal only after a handshake that it understands. That handshake names no cluster:
+   * otherwise the peer would accept this node, and apply the log entries that it is sent, skipping those that it cannot
+   * decode.
    * @returns the reason that the peer was given
    */
   #tellOlder(peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
@@ -542,8 +580,9 @@ export class Handshakes {
   }
 
   /**
-   * Sends the newest mark of a member's disk to the other members, after a process on another disk has connected here with that member's identity.
-   * Members that were disconnected when the original last started would otherwise accept the copy.
+   * Sends the newest mark of a member's disk to the other members, after a process on another disk has connected here
+   * with that member's identity. Members that were disconnected when the original last started would otherwise accept
+   * the copy.
    */
   #announceMark(peer: PeerId): void {
     const { cluster, transport, outbox } = this.#parts

@@ -5,15 +5,17 @@ import type { Hello } from './handshakes-owner.js'
 export interface Link {
   hello: Hello | undefined
   /**
-   * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer sends a handshake, and when this
-   * node's cluster or lineage (see `Handshakes`) changes. Repeated handshakes of a member of another cluster do not count.
+   * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer
+   * sends a handshake, and when this node's cluster or lineage (see `Handshakes`) changes. Repeated handshakes of a
+   * member of another cluster do not count.
    */
   sinceMs: number
   /** The time at which this node last sent its handshake. */
   sentMs: number
   /**
-   * A node numbers its disk writes (batches), and announces the newest durable one. This is the highest number that the peer had announced before the
-   * connection opened. If the peer's handshake contains a lower number, the peer's disk was rolled back to an older state.
+   * A node numbers its disk writes (batches), and announces the newest durable one. This is the highest number that the
+   * peer had announced before the connection opened. If the peer's handshake contains a lower number, the peer's disk
+   * was rolled back to an older state.
    */
   readonly heardBefore: BatchNumber
   /** Whether both sides belong to the same cluster. If not, this node reads only the cluster channel. */
@@ -25,8 +27,8 @@ export interface Link {
 }
 
 /**
- * What this node knew about a peer's disk before the peer's newest process connected. This knowledge is restored if another member reports that the
- * process runs on a copy of the disk.
+ * What this node knew about a peer's disk before the peer's newest process connected. This knowledge is restored if
+ * another member reports that the process runs on a copy of the disk.
  */
 export interface KnownBefore {
   readonly mark: LineageMark | undefined

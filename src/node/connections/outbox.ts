@@ -10,13 +10,16 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
 import type { ChannelName, Effects, TransportReader } from '../../ports/index.js'
 
 /**
- * At most this many replication messages are sent per turn (pass of the main loop) to a peer that is still being dialled. The rest are dropped; Raft
- * groups resend their messages anyway. Without this limit, a restarted node would first receive all the vote requests that a thousand groups had sent
- * while it was down.
+ * At most this many replication messages are sent per turn (pass of the main loop) to a peer that is still being
+ * dialled. The rest are dropped; Raft groups resend their messages anyway. Without this limit, a restarted node would
+ * first receive all the vote requests that a thousand groups had sent while it was down.
  */
 const WAITING_REPLICATION_MAX = 32
 
-/** Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not wait behind them. */
+/**
+ * Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not
+ * wait behind them.
+ */
 export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 
 /** The two streams that carry requests and their answers. */
@@ -37,7 +40,10 @@ class PeerBox {
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
-  /** Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`, and those that must not overtake them. Usually undefined. */
+  /**
+   * Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`, and those that must not overtake them. Usually
+   * undefined.
+   */
   values: KvMessage[] | undefined
 
   /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
@@ -59,8 +65,8 @@ class PeerBox {
 }
 
 /**
- * Collects the messages of one turn (a pass of the node's main loop), and sends them when the turn ends: one frame per peer and channel, or several
- * if the messages are too large for one.
+ * Collects the messages of one turn (a pass of the node's main loop), and sends them when the turn ends: one frame per
+ * peer and channel, or several if the messages are too large for one.
  */
 export class Outbox {
   readonly #transport: Pick<TransportReader, 'isConnected'>
@@ -69,7 +75,10 @@ export class Outbox {
   readonly #audience: () => Audience
   #boxes = new Map<PeerId, PeerBox>()
 
-  /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
+  /**
+   * @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain
+   * answers to the peer's probes
+   */
   constructor(
     transport: Pick<TransportReader, 'isConnected'>,
     effects: Effects,
@@ -124,7 +133,8 @@ export class Outbox {
       if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts, revokedEpoch)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
-    this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
+    // After `clear`, V8 would keep the sent messages in memory until the next full garbage collection.
+    this.#boxes = new Map()
   }
 
   #send<Message>(

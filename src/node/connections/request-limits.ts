@@ -4,8 +4,8 @@ import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 /** Requests are counted in periods of this many ms. */
 const PERIOD_MS = 250
 /**
- * How many costly requests from one cluster member are answered per period. That is enough, because a member asks for the cluster map only once per
- * change of the map, and operators ask one question at a time.
+ * How many costly requests from one cluster member are answered per period. That is enough, because a member asks for
+ * the cluster map only once per change of the map, and operators ask one question at a time.
  */
 const MEMBER_REQUESTS_MAX = 32
 /** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
@@ -22,7 +22,10 @@ const COSTLY_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
   'found-accept',
   'activity-request'
 ])
-/** Any client can make its node send these. So each is counted by itself, and none can keep the node from fetching the map or revoking a token. */
+/**
+ * Any client can make its node send these. So each is counted by itself, and none can keep the node from fetching the
+ * map or revoking a token.
+ */
 const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
   'plan-request',
   'survey-request',
@@ -31,9 +34,9 @@ const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
 ])
 
 /**
- * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers from one pass of the node's main
- * loop are in memory at the same time. A request over the limit is ignored. To the sender it looks like a lost message, and every costly request is
- * repeated until it is answered.
+ * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers
+ * from one pass of the node's main loop are in memory at the same time. A request over the limit is ignored. To the
+ * sender it looks like a lost message, and every costly request is repeated until it is answered.
  */
 export class RequestLimits {
   readonly #cluster: { isMember(peer: PeerId): boolean }
@@ -44,13 +47,20 @@ export class RequestLimits {
     this.#cluster = cluster
   }
 
-  /** Counts a message if it is one of a few bytes that asks for an answer that may be large, or take long to compute. @returns whether to handle it */
+  /**
+   * Counts a message if it is one of a few bytes that asks for an answer that may be large, or take long to compute.
+   * @returns whether to handle it
+   */
   allowsMessage(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
     const { kind } = message.kind === 'forward' ? message.message : message
     return !COSTLY_KINDS.has(kind) || this.allows(peer, nowMs, REPORT_KINDS.has(kind) ? kind : '')
   }
 
-  /** Counts a costly request. @param account names the requests that are counted together @returns whether to answer it */
+  /**
+   * Counts a costly request.
+   * @param account names the requests that are counted together
+   * @returns whether to answer it
+   */
   allows(peer: PeerId, nowMs: number, account = ''): boolean {
     if (nowMs >= this.#periodEndsMs) {
       this.#periodEndsMs = nowMs + PERIOD_MS

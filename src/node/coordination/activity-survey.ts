@@ -6,7 +6,10 @@ import { activityReport } from './activity-report.js'
 import { membersToAsk } from './survey.js'
 import type { SurveysParts } from './survey.js'
 
-/** A round of questions begins at most this often, in ms; other clients get the last report. A client that asks every second gets a new one each time. */
+/**
+ * A round of questions begins at most this often, in ms; other clients get the last report. A client that asks every
+ * second gets a new one each time.
+ */
 export const ROUND_EVERY_MS = 900
 /** How long a round waits for replies, in ms. A later reply is used in the next round. */
 export const ROUND_MS_MAX = 400
@@ -21,12 +24,18 @@ export interface ActivitySurveyParts extends Pick<SurveysParts, 'cluster' | 'hea
   readonly meter: Pick<RequestMeter, 'activity'>
 }
 
-/** Collects the activity of all members while clients ask for it, and answers the questions of other members (`../DESIGN.md`, "Measuring requests"). */
+/**
+ * Collects the activity of all members while clients ask for it, and answers the questions of other members
+ * (`../DESIGN.md`, "Measuring requests").
+ */
 export class ActivitySurvey {
   readonly #parts: ActivitySurveyParts
   readonly #name: string
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
-  /** Members that have not answered their last question. They are asked again but not waited for, so a dead or older member delays only one round. */
+  /**
+   * Members that have not answered their last question. They are asked again but not waited for, so a dead or older
+   * member delays only one round.
+   */
   readonly #silent = new Set<MemberId>()
   readonly #awaited = new Set<MemberId>()
   #clients: ActivityCallback[] = []

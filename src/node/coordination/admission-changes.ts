@@ -41,7 +41,10 @@ export function changeAdmission(
   )
 }
 
-/** A stolen machine is often noticed only after the cluster has replaced it. So a name that no member has is looked up among the former members. */
+/**
+ * A stolen machine is often noticed only after the cluster has replaced it. So a name that no member has is looked up
+ * among the former members.
+ */
 function revocation(
   map: ClusterMap,
   { self, known }: Peers,
@@ -67,5 +70,7 @@ function revocation(
   }
 }
 
-/** The peer id of every Ed25519 key begins like this. Without the test, a long mistyped name could pass for a peer id. */
+/**
+ * The peer id of every Ed25519 key begins like this. Without the test, a long mistyped name could pass for a peer id.
+ */
 const NODE_ID_START = '12D3KooW'

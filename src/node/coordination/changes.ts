@@ -14,15 +14,21 @@ import type { SystemPartition } from '../replicas/system-partition.js'
 import type { MessageRelay } from './message-relay.js'
 import { OpenQuestions, WAITING_MAX } from './open-questions.js'
 
-/** If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request repeats it. */
+/**
+ * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
+ * repeats it.
+ */
 const FORGET_MS = 10_000
 /**
- * Milliseconds after which a change fails if too few voters of the map's Raft group can be reached. A voter that is only restarting, or has lost its
- * connections for a moment, is back by then.
+ * Milliseconds after which a change fails if too few voters of the map's Raft group can be reached. A voter that is
+ * only restarting, or has lost its connections for a moment, is back by then.
  */
 const UNDECIDABLE_MS = 3000
 
-/** Changes that clients may request. Members may also request that a node is admitted. All other changes are made by the coordinator itself. */
+/**
+ * Changes that clients may request. Members may also request that a node is admitted. All other changes are made by the
+ * coordinator itself.
+ */
 const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
   'leave',
   'stay',
@@ -55,21 +61,28 @@ export type ChangeAnswer =
 /** Decides about requested changes, in addition to the rules of the map. `CoordinatorService` implements it. */
 export interface ChangeReview {
   /**
-   * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not answer yet, and the node that sent
-   * the request repeats it.
+   * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
+   * answer yet, and the node that sent the request repeats it.
    */
   isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean
   /**
-   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost their quorum continue from
-   * the remaining copies.) This node may have to begin the recovery itself, because there may be no coordinator.
+   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
+   * their quorum continue from the remaining copies.) This node may have to begin the recovery itself, because there
+   * may be no coordinator.
    * @returns why the recovery is impossible, or undefined if this node knows of no reason
    */
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
   /** Why the coordinator refuses a change that the map would allow, or undefined if there is no objection. */
   objection(map: ClusterMap, command: MapCommand): string | undefined
-  /** Completes a command with details that only the coordinator knows. Returns the complete command, or why the coordinator refuses it. */
+  /**
+   * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
+   * coordinator refuses it.
+   */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
-  /** Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of partitions, placement). */
+  /**
+   * Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of
+   * partitions, placement).
+   */
   recorded(map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
@@ -98,21 +111,25 @@ interface Proposed {
   readonly id: number
   readonly command: MapCommand
   /**
-   * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing else. The map's epoch (version)
-   * then does not reveal whether the command is committed.
+   * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing
+   * else. The map's epoch (version) then does not reveal whether the command is committed.
    */
   readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number
 }
 
 /**
- * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the coordinator, which answers once
- * the change is committed. Changes are idempotent, so a request is repeated until there is an answer.
+ * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the
+ * coordinator, which answers once the change is committed. Changes are idempotent, so a request is repeated until there
+ * is an answer.
  */
 export class Changes {
   readonly #parts: ChangesParts
   readonly #asked: OpenQuestions<Asked, ChangeAnswer>
-  /** The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before each round of `#asked`. */
+  /**
+   * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
+   * each round of `#asked`.
+   */
   #proposed: Proposed[] = []
 
   constructor(parts: ChangesParts, random: Prng) {
@@ -120,7 +137,10 @@ export class Changes {
     this.#asked = new OpenQuestions(random, this.#attempt.bind(this), this.#settle.bind(this))
   }
 
-  /** Number of unanswered changes: those that clients of this node have asked for, plus those that this node has proposed as the coordinator. */
+  /**
+   * Number of unanswered changes: those that clients of this node have asked for, plus those that this node has
+   * proposed as the coordinator.
+   */
   get count(): number {
     return this.#asked.count + this.#proposed.length
   }
@@ -154,7 +174,8 @@ export class Changes {
     { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
     nowMs: number
   ): void {
-    // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it repeats the request.
+    // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it
+    // repeats the request.
     if ((revokedEpoch ?? 0) < (this.#parts.cluster.map?.revokedEpoch ?? 0)) return
     const outcome = this.#consider(from, id, command, nowMs)
     if (outcome !== undefined) this.#reply(from, id, outcome)
@@ -220,7 +241,10 @@ export class Changes {
     if (isSent) asked.isSent = true
   }
 
-  /** If this node is the coordinator, proposes or refuses a requested change. Returns the outcome, or undefined if it is not known yet. */
+  /**
+   * If this node is the coordinator, proposes or refuses a requested change. Returns the outcome, or undefined if it is
+   * not known yet.
+   */
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
     const map = this.#parts.system.coordinatorMap
     if (map === undefined) {
@@ -234,8 +258,8 @@ export class Changes {
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
     if (!isAdmissionByMember && !ASKABLE.includes(command.kind))
       return { kind: 'refused', code: 'outdated', reason: `clients may not ask for "${command.kind}"` }
-    // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show that the requested change is
-    // already made, or is impossible.
+    // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
+    // that the requested change is already made, or is impossible.
     if (command.kind === 'recover' ? this.#parts.system.isMapChanging : this.#parts.system.isMapOutdated)
       return undefined
     if (this.#parts.review.isOpen(map, command, nowMs)) return undefined
@@ -245,8 +269,9 @@ export class Changes {
     if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
     const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
-    // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator may earlier have asked for
-    // another number by editing a node's configuration file. If that edit has not taken effect yet, the recorded command overrules it.
+    // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
+    // may earlier have asked for another number by editing a node's configuration file. If that edit has not taken
+    // effect yet, the recorded command overrules it.
     const requests =
       command.kind === 'scale'
         ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete)
@@ -268,7 +293,8 @@ export class Changes {
   }
 
   /**
-   * Answers the requests that are decided. The coordinator's map contains committed changes only, and so shows whether a proposed change was made.
+   * Answers the requests that are decided. The coordinator's map contains committed changes only, and so shows whether
+   * a proposed change was made.
    */
   #settle(nowMs: number): void {
     const map = this.#parts.system.coordinatorMap

@@ -13,11 +13,14 @@ import { planReport } from './plan-report.js'
 import type { PlanAnswer, PlanQuestions } from './plan-questions.js'
 
 /**
- * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The new node repeats its request
- * every second.
+ * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The
+ * new node repeats its request every second.
  */
 const ADMIT_MS = 900
-/** While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that clients request. */
+/**
+ * While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that
+ * clients request.
+ */
 const ADMISSIONS_MAX = 32
 
 /** Otherwise a revoked administrator could undo its revocation, at a node that was cut off when that was made. */
@@ -40,8 +43,9 @@ export interface CoordinatorClientParts {
 }
 
 /**
- * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that replicates the
- * cluster map). A request either changes the cluster, or asks about a plan (a change of the number of partitions).
+ * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
+ * replicates the cluster map). A request either changes the cluster, or asks about a plan (a change of the number of
+ * partitions).
  */
 export class CoordinatorClient {
   readonly #parts: CoordinatorClientParts
@@ -89,7 +93,10 @@ export class CoordinatorClient {
     })
   }
 
-  /** Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
+  /**
+   * Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies
+   * (`NodeApi.recover`).
+   */
   recover(names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     const { map } = this.#parts.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
@@ -108,8 +115,9 @@ export class CoordinatorClient {
         options,
         nowMs,
         (given) => {
-          // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer maps only from the peers
-          // listed in that old map. It accepts them from any peer only after its own map has had no quorum for a minute.
+          // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer
+          // maps only from the peers listed in that old map. It accepts them from any peer only after its own map has
+          // had no quorum for a minute.
           answer(
             given.kind === 'timeout' && !this.#isWithoutMembers
               ? { code: 'change_unknown', reason: RECOVERY_OPEN }
@@ -167,7 +175,10 @@ export class CoordinatorClient {
       })
   }
 
-  /** Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that number. */
+  /**
+   * Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
+   * number.
+   */
   plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, answer: PlanCallback): void {
     const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
     if (problem !== undefined)
@@ -182,7 +193,10 @@ export class CoordinatorClient {
     }
   }
 
-  /** The error for the client, or undefined if the change was made. @param member the member that the change is about */
+  /**
+   * The error for the client, or undefined if the change was made.
+   * @param member the member that the change is about
+   */
   #failureOf(answer: ChangeAnswer, member?: MapMember): KvErrorDetail | undefined {
     switch (answer.kind) {
       case 'done':
@@ -198,7 +212,10 @@ export class CoordinatorClient {
     }
   }
 
-  /** Whether this node is not a member yet, and all members are gone. A recovery is impossible then, because this node has no copies. */
+  /**
+   * Whether this node is not a member yet, and all members are gone. A recovery is impossible then, because this node
+   * has no copies.
+   */
   get #isWithoutMembers(): boolean {
     const {
       cluster: { map, selfMember },

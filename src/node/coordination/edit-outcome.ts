@@ -3,19 +3,25 @@ import { describeRequest, editTo, followedRequest, newestRequest } from '../../c
 import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { SettingsAnswer } from './settings-questions.js'
 
-/** The outcome of an edit. An edit is a change to a cluster-wide setting in this node's configuration file; the node proposes it to the cluster. */
+/**
+ * The outcome of an edit. An edit is a change to a cluster-wide setting in this node's configuration file; the node
+ * proposes it to the cluster.
+ */
 export interface EditOutcome {
   /** An edit that is `waiting` is proposed again. One that is `dropped` is not. */
   readonly outcome: 'accepted' | 'waiting' | 'dropped'
   /** What happened, and what an operator can do about it. */
   readonly detail: string
-  /** Whether this outcome might surprise an operator: the cluster has not applied the edit, or the edit undoes a `gokeydb` command. */
+  /**
+   * Whether this outcome might surprise an operator: the cluster has not applied the edit, or the edit undoes a
+   * `gokeydb` command.
+   */
   readonly isWarning: boolean
 }
 
 /**
- * The outcome of changing `setting` to `value` in the configuration file of the node `self`. It is derived from the answer of the coordinator, the
- * node that decides on such changes.
+ * The outcome of changing `setting` to `value` in the configuration file of the node `self`. It is derived from the
+ * answer of the coordinator, the node that decides on such changes.
  */
 export function editOutcome(
   { requests, refusal }: SettingsAnswer,

@@ -13,13 +13,17 @@ import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
 
 /** Milliseconds to wait for the coordinator's answer. */
 const PATIENCE_MS = 10_000
-/** How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished), in ms. */
+/**
+ * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
+ * in ms.
+ */
 const CHECK_EVERY_MS = 1000
 /** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
 const RETRY_MS = 10_000
 /**
- * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the series of steps that carries
- * out a change. Only one plan can run at a time, so the pause gives operators a chance to start another.
+ * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the
+ * series of steps that carries out a change. Only one plan can run at a time, so the pause gives operators a chance to
+ * start another.
  */
 const RETRY_GIVEN_UP_MS = 60_000
 
@@ -41,9 +45,9 @@ export interface FileProposalParts {
 }
 
 /**
- * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages the cluster map), and logs the
- * outcome of each (`../../cluster-map/DESIGN.md`, "Files and commands"). An edit stays open, even across restarts, until its plan is completed or the
- * edit is dropped.
+ * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
+ * the cluster map), and logs the outcome of each (`../../cluster-map/DESIGN.md`, "Files and commands"). An edit stays
+ * open, even across restarts, until its plan is completed or the edit is dropped.
  */
 export class FileProposal {
   readonly #parts: FileProposalParts
@@ -53,7 +57,10 @@ export class FileProposal {
   #edits: readonly SettingEdit[]
   /** The last outcome that was logged for each setting. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
-  /** The map epoch (version) in the coordinator's last answer. Until this node's map is that new, no edit is marked completed or proposed again. */
+  /**
+   * The map epoch (version) in the coordinator's last answer. Until this node's map is that new, no edit is marked
+   * completed or proposed again.
+   */
   #answeredEpoch = 0
   #askedMs = -Infinity
   /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
@@ -77,7 +84,10 @@ export class FileProposal {
     if (file !== undefined) this.#reportName(clusterName)
   }
 
-  /** A cluster's name cannot change. If the file has a different name, every start logs a warning, because new nodes cannot join with that file. */
+  /**
+   * A cluster's name cannot change. If the file has a different name, every start logs a warning, because new nodes
+   * cannot join with that file.
+   */
   #reportName(value: string): void {
     const kept = this.#parts.cluster.map?.clusterName
     if (kept === undefined || kept === value) return
@@ -90,8 +100,8 @@ export class FileProposal {
   }
 
   /**
-   * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the cluster applies the edits, or
-   * if the coordinator has not answered yet.
+   * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
+   * cluster applies the edits, or if the coordinator has not answered yet.
    */
   get refusal(): string | undefined {
     const { map } = this.#parts.cluster
@@ -126,7 +136,10 @@ export class FileProposal {
     )
   }
 
-  /** Checks the answered edits against this node's map and closes the completed ones. Returns whether to propose the others again now. */
+  /**
+   * Checks the answered edits against this node's map and closes the completed ones. Returns whether to propose the
+   * others again now.
+   */
   #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {
     const { health, log } = this.#parts
     if (runningPlan(map) !== undefined) return false

@@ -15,12 +15,12 @@ export interface MessageRelayParts {
 type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
 
 /**
- * Sends messages to other nodes. If this node cannot connect to a running member, for instance because of a firewall, a third member passes the
- * message on. This helper might be unable to reach the receiver too, so a sender that needs an answer has to retry. The helper is chosen at random
- * each time, so that a retry can take another route.
+ * Sends messages to other nodes. If this node cannot connect to a running member, for instance because of a firewall, a
+ * third member passes the message on. This helper might be unable to reach the receiver too, so a sender that needs an
+ * answer has to retry. The helper is chosen at random each time, so that a retry can take another route.
  *
- * In a large cluster, connections are opened on demand, by sending the first message. The receiver ignores a message that arrives before the
- * handshake, so the sender has to retry in this case too.
+ * In a large cluster, connections are opened on demand, by sending the first message. The receiver ignores a message
+ * that arrives before the handshake, so the sender has to retry in this case too.
  */
 export class MessageRelay {
   readonly #parts: MessageRelayParts
@@ -34,8 +34,8 @@ export class MessageRelay {
   }
 
   /**
-   * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's master is the coordinator,
-   * which decides on changes to the cluster.
+   * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's
+   * master is the coordinator, which decides on changes to the cluster.
    * @returns whether the message was sent to at least one of them, or to a helper
    */
   sendToVoters(message: ForwardableMessage): boolean {
@@ -46,7 +46,10 @@ export class MessageRelay {
     )
   }
 
-  /** Sends a message to all running nodes among `peers` except this one. @returns whether it was sent to at least one of them, or to a helper */
+  /**
+   * Sends a message to all running nodes among `peers` except this one.
+   * @returns whether it was sent to at least one of them, or to a helper
+   */
   send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
     const { outbox, cluster, health } = this.#parts
     const unreached: MemberId[] = []
@@ -71,8 +74,8 @@ export class MessageRelay {
   }
 
   /**
-   * Handles a message that was sent through a helper. If this node is the helper, it passes the message on to its receivers. A message that comes
-   * from a helper is not passed on again.
+   * Handles a message that was sent through a helper. If this node is the helper, it passes the message on to its
+   * receivers. A message that comes from a helper is not passed on again.
    * @returns the message and its original sender, if the message is for this node
    */
   step(

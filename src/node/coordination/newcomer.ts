@@ -2,15 +2,19 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { PlanQuestions } from './plan-questions.js'
 
-/** How often to ask the coordinator (the node that places replicas) whether any partition lacks copies of its data, in ms. */
+/**
+ * How often to ask the coordinator (the node that places replicas) whether any partition lacks copies of its data, in
+ * ms.
+ */
 const ASK_EVERY_MS = 300
 /** How long to wait for the coordinator's answer, in ms. */
 const ANSWER_MS = 2000
 
 /**
- * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks copies. This protects against data
- * loss when machines are replaced one after another, together with their disks. In such a rolling replacement, the next old machine is stopped as
- * soon as the new node is ready. By then, that machine must not hold the last copy of any data.
+ * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks
+ * copies. This protects against data loss when machines are replaced one after another, together with their disks. In
+ * such a rolling replacement, the next old machine is stopped as soon as the new node is ready. By then, that machine
+ * must not hold the last copy of any data.
  */
 export class Newcomer {
   readonly #cluster: Cluster
@@ -26,7 +30,10 @@ export class Newcomer {
     this.#questions = questions
   }
 
-  /** Number of partitions that lacked copies, according to the coordinator's last answer. Undefined if there is no answer yet. */
+  /**
+   * Number of partitions that lacked copies, according to the coordinator's last answer. Undefined if there is no
+   * answer yet.
+   */
   get missing(): number | undefined {
     return this.#missing
   }

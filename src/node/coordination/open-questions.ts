@@ -2,10 +2,16 @@ import type { Prng } from '../../base/index.js'
 
 /** Milliseconds between two attempts to reach the coordinator (the master of the system partition) with a question. */
 const ASK_EVERY_MS = 300
-/** Maximum number of unanswered questions in one `OpenQuestions`. This is plenty, because operators ask one question at a time. */
+/**
+ * Maximum number of unanswered questions in one `OpenQuestions`. This is plenty, because operators ask one question at
+ * a time.
+ */
 export const WAITING_MAX = 64
 
-/** Tries once to get a question answered. The answer must be passed to `OpenQuestions.settle`. If `isOverdue`, this call must settle the question. */
+/**
+ * Tries once to get a question answered. The answer must be passed to `OpenQuestions.settle`. If `isOverdue`, this call
+ * must settle the question.
+ */
 export type Attempt<Question> = (id: number, question: Question, isOverdue: boolean, nowMs: number) => void
 
 interface Asked<Question, Answer> {
@@ -19,7 +25,10 @@ export class OpenQuestions<Question, Answer> {
   readonly #attempt: Attempt<Question>
   readonly #beforeAttempts: ((nowMs: number) => void) | undefined
   readonly #asked = new Map<number, Asked<Question, Answer>>()
-  /** Starts at a random number. Otherwise a late answer to a question asked before a restart could match the id of a new question. */
+  /**
+   * Starts at a random number. Otherwise a late answer to a question asked before a restart could match the id of a new
+   * question.
+   */
   #nextId: number
   #askAtMs = Infinity
 

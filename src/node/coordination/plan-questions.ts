@@ -4,7 +4,10 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
 import { OpenQuestions } from './open-questions.js'
 
-/** Answers questions about a plan (a change of the number of partitions), if this node is the coordinator. `CoordinatorService` implements it. */
+/**
+ * Answers questions about a plan (a change of the number of partitions), if this node is the coordinator.
+ * `CoordinatorService` implements it.
+ */
 export interface PlanSource {
   /** The answer to `PlanQuestions.ask`, or undefined if this node is not the coordinator. */
   planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer
@@ -18,12 +21,18 @@ export type PlanAnswer =
       readonly map: ClusterMap
       /** How many partitions lack copies (`missingCopies`). */
       readonly missing: number
-      /** How many node failures the cluster can tolerate (`failureTolerance`). Undefined if the coordinator runs a version that does not report this. */
+      /**
+       * How many node failures the cluster can tolerate (`failureTolerance`). Undefined if the coordinator runs a
+       * version that does not report this.
+       */
       readonly tolerance: number | undefined
     }
   | undefined
 
-/** Passes questions about a plan on to the coordinator, the only node that gets reports from the masters of all partitions. */
+/**
+ * Passes questions about a plan on to the coordinator, the only node that gets reports from the masters of all
+ * partitions.
+ */
 export class PlanQuestions {
   readonly #cluster: Pick<ClusterView, 'map'>
   readonly #relay: MessageRelay
@@ -48,7 +57,8 @@ export class PlanQuestions {
 
   /**
    * Asks the coordinator.
-   * @param partitionCount asks what a plan for that many partitions would do. If undefined, the question is about the current or last plan.
+   * @param partitionCount asks what a plan for that many partitions would do. If undefined, the question is about the
+   * current or last plan.
    * @param answer called once
    */
   ask(partitionCount: number | undefined, timeoutMs: number, nowMs: number, answer: (found: PlanAnswer) => void): void {

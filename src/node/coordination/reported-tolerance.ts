@@ -1,8 +1,9 @@
 import type { PlanQuestions } from './plan-questions.js'
 
 /**
- * The minimum time between two requests to the coordinator, in ms, however often the failure tolerance is read. With a longer interval, this node
- * shows changes later; with a shorter one, the coordinator has more work in a cluster of hundreds of nodes.
+ * The minimum time between two requests to the coordinator, in ms, however often the failure tolerance is read. With a
+ * longer interval, this node shows changes later; with a shorter one, the coordinator has more work in a cluster of
+ * hundreds of nodes.
  */
 const ASK_EVERY_MS = 10_000
 /** Milliseconds to wait for the coordinator's answer. */
@@ -11,10 +12,11 @@ const ANSWER_MS = 5000
 const TRUSTED_MS = 70_000
 
 /**
- * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the node that leads the Raft
- * group of the cluster's metadata (the system partition). A node can compute the tolerance itself if the masters (Raft leaders) of all partitions
- * report to it, but in large clusters they report to only a few members. The other members ask the coordinator. They ask only when the value is read,
- * because each request can keep an otherwise unused connection open.
+ * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the
+ * node that leads the Raft group of the cluster's metadata (the system partition). A node can compute the tolerance
+ * itself if the masters (Raft leaders) of all partitions report to it, but in large clusters they report to only a few
+ * members. The other members ask the coordinator. They ask only when the value is read, because each request can keep
+ * an otherwise unused connection open.
  */
 export class ReportedTolerance {
   readonly #questions: Pick<PlanQuestions, 'ask'>
@@ -26,7 +28,9 @@ export class ReportedTolerance {
     this.#questions = questions
   }
 
-  /** Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due. */
+  /**
+   * Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due.
+   */
   at(nowMs: number): number | undefined {
     if (nowMs >= this.#askAtMs) this.#isWanted = true
     return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported.tolerance : undefined

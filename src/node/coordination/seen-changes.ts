@@ -29,8 +29,8 @@ interface SeenChange<Command> {
 }
 
 /**
- * Asks the coordinator for a change. The answer waits until this node's own map shows the change, but not beyond the timeout. So the client's next
- * request to this node already meets it.
+ * Asks the coordinator for a change. The answer waits until this node's own map shows the change, but not beyond the
+ * timeout. So the client's next request to this node already meets it.
  */
 export function changeAndSee<Command extends MapCommand>(
   parts: SeenChangeParts,
@@ -65,8 +65,9 @@ export function changeAndSee<Command extends MapCommand>(
 }
 
 /**
- * Commits an entry in each partition. No node takes that without this node's revocations, so afterwards they are on the disks of a majority, and every
- * later master knows them (`../DESIGN.md`, "When rights end"). A partition that is split off later gets them with the entry that splits it.
+ * Commits an entry in each partition. No node takes that without this node's revocations, so afterwards they are on the
+ * disks of a majority, and every later master knows them (`../DESIGN.md`, "When rights end"). A partition that is split
+ * off later gets them with the entry that splits it.
  */
 function confirmRevocations(
   { gateway, turn }: SeenChangeParts,

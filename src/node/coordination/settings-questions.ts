@@ -5,14 +5,18 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
 import { OpenQuestions } from './open-questions.js'
 
-/** What the coordinator (the node that manages the cluster map) says about the cluster's settings: the number of partitions and their placement. */
+/**
+ * What the coordinator (the node that manages the cluster map) says about the cluster's settings: the number of
+ * partitions and their placement.
+ */
 export type SettingsAnswer = Omit<SettingsReply, 'kind' | 'id'>
 
 /** Answers questions about settings, if this node is the coordinator. `SettingsService` implements it. */
 export interface SettingsSource {
   /**
    * @param node the member that asks, or undefined if the asking node is no member
-   * @param answer is called at most once. It is not called if this node cannot answer now, and the question then has to be repeated
+   * @param answer is called at most once. It is not called if this node cannot answer now, and the question then has to
+   * be repeated
    */
   consider(
     node: NodeName | undefined,
@@ -30,8 +34,8 @@ export interface SettingsQuestionsParts {
 }
 
 /**
- * Asks the coordinator about the cluster's settings, and tells it about edits to this node's configuration file. Only the coordinator has the
- * complete record of the setting changes that were requested.
+ * Asks the coordinator about the cluster's settings, and tells it about edits to this node's configuration file. Only
+ * the coordinator has the complete record of the setting changes that were requested.
  */
 export class SettingsQuestions {
   readonly #parts: SettingsQuestionsParts

@@ -11,15 +11,19 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { MessageRelay } from './message-relay.js'
 
 /**
- * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to connect across the world, and short
- * enough for a person at a terminal.
+ * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to
+ * connect across the world, and short enough for a person at a terminal.
  */
 export const SURVEY_MS_MAX = 1000
-/** How often silent members are asked again, in ms. A request is lost if it overtakes a handshake, or if a relaying member cannot pass it on. */
+/**
+ * How often silent members are asked again, in ms. A request is lost if it overtakes a handshake, or if a relaying
+ * member cannot pass it on.
+ */
 const ASK_EVERY_MS = 250
 /**
- * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time, which delays requests. Members
- * beyond this limit are not asked. The connections stay open for at least a minute, so the next survey reaches further.
+ * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time,
+ * which delays requests. Members beyond this limit are not asked. The connections stay open for at least a minute, so
+ * the next survey reaches further.
  */
 export const SURVEY_DIALS_MAX = 16
 
@@ -42,7 +46,10 @@ export interface MasterClaim {
   readonly confirmed?: MasteredPartition
 }
 
-/** What the members have answered. Its size is bounded: one entry per member and one per partition, however much the members send. */
+/**
+ * What the members have answered. Its size is bounded: one entry per member and one per partition, however much the
+ * members send.
+ */
 export class Findings {
   /** The members that were asked and have not answered. */
   readonly silent = new Set<MemberId>()
@@ -88,7 +95,10 @@ export interface SurveysParts {
   readonly cluster: ClusterView
   readonly health: MemberHealth
   readonly relay: MessageRelay
-  /** Tells whether this node receives the reports that masters send about their partitions. `PlacementReports` implements it. */
+  /**
+   * Tells whether this node receives the reports that masters send about their partitions. `PlacementReports`
+   * implements it.
+   */
   readonly reports: { readonly isListener: boolean }
   readonly source: SurveySource
 }
@@ -102,13 +112,15 @@ interface Survey {
 }
 
 /**
- * Asks the other members about themselves when a client wants a report, and answers their questions (`../DESIGN.md`, "Reports on the whole cluster").
- * Nothing is sent or kept while no client waits.
+ * Asks the other members about themselves when a client wants a report, and answers their questions (`../DESIGN.md`,
+ * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
  */
 export class Surveys {
   readonly #parts: SurveysParts
   readonly #running = new Map<SurveySubject, Survey>()
-  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
+  /**
+   * Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request.
+   */
   #nextId: number
 
   constructor(parts: SurveysParts, random: Prng) {
@@ -208,8 +220,8 @@ export class Surveys {
 }
 
 /**
- * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
- * list may be cut off by `SURVEY_DIALS_MAX`.
+ * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members
+ * later in the list may be cut off by `SURVEY_DIALS_MAX`.
  */
 export function membersToAsk(
   { cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>,
@@ -224,7 +236,8 @@ export function membersToAsk(
     if (peer === undefined || member === cluster.selfMember || !isWanted(member)) return false
     // A member whose disk hangs does not count as present, but it can still answer.
     if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
-    // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full mesh, all members are asked.
+    // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full
+    // mesh, all members are asked.
     const isFullMesh = health.isConnected(member) !== undefined
     if (isFullMesh) return true
     if (subject === 'partitions' && !holders.has(member)) return false

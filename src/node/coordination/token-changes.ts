@@ -5,7 +5,10 @@ import type { CallOptions, ChangeCallback, TokenChange } from '../../ports/index
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
-/** No token has it. A name that this node does not know is revoked with it, so that the coordinator says whether there is such a token. */
+/**
+ * No token has it. A name that this node does not know is revoked with it, so that the coordinator says whether there
+ * is such a token.
+ */
 const NO_HASH = '0'.repeat(64)
 
 /** Adds or revokes a token (`NodeApi.changeTokens`). */

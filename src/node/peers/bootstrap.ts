@@ -9,26 +9,27 @@ import type { Cluster } from '../cluster/cluster.js'
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
 /**
- * The dial interval during the first `START_MS` of a process, in ms. It is short so that nodes that start together find each other quickly.
+ * The dial interval during the first `START_MS` of a process, in ms. It is short so that nodes that start together find
+ * each other quickly.
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
 /**
- * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to dial: it can dial when something
- * else wakes it.
+ * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to
+ * dial: it can dial when something else wakes it.
  */
 const PATIENCE_MS = 1000
 /**
- * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but waits for them to dial it.
- * Otherwise two nodes that are started together would open two connections to each other, and opening a connection takes 10–40 ms
- * (`docs/measured.md`, "What a connection costs").
+ * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but
+ * waits for them to dial it. Otherwise two nodes that are started together would open two connections to each other,
+ * and opening a connection takes 10–40 ms (`docs/measured.md`, "What a connection costs").
  */
 const DIAL_WAIT_MS = 2000
 /** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
 const DIAL_FOR_UNKNOWN_EVERY_MS = 10_000
 /**
- * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that answers is enough, because it knows all
- * members. The other addresses are tried later.
+ * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that answers is
+ * enough, because it knows all members. The other addresses are tried later.
  */
 const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 
@@ -41,8 +42,8 @@ export interface BootstrapParts {
 }
 
 /**
- * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also dials other known addresses
- * until one peer of the cluster is connected. `Membership` dials all other members.
+ * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also
+ * dials other known addresses until one peer of the cluster is connected. `Membership` dials all other members.
  */
 export class Bootstrap {
   readonly #parts: BootstrapParts
@@ -52,7 +53,10 @@ export class Bootstrap {
   readonly #addresses: readonly Multiaddr[]
   /** The addresses that this node had when it last met a peer of its cluster. Another node may have them now. */
   ownAddresses: readonly Multiaddr[]
-  /** Whether the last attempt stripped the peer ids from the addresses, so that its dials accepted whichever peer answered. */
+  /**
+   * Whether the last attempt stripped the peer ids from the addresses, so that its dials accepted whichever peer
+   * answered.
+   */
   #acceptsAnyPeer = false
   readonly #startedMs: number
   #dialAtMs: number
@@ -96,7 +100,10 @@ export class Bootstrap {
     return atMs - this.#startedMs < START_MS
   }
 
-  /** Whether this process has just started. If so, it does not dial the nodes listed after it in the configuration file, because they dial it. */
+  /**
+   * Whether this process has just started. If so, it does not dial the nodes listed after it in the configuration file,
+   * because they dial it.
+   */
   waitsForDials(nowMs: number): boolean {
     return this.#options.origin.kind === 'named' && nowMs - this.#startedMs < DIAL_WAIT_MS
   }
@@ -105,7 +112,8 @@ export class Bootstrap {
    * Dials configured nodes that are not connected. Also dials other known addresses in any of these cases:
    * - No peer of the cluster is connected.
    * - At least half of the members are absent.
-   * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing any other node.
+   * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing
+   *   any other node.
    */
   #dialMissing(nowMs: number): void {
     const { cluster, transport, effects, membership } = this.#parts
@@ -125,7 +133,8 @@ export class Bootstrap {
       if (!(this.#isMemberUnknown || this.#isInMinority)) return this.#dialJoinAddresses(nowMs)
       this.#dialForUnknownAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
     }
-    // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each other's addresses.
+    // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each
+    // other's addresses.
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
     const connected = new Set(
       membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
@@ -138,8 +147,9 @@ export class Bootstrap {
   }
 
   /**
-   * While a member is absent, dials those addresses in `options.join` that belong to no known member. An operator may have given the member's new
-   * address there. Large clusters skip this, because all their nodes would keep dialling the same few addresses.
+   * While a member is absent, dials those addresses in `options.join` that belong to no known member. An operator may
+   * have given the member's new address there. Large clusters skip this, because all their nodes would keep dialling
+   * the same few addresses.
    */
   #dialJoinAddresses(nowMs: number): void {
     const {
@@ -155,7 +165,10 @@ export class Bootstrap {
       if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }
 
-  /** All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts whichever peer answers. */
+  /**
+   * All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts
+   * whichever peer answers.
+   */
   #addressesWithoutPeer(): Multiaddr[] {
     const { transport, membership } = this.#parts
     const ofAbsent = membership.members().flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
@@ -165,7 +178,10 @@ export class Bootstrap {
     )
   }
 
-  /** Whether at most half of the members are present. The absent ones may have found each other without finding this node. */
+  /**
+   * Whether at most half of the members are present. The absent ones may have found each other without finding this
+   * node.
+   */
   get #isInMinority(): boolean {
     const {
       cluster: { map },
@@ -187,27 +203,39 @@ export class Bootstrap {
     )
   }
 
-  /** Whether this many addresses may all be dialled at once: there are few enough for a full mesh, or this node belongs to no cluster yet. */
+  /**
+   * Whether this many addresses may all be dialled at once: there are few enough for a full mesh, or this node belongs
+   * to no cluster yet.
+   */
   #isMesh(count: number): boolean {
     const { cluster, membership } = this.#parts
     return cluster.clusterId === undefined || (!membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
   }
 
-  /** Picks a few of the configured nodes that are not connected, skipping those that `Membership` considers alive or suspect. */
+  /**
+   * Picks a few of the configured nodes that are not connected, skipping those that `Membership` considers alive or
+   * suspect.
+   */
   #fewAbsent(missing: readonly NamedPeer[]): readonly NamedPeer[] {
     const present = new Set<string>()
     for (const view of this.#parts.membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
     return this.#few(missing.filter(({ name }) => !present.has(name)))
   }
 
-  /** Picks a few consecutive items, starting at a random position, so that nodes that return together do not all dial the same nodes. */
+  /**
+   * Picks a few consecutive items, starting at a random position, so that nodes that return together do not all dial
+   * the same nodes.
+   */
   #few<Item>(items: readonly Item[]): readonly Item[] {
     if (items.length <= DIALS_AT_ONCE_MAX) return items
     const from = this.#random.below(items.length)
     return [...items.slice(from), ...items.slice(0, from)].slice(0, DIALS_AT_ONCE_MAX)
   }
 
-  /** Dials the nodes that can admit this node to the cluster. Only large clusters need this: in a full mesh, probing already connects to everyone. */
+  /**
+   * Dials the nodes that can admit this node to the cluster. Only large clusters need this: in a full mesh, probing
+   * already connects to everyone.
+   */
   #dialAdmitters(): void {
     const { cluster, transport, effects, membership } = this.#parts
     for (const peer of cluster.admitters()) {

@@ -2,19 +2,22 @@ import type { PeerId } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../membership/index.js'
 
 /**
- * How often to check for idle connections, in ms. They are only closed in large clusters, where not all nodes are connected to each other.
+ * How often to check for idle connections, in ms. They are only closed in large clusters, where not all nodes are
+ * connected to each other.
  */
 export const IDLE_CHECK_EVERY_MS = 10_000
 /** The minimum time without a frame before an unneeded connection is closed, in ms. */
 const IDLE_CONNECTION_MS_MIN = 60_000
 /**
- * A connection must be silent for this many rounds of probes before it is closed. In one round, a node's failure detector probes each of its
- * neighbours (the members that it watches) once. A peer may already count this node as a neighbour while this node does not know that yet, and so
- * considers the connection unneeded. If this node closed the connection between two of the peer's probes, the peer would dial again.
+ * A connection must be silent for this many rounds of probes before it is closed. In one round, a node's failure
+ * detector probes each of its neighbours (the members that it watches) once. A peer may already count this node as a
+ * neighbour while this node does not know that yet, and so considers the connection unneeded. If this node closed the
+ * connection between two of the peer's probes, the peer would dial again.
  */
 const IDLE_ROUNDS = 3
 /**
- * At most this many connections are closed per check. This keeps a check short, and limits the damage if needed connections are closed by mistake.
+ * At most this many connections are closed per check. This keeps a check short, and limits the damage if needed
+ * connections are closed by mistake.
  */
 const HANG_UPS_PER_CHECK_MAX = 8
 
@@ -23,11 +26,17 @@ interface Use {
   quietChecks: number
 }
 
-/** Milliseconds without a frame after which a connection counts as idle: a minute, or three rounds of probes if those take longer. */
+/**
+ * Milliseconds without a frame after which a connection counts as idle: a minute, or three rounds of probes if those
+ * take longer.
+ */
 export const idleConnectionMs = (probeIntervalMs: number): number =>
   Math.max(IDLE_CONNECTION_MS_MIN, IDLE_ROUNDS * NEIGHBOURS_MAX * probeIntervalMs)
 
-/** Finds idle connections. For each connection it counts the checks since the last frame, so each frame only costs a counter reset. */
+/**
+ * Finds idle connections. For each connection it counts the checks since the last frame, so each frame only costs a
+ * counter reset.
+ */
 export class IdleConnections {
   readonly #quietChecksMax: number
   readonly #uses = new Map<PeerId, Use>()
@@ -55,11 +64,15 @@ export class IdleConnections {
     if (use !== undefined) use.quietChecks = 0
   }
 
-  /** Checks all connections, once per `IDLE_CHECK_EVERY_MS`. @returns the peers to disconnect now, because they are idle and not needed */
+  /**
+   * Checks all connections, once per `IDLE_CHECK_EVERY_MS`.
+   * @returns the peers to disconnect now, because they are idle and not needed
+   */
   check(isNeeded: (peer: PeerId) => boolean): PeerId[] {
     const idle: PeerId[] = []
     for (const [peer, use] of this.#uses) {
-      // compare first, then increment: the first check may come right after a frame, so n checks prove only n - 1 intervals of silence
+      // compare first, then increment: the first check may come right after a frame, so n checks prove only n - 1
+      // intervals of silence
       if (use.quietChecks++ < this.#quietChecksMax || idle.length === HANG_UPS_PER_CHECK_MAX || isNeeded(peer)) continue
       idle.push(peer)
     }

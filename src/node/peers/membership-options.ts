@@ -3,8 +3,9 @@ import type { MembershipOptions } from '../../membership/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
 /**
- * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
- * sends heartbeats at intervals shorter than this maximum delay, so it never has to wake up just to probe.
+ * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for
+ * something else. An idle node sends heartbeats at intervals shorter than this maximum delay, so it never has to wake
+ * up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
 

@@ -18,16 +18,20 @@ import type { PeerHealth } from '../presence/peer-health.js'
 import { Silences } from './silences.js'
 import { UnreachedMembers } from './unreached-members.js'
 
-/** The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried first, since that is faster. */
+/**
+ * The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried
+ * first, since that is faster.
+ */
 const DISCOVER_SOON_MS = 1000
 /**
- * The minimum delay of the first DHT search if a peer has connected, in ms. A search costs each queried node some 100 ms of processor time, and a
- * node that has just started is busy enough.
+ * The minimum delay of the first DHT search if a peer has connected, in ms. A search costs each queried node some 100
+ * ms of processor time, and a node that has just started is busy enough.
  */
 const DISCOVER_LATER_MS = 20_000
 /**
- * If no member is missing, the delay of the first DHT search (see `DISCOVER_LATER_MS`) is multiplied by this factor. That search only serves to store
- * this node's record in the DHT, so that nodes without any connection can find this node.
+ * If no member is missing, the delay of the first DHT search (see `DISCOVER_LATER_MS`) is multiplied by this factor.
+ * That search only serves to store this node's record in the DHT, so that nodes without any connection can find this
+ * node.
  */
 const PROVIDE_DELAY_FACTOR = 15
 /** Milliseconds between two searches in the DHT while this node is alone or some members are missing. */
@@ -37,15 +41,18 @@ const SILENT_MS = 200
 /** The maximum number of members that are looked up in the DHT at one time. */
 const FIND_MAX = 4
 /**
- * How many addresses of a peer are dialled after a DHT search. With more, a peer whose first addresses are outdated is reached sooner. With fewer, a
- * wrong answer from the DHT causes fewer useless dials.
+ * How many addresses of a peer are dialled after a DHT search. With more, a peer whose first addresses are outdated is
+ * reached sooner. With fewer, a wrong answer from the DHT causes fewer useless dials.
  */
 const FOUND_ADDRESSES_MAX = 2
 
 /** How often this node checks for changes of its own addresses and for peers that do not answer, in ms. */
 const CHECK_EVERY_MS = 500
 
-/** The connection to a member is closed this many probe intervals after the member was declared dead. Until then, the member can refute its death. */
+/**
+ * The connection to a member is closed this many probe intervals after the member was declared dead. Until then, the
+ * member can refute its death.
+ */
 const DEAD_HANG_UP_PROBES = 2
 
 /** The parts of the node that the peer manager works with. */
@@ -62,8 +69,8 @@ export interface PeerManagerParts {
 }
 
 /**
- * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches for nodes that cannot be
- * reached.
+ * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches
+ * for nodes that cannot be reached.
  */
 export class PeerManager implements PeerHealth {
   readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
@@ -73,13 +80,13 @@ export class PeerManager implements PeerHealth {
   readonly #bootstrap: Bootstrap
   #discoverAtMs: number
   /**
-   * The time from which this node searches the DHT even if peers are connected. The time is random, so that nodes that start together do not all
-   * search at once.
+   * The time from which this node searches the DHT even if peers are connected. The time is random, so that nodes that
+   * start together do not all search at once.
    */
   readonly #searchAtMs: number
   /**
-   * The time of the first DHT search if no member is missing. It is Infinity after that search, since the transport then keeps the node's record in
-   * the DHT.
+   * The time of the first DHT search if no member is missing. It is Infinity after that search, since the transport
+   * then keeps the node's record in the DHT.
    */
   #provideAtMs: number
   #nowMs: number
@@ -88,8 +95,8 @@ export class PeerManager implements PeerHealth {
   #idleCheckAtMs: number
   readonly #silences = new Silences()
   /**
-   * Members that this node is not connected to, but that other nodes have reached since the connection ended: a firewall may separate this node from
-   * them.
+   * Members that this node is not connected to, but that other nodes have reached since the connection ended: a
+   * firewall may separate this node from them.
    */
   readonly #reachedByOthers = new Set<PeerId>()
   readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
@@ -98,8 +105,8 @@ export class PeerManager implements PeerHealth {
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
   /**
-   * The next warning is logged when this many member records have arrived without a valid signature. The threshold doubles each time, so
-   * that a faulty peer cannot fill the log.
+   * The next warning is logged when this many member records have arrived without a valid signature. The threshold
+   * doubles each time, so that a faulty peer cannot fill the log.
    */
   #unsignedLogAt = 1
   /** The questions for this node's clock in pings whose acks are not sent yet. */
@@ -181,8 +188,8 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and -Infinity if this node has
-   * never heard of it, or if it is revoked.
+   * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and
+   * -Infinity if this node has never heard of it, or if it is revoked.
    */
   goneSinceMs(peer: PeerId): number | undefined {
     const view = this.#parts.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
@@ -196,8 +203,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Whether a member's process is definitely running. Membership takes seconds to notice a killed process. So in a full mesh, the member also has to
-   * be connected to this node, or other nodes must have reached the member since the connection ended.
+   * Whether a member's process is definitely running. Membership takes seconds to notice a killed process. So in a full
+   * mesh, the member also has to be connected to this node, or other nodes must have reached the member since the
+   * connection ended.
    */
   isRunning(member: MemberId): boolean {
     const { cluster } = this.#parts
@@ -209,7 +217,10 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /** Like `isRunning`, but also true for a live member that this node has yet to connect to. A new node needs a round of probes to reach them all. */
+  /**
+   * Like `isRunning`, but also true for a live member that this node has yet to connect to. A new node needs a round of
+   * probes to reach them all.
+   */
   seemsRunning(member: MemberId): boolean {
     const peer = this.#parts.cluster.peerOf(member)
     return (
@@ -218,7 +229,10 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /** Whether this node is connected to a member; undefined in a large cluster, where connections are only opened on demand. */
+  /**
+   * Whether this node is connected to a member; undefined in a large cluster, where connections are only opened on
+   * demand.
+   */
   isConnected(member: MemberId): boolean | undefined {
     const { cluster } = this.#parts
     const peer = cluster.peerOf(member)
@@ -233,23 +247,34 @@ export class PeerManager implements PeerHealth {
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
   }
 
-  /** Whether dials to a peer have been failing for a long time, although the peer is not known to have died or left (`UnreachedMembers`). */
+  /**
+   * Whether dials to a peer have been failing for a long time, although the peer is not known to have died or left
+   * (`UnreachedMembers`).
+   */
   isUnreached(peer: PeerId, nowMs: number): boolean {
     const record = this.#membership.get(peer)?.record
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
-  /** Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes through other nodes. */
+  /**
+   * Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes
+   * through other nodes.
+   */
   isSeparated(peer: PeerId, nowMs: number): boolean {
     return this.isUnreached(peer, nowMs) && this.#unreached.isConfirmed(peer) && !this.isSuspect(peer)
   }
 
-  /** Whether membership suspects a peer: the peer has not answered lately, and will be declared dead if it does not answer soon. */
+  /**
+   * Whether membership suspects a peer: the peer has not answered lately, and will be declared dead if it does not
+   * answer soon.
+   */
   isSuspect(peer: PeerId): boolean {
     return this.#membership.get(peer)?.record.health === 'suspect'
   }
 
-  /** The newest generation (number of starts) of a peer that this node has heard of, or undefined if it knows of none. */
+  /**
+   * The newest generation (number of starts) of a peer that this node has heard of, or undefined if it knows of none.
+   */
   generationOf(peer: PeerId): Generation | undefined {
     return this.#membership.get(peer)?.record.generation
   }
@@ -260,9 +285,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Called when frames are sent to the peer. This node then expects to hear back, and pings the peer if it does not. But if the frames only answer
-   * probes from a peer that this node does not monitor, no reply is expected. Without that exception, the two would ping each other forever, and
-   * their connection would never become idle.
+   * Called when frames are sent to the peer. This node then expects to hear back, and pings the peer if it does not.
+   * But if the frames only answer probes from a peer that this node does not monitor, no reply is expected. Without
+   * that exception, the two would ping each other forever, and their connection would never become idle.
    */
   sent(to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
@@ -288,8 +313,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Stores this node's own record if its addresses have changed. After a restart with new addresses, this node also dials the stored ones: if it has
-   * swapped addresses with another node, that node can only be found at those old addresses.
+   * Stores this node's own record if its addresses have changed. After a restart with new addresses, this node also
+   * dials the stored ones: if it has swapped addresses with another node, that node can only be found at those old
+   * addresses.
    */
   #storeOwnAddresses(): void {
     const record = this.#membership.get(this.#options.peer)?.record
@@ -328,7 +354,8 @@ export class PeerManager implements PeerHealth {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: this.#parts.transport.multiaddrs().map(withoutPeer) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
-        // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply have had nothing more to send.
+        // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply
+        // have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
           this.#parts.effects.ask({ kind: 'hang-up', peer })
@@ -353,8 +380,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Called when a dialled host refused the connection. Usually no process listens there, so the peer is suspected. But if other nodes have reached
-   * the peer since it was last connected here, the refusal must come from a firewall, and the peer is not suspected.
+   * Called when a dialled host refused the connection. Usually no process listens there, so the peer is suspected. But
+   * if other nodes have reached the peer since it was last connected here, the refusal must come from a firewall, and
+   * the peer is not suspected.
    */
   refused(target: PeerId | Multiaddr, nowMs: number): void {
     if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target)))
@@ -388,10 +416,12 @@ export class PeerManager implements PeerHealth {
   found(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     const { transport, effects } = this.#parts
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
-    if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return // the peer is known already, and in a large cluster not all nodes need to be connected
-    // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself announced. The first address is
-    // always dialled, since it is the most likely to work. The remaining dials go to addresses picked at random: a fixed order might pick, every
-    // time, addresses in networks that this node can never reach.
+    // The peer is known already, and in a large cluster not all nodes need to be connected.
+    if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return
+    // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself
+    // announced. The first address is always dialled, since it is the most likely to work. The remaining dials go to
+    // addresses picked at random: a fixed order might pick, every time, addresses in networks that this node can never
+    // reach.
     const [first, ...others] = multiaddrs
     const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
     for (const multiaddr of tried)
@@ -404,9 +434,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Closes connections that have carried no frame for a long time, except those that membership needs or that a future Raft election would need.
-   * A connection in use cannot be mistaken for an idle one: requests and snapshots are frames too, waiting requests are sent again every second, and
-   * a Raft leader sends to its followers all the time.
+   * Closes connections that have carried no frame for a long time, except those that membership needs or that a future
+   * Raft election would need. A connection in use cannot be mistaken for an idle one: requests and snapshots are frames
+   * too, waiting requests are sent again every second, and a Raft leader sends to its followers all the time.
    */
   #hangUpIdle(): void {
     const { cluster, effects, log } = this.#parts
@@ -431,7 +461,10 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /** Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members, since they may have moved. */
+  /**
+   * Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members,
+   * since they may have moved.
+   */
   #search(): void {
     const { cluster, transport, effects } = this.#parts
     if (cluster.clusterId === undefined) return
@@ -449,9 +482,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Closes connections to dead members. During a network partition such a connection may stay open for a long time, and would prevent a new dial. It
-   * is not closed immediately, because the member may have been declared dead by a node that was itself cut off. A member that hears of its own death
-   * refutes it.
+   * Closes connections to dead members. During a network partition such a connection may stay open for a long time, and
+   * would prevent a new dial. It is not closed immediately, because the member may have been declared dead by a node
+   * that was itself cut off. A member that hears of its own death refutes it.
    */
   #hangUp(nowMs: number): void {
     for (const [peer, atMs] of this.#hangUpAtMs) {
@@ -472,7 +505,10 @@ export class PeerManager implements PeerHealth {
     this.#parts.cluster.forget(peer)
   }
 
-  /** Called when the cluster map has changed. Forgets removed members; those still connected or listed by `Membership` are forgotten later. */
+  /**
+   * Called when the cluster map has changed. Forgets removed members; those still connected or listed by `Membership`
+   * are forgotten later.
+   */
   mapChanged(): void {
     const { cluster, transport } = this.#parts
     for (const peer of cluster.knownDisks) {
@@ -480,7 +516,10 @@ export class PeerManager implements PeerHealth {
     }
   }
 
-  /** Stores a peer's record again, after a change in what is known about its disk. Does nothing if `Membership` does not list the peer. */
+  /**
+   * Stores a peer's record again, after a change in what is known about its disk. Does nothing if `Membership` does not
+   * list the peer.
+   */
   remember(peer: PeerId): void {
     const view = this.#membership.get(peer)
     if (view !== undefined) this.#store(view.record)
@@ -504,7 +543,10 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /** Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing records. */
+  /**
+   * Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing
+   * records.
+   */
   #carryOut(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#parts
     const asked = this.#membership.takeEffects()
@@ -550,17 +592,18 @@ export class PeerManager implements PeerHealth {
       effects.ask({ kind: 'hang-up', peer })
     }
     for (const { peer, epoch, durableBatch } of asked.peerReports) {
-      // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer, so whatever `cluster.heard`
-      // stored about it now would never be deleted.
+      // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer,
+      // so whatever `cluster.heard` stored about it now would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
         cluster.heard(peer, epoch, durableBatch)
     }
     if (asked.conflict !== undefined) {
       const { kind, record, from } = asked.conflict
       const [elsewhere] = record.multiaddrs
-      // Another process has announced a newer generation (start count) of this node. If that process used one of this node's addresses, it was an
-      // earlier run of this node, whose disk has since been lost. If it used another address, it runs on a copy of this node's disk. Members know
-      // whether this process or the copy belongs to the cluster, and say so in their handshakes.
+      // Another process has announced a newer generation (start count) of this node. If that process used one of this
+      // node's addresses, it was an earlier run of this node, whose disk has since been lost. If it used another
+      // address, it runs on a copy of this node's disk. Members know whether this process or the copy belongs to the
+      // cluster, and say so in their handshakes.
       if (
         elsewhere === undefined ||
         transport

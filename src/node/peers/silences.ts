@@ -3,21 +3,22 @@ import type { PeerId } from '../../base/index.js'
 /** If a connected peer has sent nothing for this many ms after a frame was sent to it, the peer is probed. */
 const PROBE_AFTER_MS = 1000
 /**
- * A connection is closed as dead after this many checks (half a second apart) without an answer. This node does not wait for another node to confirm
- * that the peer is running, because a network outage or a firewall restart kills the other nodes' connections too. The limit is a number of checks,
- * not a timeout, because this node may have been too busy to read an answer.
+ * A connection is closed as dead after this many checks (half a second apart) without an answer. This node does not
+ * wait for another node to confirm that the peer is running, because a network outage or a firewall restart kills the
+ * other nodes' connections too. The limit is a number of checks, not a timeout, because this node may have been too
+ * busy to read an answer.
  */
 const CHECKS_MAX = 2
 /**
- * The connection to one peer is closed at most once in this many ms. If the network is merely slow, closing the connection interrupts a transfer,
- * which then has to begin again.
+ * The connection to one peer is closed at most once in this many ms. If the network is merely slow, closing the
+ * connection interrupts a transfer, which then has to begin again.
  */
 const HANG_UP_INTERVAL_MS = 10_000
 
 /**
- * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example if a firewall has dropped the
- * connection's state or an address has moved to another machine. TCP takes a quarter of an hour to notice this. The membership protocol never
- * notices, because other nodes still reach the peer.
+ * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example
+ * if a firewall has dropped the connection's state or an address has moved to another machine. TCP takes a quarter of
+ * an hour to notice this. The membership protocol never notices, because other nodes still reach the peer.
  */
 export class Silences {
   /** For each peer that has not answered, the time at which this node sent the first of the unanswered frames. */
@@ -63,7 +64,10 @@ export class Silences {
     return sinceMs !== undefined && nowMs - sinceMs >= forMs
   }
 
-  /** Counts another check without an answer from a probed peer. @returns whether to close the connection, because it is dead */
+  /**
+   * Counts another check without an answer from a probed peer.
+   * @returns whether to close the connection, because it is dead
+   */
   countCheck(peer: PeerId, nowMs: number): boolean {
     const checks = (this.#checks.get(peer) ?? 0) + 1
     this.#checks.set(peer, checks)
@@ -71,8 +75,8 @@ export class Silences {
   }
 
   /**
-   * Whether the connection to a peer is dead and should be closed. To be called if other nodes have heard from the peer, or if the peer has not
-   * answered `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
+   * Whether the connection to a peer is dead and should be closed. To be called if other nodes have heard from the
+   * peer, or if the peer has not answered `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)

@@ -1,15 +1,21 @@
 import type { Generation, PeerId } from '../../base/index.js'
 
-/** A member counts as unreached once attempts to connect to it have failed for this many ms: longer than a node's startup or a short outage. */
+/**
+ * A member counts as unreached once attempts to connect to it have failed for this many ms: longer than a node's
+ * startup or a short outage.
+ */
 export const UNREACHED_AFTER_MS = 10_000
 /**
- * In a large cluster, a member's failed connection attempts are forgotten this many ms after the last one. There, a node dials members only on
- * demand, so it might never notice that the member is reachable again.
+ * In a large cluster, a member's failed connection attempts are forgotten this many ms after the last one. There, a
+ * node dials members only on demand, so it might never notice that the member is reachable again.
  */
 const ON_DEMAND_FORGET_MS = 60_000
 
 interface Failures {
-  /** The member's generation (start count) when the attempts failed. After the member restarts, these failures no longer count. */
+  /**
+   * The member's generation (start count) when the attempts failed. After the member restarts, these failures no longer
+   * count.
+   */
   readonly generation: Generation
   readonly firstMs: number
   lastMs: number
@@ -19,8 +25,9 @@ interface Failures {
 }
 
 /**
- * Members that this node has tried in vain to connect to, although they are not known to be dead. A missing connection alone does not count, because
- * it may never have been needed. This is only for reports and the log: no decision depends on it.
+ * Members that this node has tried in vain to connect to, although they are not known to be dead. A missing connection
+ * alone does not count, because it may never have been needed. This is only for reports and the log: no decision
+ * depends on it.
  */
 export class UnreachedMembers {
   readonly #failures = new Map<PeerId, Failures>()
@@ -50,7 +57,8 @@ export class UnreachedMembers {
 
   /**
    * To be called when a member that is not connected has answered a probe through another node.
-   * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect answers: the member is certainly running, but this node cannot reach it
+   * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect answers: the member is certainly running, but
+   * this node cannot reach it
    */
   reachedByOthers(peer: PeerId, generation: Generation, nowMs: number): boolean {
     this.failed(peer, generation, nowMs)
@@ -67,8 +75,8 @@ export class UnreachedMembers {
   }
 
   /**
-   * Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. This does not tell whether the member is still
-   * running: its process might have exited unnoticed.
+   * Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. This does not tell
+   * whether the member is still running: its process might have exited unnoticed.
    */
   has(peer: PeerId, generation: Generation, nowMs: number): boolean {
     const known = this.#current(peer, nowMs)

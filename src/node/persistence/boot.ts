@@ -77,19 +77,22 @@ export interface PartitionBoot {
   readonly records: readonly LogRecordSpan[]
   readonly revision: Revision
   /**
-   * The hash buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that state. Undefined if there is no
-   * state yet, and for the system partition, which has no buckets.
+   * The hash buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that
+   * state. Undefined if there is no state yet, and for the system partition, which has no buckets.
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
   /**
-   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here since. Any remaining data of
-   * the retired replica has to be deleted.
+   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here
+   * since. Any remaining data of the retired replica has to be deleted.
    */
   readonly isRetired: boolean
-  /** Says why one of the replica's records cannot be trusted, in which case the replica must not run. Undefined if it may run. */
+  /**
+   * Says why one of the replica's records cannot be trusted, in which case the replica must not run. Undefined if it
+   * may run.
+   */
   readonly failure: string | undefined
 }
 
@@ -110,14 +113,20 @@ export interface BootState {
   /** The newest cluster map that this node has stored. */
   readonly map: ClusterMap | undefined
   readonly knownPeers: ReadonlyMap<PeerId, KnownPeerRecord>
-  /** `ReplicaSet` empties this map when it starts the replicas. Otherwise their old logs would stay in memory as long as the process runs. */
+  /**
+   * `ReplicaSet` empties this map when it starts the replicas. Otherwise their old logs would stay in memory as long as
+   * the process runs.
+   */
   readonly partitions: Map<PartitionId, PartitionBoot>
   /**
-   * Each bucket has two storage areas (sides) in the database. This says which side holds the bucket's data. An incoming snapshot is written to the
-   * other side before it replaces the data (`BucketSides`).
+   * Each bucket has two storage areas (sides) in the database. This says which side holds the bucket's data. An
+   * incoming snapshot is written to the other side before it replaces the data (`BucketSides`).
    */
   readonly sides: Sides
-  /** Snapshots that an earlier process left unfinished: for each partition, the buckets whose other side (see `sides`) has to be emptied. */
+  /**
+   * Snapshots that an earlier process left unfinished: for each partition, the buckets whose other side (see `sides`)
+   * has to be emptied.
+   */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
   readonly history: HistoryBoot
 }
@@ -167,7 +176,9 @@ class PartitionLoader {
     this.#partition = partition
   }
 
-  /** See `GroupBoot.releasedIndex`. A replica without a state will not apply what the interrupted snapshot contained. */
+  /**
+   * See `GroupBoot.releasedIndex`. A replica without a state will not apply what the interrupted snapshot contained.
+   */
   get #releasedIndex(): LogIndex {
     if (!releasesEntries(this.#partition)) return toLogIndex(0)
     return this.installing === undefined
@@ -186,8 +197,8 @@ class PartitionLoader {
   }
 
   /**
-   * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first index on, because the log may
-   * have been truncated at that index before the record was written (`LogRecords`).
+   * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first
+   * index on, because the log may have been truncated at that index before the record was written (`LogRecords`).
    */
   finish(map: ClusterMap | undefined): PartitionBoot {
     const entries: LogEntry[] = []
@@ -213,14 +224,15 @@ class PartitionLoader {
     }
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
-    // Index 0 in the `installing` record means that the replica needs a snapshot, but none has begun to arrive. So if the disk has a state for the
-    // replica, that state is outdated but complete (`SplitAndMerge.keepSplitOff`).
+    // Index 0 in the `installing` record means that the replica needs a snapshot, but none has begun to arrive. So if
+    // the disk has a state for the replica, that state is outdated but complete (`SplitAndMerge.keepSplitOff`).
     const isOld = !isRetired && this.installing?.index === 0 && this.slice !== undefined
     const slice = range === undefined || isOld ? this.slice : emptySlice(range)
     if (isRetired) {
-      // If the hard state is damaged, the term has to be estimated. It must not be below the term of the group's last recovery from a lost quorum,
-      // or this node would repeat that recovery, thinking it new (`RecoveredGroups`). A recovery restarts the log at an index computed from its
-      // term, so a high enough term can be derived from the vote floor (the log index that a replica must reach before it votes).
+      // If the hard state is damaged, the term has to be estimated. It must not be below the term of the group's last
+      // recovery from a lost quorum, or this node would repeat that recovery, thinking it new (`RecoveredGroups`). A
+      // recovery restarts the log at an index computed from its term, so a high enough term can be derived from the
+      // vote floor (the log index that a replica must reach before it votes).
       const known =
         this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
       return {
@@ -235,8 +247,9 @@ class PartitionLoader {
       }
     }
     const failure = this.failure ?? findBootProblem(group)
-    // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because its group must not rely on
-    // its other records. If the hard state is damaged, the term at the start of the log is used. As above, that avoids repeating a recovery.
+    // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because
+    // its group must not rely on its other records. If the hard state is damaged, the term at the start of the log is
+    // used. As above, that avoids repeating a recovery.
     const hardState =
       term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     if (failure !== undefined)
@@ -261,14 +274,17 @@ class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
 
 /** A `BootState` that can still take records of the logs. */
 export interface BootLoader {
-  /** Takes the next records of the logs, in the order of their keys. @throws {DiskError} code `corrupt` if a key is damaged */
+  /**
+   * Takes the next records of the logs, in the order of their keys.
+   * @throws {DiskError} code `corrupt` if a key is damaged
+   */
   addLogs(records: readonly DiskEntry[]): void
   finish(): BootState
 }
 
 /**
- * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from running (`PartitionBoot.failure`).
- * A damaged record of the node itself keeps the node from starting.
+ * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from
+ * running (`PartitionBoot.failure`). A damaged record of the node itself keeps the node from starting.
  * @param knownLevel the highest level of commands that this process knows
  * @throws {DiskError} code `corrupt`, also if the disk requires a higher level
  */
@@ -336,8 +352,8 @@ export function beginBoot(records: readonly DiskEntry[], knownLevel: number = CO
     }
   }
   if (systemMapFailure !== undefined) {
-    // The node's own copy of the map replaces the damaged one if both have the same epoch. The epoch of the damaged map is known, because it equals
-    // the system partition's revision.
+    // The node's own copy of the map replaces the damaged one if both have the same epoch. The epoch of the damaged map
+    // is known, because it equals the system partition's revision.
     if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch))
       throw systemMapFailure.error
     systemMap = map
@@ -371,7 +387,10 @@ export function beginBoot(records: readonly DiskEntry[], knownLevel: number = CO
   }
 }
 
-/** Checks the level before any other record, because a disk with a higher level may have records that this version would call damaged. */
+/**
+ * Checks the level before any other record, because a disk with a higher level may have records that this version would
+ * call damaged.
+ */
 function requiredLevel(records: readonly DiskEntry[], knownLevel: number): number {
   const key = levelKey()
   const record = records.find((each) => key.equals(each.key))
@@ -389,8 +408,8 @@ function requiredLevel(records: readonly DiskEntry[], knownLevel: number): numbe
 }
 
 /**
- * Claims the disk for this process: returns operations that store the node's record with the new generation (number of starts). These operations must
- * be durable before anything is sent to other nodes.
+ * Claims the disk for this process: returns operations that store the node's record with the new generation (number of
+ * starts). These operations must be durable before anything is sent to other nodes.
  * @param mark a random number below `LINEAGE_MARK_MAX`, which distinguishes this disk from its copies
  * @returns the operations, and the boot state as it will be once they are durable
  * @throws {DiskError} code `corrupt` if the disk belongs to another node
@@ -420,10 +439,11 @@ export function claimDisk(
     generation: boot.generation,
     clusterId: before?.clusterId,
     memberId: before?.memberId,
-    // Lease promises of the previous process may still be valid. `OwnNodeRecord` lowers `promiseMs` once they have expired.
+    // Lease promises of the previous process may still be valid. `OwnNodeRecord` lowers `promiseMs` once they have
+    // expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
-    // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the previous process on this
-    // disk was never accepted by a cluster member.
+    // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the
+    // previous process on this disk was never accepted by a cluster member.
     lineage:
       before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
@@ -439,7 +459,10 @@ export function claimDisk(
   }
 }
 
-/** The buckets whose other side has to be emptied, according to a `draft` record. Returns all buckets if the record is damaged. */
+/**
+ * The buckets whose other side has to be emptied, according to a `draft` record. Returns all buckets if the record is
+ * damaged.
+ */
 function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
   try {
     return decodeDraft(partition, value).range
@@ -449,7 +472,10 @@ function draftRange(partition: PartitionId, value: Uint8Array): BucketRange {
   }
 }
 
-/** A damaged record about another node is ignored, because that node announces everything in the record again when it connects. */
+/**
+ * A damaged record about another node is ignored, because that node announces everything in the record again when it
+ * connects.
+ */
 function loadPeer(into: Map<PeerId, KnownPeerRecord>, peer: PeerId, value: Uint8Array): void {
   try {
     into.set(peer, decodeKnownPeer(peer, value))
@@ -504,8 +530,8 @@ function metaKey(record: DiskEntry): MetaKey {
 }
 
 /**
- * The error for a record of the node that cannot be decoded. If its checksum is correct, the record is not damaged, but was written by another
- * version.
+ * The error for a record of the node that cannot be decoded. If its checksum is correct, the record is not damaged, but
+ * was written by another version.
  */
 function unreadable({ key, value }: DiskEntry, cause: unknown): unknown {
   if (!(cause instanceof DecodeError)) return cause

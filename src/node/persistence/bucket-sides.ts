@@ -24,10 +24,11 @@ export interface BucketSidesParts {
 }
 
 /**
- * Tracks where the data of each hash bucket is on this disk. A bucket has two storage areas, called sides. The active side holds its data, and the
- * other side is usually empty. A snapshot that will replace the data is first written to the other side, as a **draft**. Meanwhile, the old data
- * remains usable. Once the draft is complete, one atomic disk batch makes its side the active one, and then the old data is deleted. After a crash,
- * the next process empties the inactive side.
+ * Tracks where the data of each hash bucket is on this disk. A bucket has two storage areas, called sides. The active
+ * side holds its data, and the other side is usually empty. A snapshot that will replace the data is first written to
+ * the other side, as a **draft**. Meanwhile, the old data remains usable. Once the draft is complete, one atomic disk
+ * batch makes its side the active one, and then the old data is deleted. After a crash, the next process empties the
+ * inactive side.
  */
 export class BucketSides {
   readonly #parts: BucketSidesParts
@@ -77,8 +78,8 @@ export class BucketSides {
   }
 
   /**
-   * In the next disk batch, replaces the data of these buckets with the draft on their other side. Then deletes the old data. The draft must be
-   * durable.
+   * In the next disk batch, replaces the data of these buckets with the draft on their other side. Then deletes the old
+   * data. The draft must be durable.
    * @param kept buckets whose data is not replaced, because they belong to other partitions now
    */
   replace(partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
@@ -106,7 +107,10 @@ export class BucketSides {
     })
   }
 
-  /** Called when the key range with the index `at` is deleted from the other side. Deletes the next range, if there is one. */
+  /**
+   * Called when the key range with the index `at` is deleted from the other side. Deletes the next range, if there is
+   * one.
+   */
   rangeCleared(partition: PartitionId, at: number): void {
     this.#clear(partition, at + 1)
   }

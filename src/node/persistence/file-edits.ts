@@ -26,9 +26,10 @@ function valuesIn(configuration: string): SettingValues | undefined {
 }
 
 /**
- * Compares the configuration of this start with that of the previous start, and returns the fields to store in the node's record. Each changed
- * setting becomes an edit, which the node proposes to the coordinator (the node that manages the cluster map). A node that belongs to no cluster yet
- * has nothing to propose. A start without a file keeps the stored configuration and its pending edits.
+ * Compares the configuration of this start with that of the previous start, and returns the fields to store in the
+ * node's record. Each changed setting becomes an edit, which the node proposes to the coordinator (the node that
+ * manages the cluster map). A node that belongs to no cluster yet has nothing to propose. A start without a file keeps
+ * the stored configuration and its pending edits.
  */
 export function withEdits(
   before: NodeRecord | undefined,
@@ -40,7 +41,8 @@ export function withEdits(
   const edits = SETTING_NAMES.flatMap((setting): SettingEdit[] => {
     const open = before.edits?.find((edit) => edit.setting === setting)
     if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
-    // If the coordinator never answered the previous edit, it may not have recorded that edit. So that edit's `before` values are carried over.
+    // If the coordinator never answered the previous edit, it may not have recorded that edit. So that edit's `before`
+    // values are carried over.
     const earlier = new Set([...(open?.before ?? []), last?.[setting] ?? NO_FILE])
     earlier.delete(now[setting])
     return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]

@@ -4,13 +4,13 @@ import { PutOfParts, valueSizeOf } from '../../ports/index.js'
 import type { DiskError, DiskOperation, DiskReader, DiskRoom, Effects } from '../../ports/index.js'
 
 /**
- * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only if it takes longer than it would at
- * this rate.
+ * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only if it
+ * takes longer than it would at this rate.
  */
 const FLUSH_BYTES_PER_MS_MIN = 16 * 1024
 /**
- * After this many ms without a flush, a test write checks whether the disk still works. Otherwise a hanging disk would go unnoticed until the next
- * write.
+ * After this many ms without a flush, a test write checks whether the disk still works. Otherwise a hanging disk would
+ * go unnoticed until the next write.
  */
 const PROVE_EVERY_MS = 10_000
 
@@ -24,11 +24,16 @@ class Batch {
   bytes = 0
   /** Whether something is waiting for this batch to become durable. If so, the batch is flushed without delay. */
   isUrgent = false
-  /** The time at which `flush` first found something to write in this batch, or Infinity if it has found nothing yet. */
+  /**
+   * The time at which `flush` first found something to write in this batch, or Infinity if it has found nothing yet.
+   */
   sinceMs = Infinity
   /** The time at which this batch was handed to the disk, or Infinity if it has not been handed over yet. */
   begunMs = Infinity
-  /** The time by which the disk should have written this batch, not counting the fsync. Infinity until the batch is handed over. */
+  /**
+   * The time by which the disk should have written this batch, not counting the fsync. Infinity until the batch is
+   * handed over.
+   */
   dueMs = Infinity
 
   constructor(number: BatchNumber) {
@@ -46,17 +51,18 @@ class Batch {
 }
 
 /**
- * Group commit: all records that the partitions have to store in one turn (one pass of the main loop) become one atomic batch with one fsync. While a
- * batch is flushed, the next one gathers records. If the gathering batch reaches `Disk.batchBytesMax`, it is closed, and another one begins to
- * gather. Votes, acknowledgements and other actions that need durable records wait here, and are released in order. After a failed flush, nothing is
- * released any more. The failed batch is never retried, because it is unknown how much of it is on the disk.
+ * Group commit: all records that the partitions have to store in one turn (one pass of the main loop) become one atomic
+ * batch with one fsync. While a batch is flushed, the next one gathers records. If the gathering batch reaches
+ * `Disk.batchBytesMax`, it is closed, and another one begins to gather. Votes, acknowledgements and other actions that
+ * need durable records wait here, and are released in order. After a failed flush, nothing is released any more. The
+ * failed batch is never retried, because it is unknown how much of it is on the disk.
  */
 export class GroupCommit {
   readonly #disk: DiskReader
   readonly #effects: Effects
   /**
-   * Returns a record with the batch's number, which is written with the batch. From this record, a restarted process learns which batch is the newest
-   * durable one.
+   * Returns a record with the batch's number, which is written with the batch. From this record, a restarted process
+   * learns which batch is the newest durable one.
    */
   readonly #stamp: (number: BatchNumber) => DiskOperation
   readonly #lazyFlushMs: number
@@ -71,11 +77,13 @@ export class GroupCommit {
   #wroteMs = Infinity
 
   /**
-   * @param effects writes the batches. When a write has ended, the node gets the input `flushed`, and has to call `complete`
+   * @param effects writes the batches. When a write has ended, the node gets the input `flushed`, and has to call
+   * `complete`
    * @param durable the newest batch on the disk
-   * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records hold the state machine's changes, which
-   * can be replayed from the Raft log after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number
-   * of fsyncs. It also keeps clients' writes from queueing behind flushes that contain nothing urgent.
+   * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records hold the
+   * state machine's changes, which can be replayed from the Raft log after a crash. Usually they are written earlier,
+   * with the next urgent batch. Deferring them halves the number of fsyncs. It also keeps clients' writes from queueing
+   * behind flushes that contain nothing urgent.
    */
   constructor(
     disk: DiskReader,
@@ -102,12 +110,17 @@ export class GroupCommit {
     return this.#gathering.number
   }
 
-  /** The time at which the batch that is being flushed was handed to the disk, or Infinity if no batch is being flushed. */
+  /**
+   * The time at which the batch that is being flushed was handed to the disk, or Infinity if no batch is being flushed.
+   */
   get flushingSinceMs(): number {
     return this.#flushing?.begunMs ?? Infinity
   }
 
-  /** The time by which the disk should have written the batch that is being flushed, not counting the fsync. Infinity if there is no such batch. */
+  /**
+   * The time by which the disk should have written the batch that is being flushed, not counting the fsync. Infinity if
+   * there is no such batch.
+   */
   get flushDueMs(): number {
     return this.#flushing?.dueMs ?? Infinity
   }
@@ -152,14 +165,17 @@ export class GroupCommit {
   }
 
   /**
-   * Calls `write` when the gathering batch is closed. `write` can then add the batch's last records. So a large record that changes often is encoded
-   * and written only once per batch.
+   * Calls `write` when the gathering batch is closed. `write` can then add the batch's last records. So a large record
+   * that changes often is encoded and written only once per batch.
    */
   atClose(write: () => void): void {
     this.#gathering.atClose.push(write)
   }
 
-  /** Calls back in a later turn, once the gathering batch is durable, unless a flush fails. The batch is flushed as soon as possible. */
+  /**
+   * Calls back in a later turn, once the gathering batch is durable, unless a flush fails. The batch is flushed as soon
+   * as possible.
+   */
   afterUrgentFlush(callback: () => void): void {
     this.#gathering.isUrgent = true
     this.#gathering.afterDurable.push(callback)
@@ -188,8 +204,8 @@ export class GroupCommit {
   }
 
   /**
-   * The latest time at which `flush` has to be called. It is Infinity if there is nothing to flush. It is also Infinity during a flush, since the end
-   * of the flush requests a turn anyway.
+   * The latest time at which `flush` has to be called. It is Infinity if there is nothing to flush. It is also Infinity
+   * during a flush, since the end of the flush requests a turn anyway.
    */
   get nextDeadlineMs(): number {
     return this.#flushing === undefined ? this.#gathering.sinceMs + this.#lazyFlushMs : Infinity
@@ -229,9 +245,9 @@ export class GroupCommit {
   }
 
   /**
-   * Returns a test write, which only stores the number of the newest durable batch again. It takes no new number, because other nodes compare batch
-   * numbers to detect a disk that has lost writes. If a test write with a new number were lost in a power failure, those nodes would distrust the
-   * disk, although no real data would be missing.
+   * Returns a test write, which only stores the number of the newest durable batch again. It takes no new number,
+   * because other nodes compare batch numbers to detect a disk that has lost writes. If a test write with a new number
+   * were lost in a power failure, those nodes would distrust the disk, although no real data would be missing.
    */
   #proof(): Batch {
     const batch = new Batch(this.#durable)

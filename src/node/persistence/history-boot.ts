@@ -3,7 +3,10 @@ import { decodeHistoryLabel, decodeWatched } from '../../disk-format/index.js'
 import type { HistoryLabel, MetaKey } from '../../disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 
-/** What the disk says about the history for watches when the process starts. Damage does no harm: other nodes have the same, or watches are reset. */
+/**
+ * What the disk says about the history for watches when the process starts. Damage does no harm: other nodes have the
+ * same, or watches are reset.
+ */
 export class HistoryBoot {
   watched: readonly WatchedRange[] = []
   /** Oldest first. `History` takes them out, so that they do not stay in memory as long as the process runs. */

@@ -20,8 +20,8 @@ import type { GroupCommit } from './group-commit.js'
 const NO_ENTRIES = Buffer.alloc(0)
 
 /**
- * Each record counts this many extra bytes towards the log's size limit, because it also costs memory and takes time to read at startup. Otherwise, a
- * thousand partitions with occasional small writes would keep half a million records.
+ * Each record counts this many extra bytes towards the log's size limit, because it also costs memory and takes time to
+ * read at startup. Otherwise, a thousand partitions with occasional small writes would keep half a million records.
  */
 const RECORD_OVERHEAD_BYTES = 512
 
@@ -38,16 +38,19 @@ export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] 
   return payload.length === 0 ? [] : decodeLogEntries(payload)
 }
 
-/** The few entries of the system partition stay in memory, so that a master whose disk cannot be read can still get a quorum for the map. */
+/**
+ * The few entries of the system partition stay in memory, so that a master whose disk cannot be read can still get a
+ * quorum for the map.
+ */
 export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 
 const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYTES
 
 /**
- * One partition's log on disk. The entries of one turn (one pass of the main loop) form one record, whose key contains the index of the first entry.
- * If a conflict truncates the log in the middle of a record, that record stays as it is. The next record begins at the first truncated index, and is
- * empty if there are no new entries yet. When the log is read, a record that begins at index i discards the entries at i and above that were read
- * from previous records.
+ * One partition's log on disk. The entries of one turn (one pass of the main loop) form one record, whose key contains
+ * the index of the first entry. If a conflict truncates the log in the middle of a record, that record stays as it is.
+ * The next record begins at the first truncated index, and is empty if there are no new entries yet. When the log is
+ * read, a record that begins at index i discards the entries at i and above that were read from previous records.
  */
 export class LogRecords {
   readonly #partition: PartitionId
@@ -72,8 +75,8 @@ export class LogRecords {
 
   /**
    * Puts the records that a group has to store into the next disk batch.
-   * @returns whether the batch must be flushed soon, because it contains entries, a truncation, a new term or a vote. A new commit index alone can
-   * wait, because a replica learns it again after a crash.
+   * @returns whether the batch must be flushed soon, because it contains entries, a truncation, a new term or a vote. A
+   * new commit index alone can wait, because a replica learns it again after a crash.
    */
   store(persist: NonNullable<GroupEffects['persist']>): boolean {
     const { hardState, truncateFrom, entries, logStart } = persist
@@ -103,7 +106,10 @@ export class LogRecords {
     return isUrgent
   }
 
-  /** Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or unreadable. */
+  /**
+   * Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or
+   * unreadable.
+   */
   reader({ disk, log }: { readonly disk: Pick<DiskReader, 'get'>; readonly log: Logger }): LogReader {
     return (from) => {
       const { first, last } = this.#spanOf(from)
@@ -146,7 +152,10 @@ export class LogRecords {
     return bytes
   }
 
-  /** The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if they already fit. */
+  /**
+   * The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if
+   * they already fit.
+   */
   compactable(bytesMax: number): LogIndex | undefined {
     if (this.#bytes <= bytesMax) return undefined
     let bytes = 0
@@ -155,8 +164,8 @@ export class LogRecords {
   }
 
   /**
-   * Deletes all records of the log, and replaces the record of term, vote and commit index by `hardState`. If `hardState` is undefined, that record
-   * is deleted too.
+   * Deletes all records of the log, and replaces the record of term, vote and commit index by `hardState`. If
+   * `hardState` is undefined, that record is deleted too.
    */
   deleteLog(hardState: HardState | undefined): void {
     for (const span of this.#spans) this.#forget(span)
@@ -167,7 +176,10 @@ export class LogRecords {
     else this.#commit.put(key, withChecksum(key, encodeHardState(hardState)))
   }
 
-  /** @param overridden whether the caller now stores a record that begins at `from`; otherwise an empty record marks the truncation */
+  /**
+   * @param overridden whether the caller now stores a record that begins at `from`; otherwise an empty record marks the
+   * truncation
+   */
   #truncate(from: LogIndex, overridden: boolean): void {
     let keep = this.#spans.length
     while (keep > 0 && (this.#spans[keep - 1] as LogRecordSpan).first >= from) keep--
@@ -191,7 +203,10 @@ export class LogRecords {
     this.#spans = this.#spans.slice(drop)
   }
 
-  /** Adds the record that was just stored. If the previous record has the same first index, and so the same key, the new one has overwritten it. */
+  /**
+   * Adds the record that was just stored. If the previous record has the same first index, and so the same key, the new
+   * one has overwritten it.
+   */
   #add(span: LogRecordSpan): void {
     const before = this.#spans.at(-1)
     if (before?.first === span.first) {

@@ -19,7 +19,10 @@ const RUNNING_MAX = 4
 /** How many jobs may wait for the disk. Further jobs fail. */
 const WAITING_MAX = 4096
 
-/** A read of record keys (`src/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with a few bytes of overhead. */
+/**
+ * A read of record keys (`src/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with
+ * a few bytes of overhead.
+ */
 export interface BucketRead extends RangeRead {
   readonly bucket: Bucket
 }
@@ -40,7 +43,10 @@ export interface BucketResult {
   readonly last: Uint8Array | undefined
 }
 
-/** `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being reopened. */
+/**
+ * `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being
+ * reopened.
+ */
 export type RangeOutcome<Result> =
   | { readonly kind: 'read'; readonly results: readonly Result[] }
   | { readonly kind: 'failed'; readonly reason: string; readonly isDamage: boolean }
@@ -74,9 +80,10 @@ interface Unflushed {
 }
 
 /**
- * Reads ranges of the disk for the parts of a node, without blocking the main loop. Only a few jobs run together, and the others wait in order. So a
- * job names its reads with a function, `plan`, which is called when the job begins: at once, unless it has to wait. All reads of the job see the
- * state at that moment, so `plan` is the place to look at a replica's state. It may return no reads. `done` is called once, always in a later turn.
+ * Reads ranges of the disk for the parts of a node, without blocking the main loop. Only a few jobs run together, and
+ * the others wait in order. So a job names its reads with a function, `plan`, which is called when the job begins: at
+ * once, unless it has to wait. All reads of the job see the state at that moment, so `plan` is the place to look at a
+ * replica's state. It may return no reads. `done` is called once, always in a later turn.
  */
 export class RangeReader {
   readonly #parts: RangeReaderParts
@@ -104,7 +111,10 @@ export class RangeReader {
     }
   }
 
-  /** Reads records of buckets as they are in the applied state, including changes that are not on the disk yet, or as they were in `frozen`. */
+  /**
+   * Reads records of buckets as they are in the applied state, including changes that are not on the disk yet, or as
+   * they were in `frozen`.
+   */
   read(
     plan: () => readonly BucketRead[],
     done: (outcome: RangeOutcome<BucketResult>) => void,
@@ -133,7 +143,10 @@ export class RangeReader {
     )
   }
 
-  /** Reads storage keys as they are on the disk. Records that still wait in the group commit may be missing, and no checksum is verified. */
+  /**
+   * Reads storage keys as they are on the disk. Records that still wait in the group commit may be missing, and no
+   * checksum is verified.
+   */
   readRaw(
     plan: () => readonly RangeRead[],
     done: (outcome: RangeOutcome<RangeResult>) => void,
@@ -218,7 +231,11 @@ function decoded(
   }
 }
 
-/** Lays the unflushed writes over the disk's entries. Writes beyond the last entry count only if the disk has nothing more. @throws {DecodeError} */
+/**
+ * Lays the unflushed writes over the disk's entries. Writes beyond the last entry count only if the disk has nothing
+ * more.
+ * @throws {DecodeError}
+ */
 function merged(
   read: BucketRead,
   { entries, isExhausted }: RangeResult,

@@ -1,15 +1,20 @@
 import type { Generation, MemberId } from '../../base/index.js'
 
-/** How many ms of presence make up for one ms of absence. So a member that is absent for more than a third of the time is eventually replaced. */
+/**
+ * How many ms of presence make up for one ms of absence. So a member that is absent for more than a third of the time
+ * is eventually replaced.
+ */
 const PRESENCE_PER_ABSENCE = 2
 /**
- * A member's absences are ignored until there have been this many. The threshold is above two, because a machine that is being repaired may well
- * be absent twice. The count starts again at 0 once the member has been present for long enough to make up for all its absences.
+ * A member's absences are ignored until there have been this many. The threshold is above two, because a machine that
+ * is being repaired may well be absent twice. The count starts again at 0 once the member has been present for long
+ * enough to make up for all its absences.
  */
 const FLAPPING_COUNT = 3
 /**
- * A member counts as absent for this many ms after each start of its process, because the failure detector misses a restart that takes a few seconds.
- * The higher this value, the fewer crashes per hour it takes for a member to be replaced. The value is capped at half of `owedMsMax`.
+ * A member counts as absent for this many ms after each start of its process, because the failure detector misses a
+ * restart that takes a few seconds. The higher this value, the fewer crashes per hour it takes for a member to be
+ * replaced. The value is capped at half of `owedMsMax`.
  */
 const STEADY_MS = 10_000
 
@@ -26,8 +31,9 @@ interface Known {
 }
 
 /**
- * Finds members that are absent again and again: their processes crash soon after each start, or their machines keep losing the network. No single
- * absence is long, but replicas on such a member cannot be relied on. Each absence adds to the time that the member owes, and presence reduces it.
+ * Finds members that are absent again and again: their processes crash soon after each start, or their machines keep
+ * losing the network. No single absence is long, but replicas on such a member cannot be relied on. Each absence adds
+ * to the time that the member owes, and presence reduces it.
  */
 export class Absences {
   readonly #owedMsMax: number
@@ -74,19 +80,26 @@ export class Absences {
       0,
       Math.min(this.#owedMsMax, (known?.owedMs ?? 0) + (countsAsAbsent ? passedMs : -passedMs / PRESENCE_PER_ABSENCE))
     )
-    // For a member that was absent in the previous update and now has a new process, there are two cases. If the member is present now, the restart
-    // is part of the same absence. If the member is absent now too, it must have been present in between, so a new absence has begun.
+    // For a member that was absent in the previous update and now has a new process, there are two cases. If the member
+    // is present now, the restart is part of the same absence. If the member is absent now too, it must have been
+    // present in between, so a new absence has begun.
     const isNewAbsence = known?.isAbsent === true ? isAbsent && isNewProcess : isAbsent || isNewProcess
     const count = countsAsAbsent || owedMs > 0 ? (known?.count ?? 0) + Number(isNewAbsence) : 0
     return { generation: generation ?? known?.generation, isAbsent, steadyAtMs, owedMs, count }
   }
 
-  /** Called when this node cannot tell which members are absent. The time until the next `update` counts as neither presence nor absence. */
+  /**
+   * Called when this node cannot tell which members are absent. The time until the next `update` counts as neither
+   * presence nor absence.
+   */
   pause(): void {
     this.#updatedMs = undefined
   }
 
-  /** Milliseconds of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than `FLAPPING_COUNT` times. */
+  /**
+   * Milliseconds of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than
+   * `FLAPPING_COUNT` times.
+   */
   owedMs(member: MemberId): number {
     const known = this.#known.get(member)
     return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owedMs

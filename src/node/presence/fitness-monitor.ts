@@ -1,20 +1,33 @@
 import type { Fitness } from '../../replication/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
-/** Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy machines and spinning disks. */
+/**
+ * Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy
+ * machines and spinning disks.
+ */
 const TOLERATED_BEATS = 1
-/** An unfit node becomes fit again by running without delays. Each ms of earlier delay ("lost time") takes this many ms to make up for. */
+/**
+ * An unfit node becomes fit again by running without delays. Each ms of earlier delay ("lost time") takes this many ms
+ * to make up for.
+ */
 const PROOF_FACTOR = 10
-/** The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even after a long failure. */
+/**
+ * The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even
+ * after a long failure.
+ */
 const REMEMBERED_TIMEOUTS = 6
-/** For this many election timeouts after startup, late turns do not count: the node is busy reading its disk and connecting to all peers. */
+/**
+ * For this many election timeouts after startup, late turns do not count: the node is busy reading its disk and
+ * connecting to all peers.
+ */
 const START_TIMEOUTS = 5
 
 /**
- * Decides whether this node is fast enough to be a master (Raft leader): its disk flushes and the turns (passes) of its main loop must not be late.
- * All delays are added up as lost time. Once they amount to an election timeout, the node is unfit. Each ms without a delay then deducts a tenth of a
- * ms, and the node is fit again when no lost time is left. Thus many short delays count as much as one long delay. Also, a node that is too slow once
- * a minute does not become master again between its slow periods.
+ * Decides whether this node is fast enough to be a master (Raft leader): its disk flushes and the turns (passes) of its
+ * main loop must not be late. All delays are added up as lost time. Once they amount to an election timeout, the node
+ * is unfit. Each ms without a delay then deducts a tenth of a ms, and the node is fit again when no lost time is left.
+ * Thus many short delays count as much as one long delay. Also, a node that is too slow once a minute does not become
+ * master again between its slow periods.
  */
 export class FitnessMonitor {
   readonly #toleratedMs: number
@@ -58,8 +71,8 @@ export class FitnessMonitor {
     this.#nowMs = nowMs
     const isLate = nowMs > this.#dueMs + this.#toleratedMs
     const lostSinceMs = Math.min(isLate ? this.#dueMs : Infinity, flushDueMs) + this.#toleratedMs
-    // A late turn soon after startup does not count. Nor does a flush that seems late in such a turn: it may have ended on time, with no turn running
-    // to notice.
+    // A late turn soon after startup does not count. Nor does a flush that seems late in such a turn: it may have ended
+    // on time, with no turn running to notice.
     const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
     if (nowMs > lostSinceMs && isCounted) {
       this.#lostMs = Math.min(

@@ -5,7 +5,10 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { HangingDisks } from './hanging-disks.js'
 import type { PeerHealth } from './peer-health.js'
 
-/** Tells which members are running and which are gone, based on this node's failure detector and on the members' reports about their disks. */
+/**
+ * Tells which members are running and which are gone, based on this node's failure detector and on the members' reports
+ * about their disks.
+ */
 export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
@@ -19,7 +22,10 @@ export class MemberHealth {
     this.#disks = disks
   }
 
-  /** When a member died or left, or its disk began to hang, in ms. Undefined if the member is present, and -Infinity if it was never present. */
+  /**
+   * When a member died or left, or its disk began to hang, in ms. Undefined if the member is present, and -Infinity if
+   * it was never present.
+   */
   goneSinceMs(member: MemberId): number | undefined {
     const peer = this.#cluster.peerOf(member)
     if (peer === this.#self) return undefined
@@ -35,7 +41,10 @@ export class MemberHealth {
     return this.#peers.isRunning(member)
   }
 
-  /** Whether this node is connected to a member. Undefined in a large cluster, where nodes connect on demand (`PeerHealth.isConnected`). */
+  /**
+   * Whether this node is connected to a member. Undefined in a large cluster, where nodes connect on demand
+   * (`PeerHealth.isConnected`).
+   */
   isConnected(member: MemberId): boolean | undefined {
     return this.#peers.isConnected(member)
   }
@@ -51,8 +60,9 @@ export class MemberHealth {
   }
 
   /**
-   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been absent. The reason: `goneSinceMs`
-   * reports a member with a hanging disk as gone, so one fault that affects many disks, including this node's, would make many members look gone.
+   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been
+   * absent. The reason: `goneSinceMs` reports a member with a hanging disk as gone, so one fault that affects many
+   * disks, including this node's, would make many members look gone.
    */
   get isOwnDiskHanging(): boolean {
     return this.#disks.isOwn
@@ -70,14 +80,17 @@ export class MemberHealth {
     return peer === undefined ? undefined : this.#peers.generationOf(peer)
   }
 
-  /** Whether a member's process with this generation has exited. This is known once this node has heard of a newer process. */
+  /**
+   * Whether a member's process with this generation has exited. This is known once this node has heard of a newer
+   * process.
+   */
   hasEnded(member: MemberId, generation: Generation): boolean {
     return (this.generationOf(member) ?? generation) > generation
   }
 
   /**
-   * Whether this node reaches most of the members that hold replicas. Only then can it tell which members are gone. Members without replicas do not
-   * count, since they may be gone permanently.
+   * Whether this node reaches most of the members that hold replicas. Only then can it tell which members are gone.
+   * Members without replicas do not count, since they may be gone permanently.
    */
   get reachesMost(): boolean {
     const { map } = this.#cluster
@@ -87,7 +100,10 @@ export class MemberHealth {
     return 2 * holders.filter((member) => this.isPresent(member)).length > holders.length
   }
 
-  /** The names of the unreachable voters of the group that replicates the cluster map. Empty as long as that group has a quorum. */
+  /**
+   * The names of the unreachable voters of the group that replicates the cluster map. Empty as long as that group has a
+   * quorum.
+   */
   get absentMapVoters(): readonly string[] {
     const { map } = this.#cluster
     if (map === undefined) return []

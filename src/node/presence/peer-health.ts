@@ -2,13 +2,24 @@ import type { Generation, MemberId, PeerId } from '../../base/index.js'
 
 /** The membership protocol's view of the other nodes' processes. `PeerManager` implements it. */
 export interface PeerHealth {
-  /** The time (ms) at which a peer died or left. Undefined if it is present, and -Infinity if this node has never heard of it. */
+  /**
+   * The time (ms) at which a peer died or left. Undefined if it is present, and -Infinity if this node has never heard
+   * of it.
+   */
   goneSinceMs(peer: PeerId): number | undefined
-  /** Whether this node knows the peer id of a member (a node in the cluster map), and that peer has not died or left. */
+  /**
+   * Whether this node knows the peer id of a member (a node in the cluster map), and that peer has not died or left.
+   */
   isPresent(member: MemberId): boolean
-  /** Whether a member's process is certainly running. If the process is killed, this becomes false seconds before the member counts as gone. */
+  /**
+   * Whether a member's process is certainly running. If the process is killed, this becomes false seconds before the
+   * member counts as gone.
+   */
   isRunning(member: MemberId): boolean
-  /** Whether this node is connected to a member. Undefined in a large cluster, where connections are only opened on demand. */
+  /**
+   * Whether this node is connected to a member. Undefined in a large cluster, where connections are only opened on
+   * demand.
+   */
   isConnected(member: MemberId): boolean | undefined
   /** Whether a member has just failed to answer this node. It may be slow, or may have lost power a moment ago. */
   isSilent(member: MemberId, nowMs: number): boolean

@@ -4,8 +4,8 @@ import { Setbacks } from './setbacks.js'
 type Link = readonly [MemberId, MemberId]
 
 /**
- * Pairs of running members that cannot reach each other. The master of a Raft group reports a broken link when it stops hearing from another member
- * of the group.
+ * Pairs of running members that cannot reach each other. The master of a Raft group reports a broken link when it stops
+ * hearing from another member of the group.
  */
 export class BrokenLinks {
   readonly #links: Setbacks<Link>

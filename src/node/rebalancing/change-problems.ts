@@ -18,14 +18,20 @@ interface RecentCopies {
   readonly current: ReadonlyArray<{ readonly partition: PartitionId; readonly member: MemberId }>
 }
 
-/** Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions or by absent members. */
+/**
+ * Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions
+ * or by absent members.
+ */
 export class ChangeProblems {
   readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>
   readonly #attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
   readonly #unusable: RecentCopies
   readonly #fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
 
-  /** @param unusable copies of partitions that were recently reported as unusable (for example, unreadable) although their members were running */
+  /**
+   * @param unusable copies of partitions that were recently reported as unusable (for example, unreadable) although
+   * their members were running
+   */
   constructor(
     reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>,
     attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>,
@@ -45,8 +51,9 @@ export class ChangeProblems {
   }
 
   /**
-   * Whether `member` votes in a partition whose quorum is in doubt: enough voters still count as present, but too few are known to be running. The
-   * two counts can differ because a killed member still counts as present for some seconds.
+   * Whether `member` votes in a partition whose quorum is in doubt: enough voters still count as present, but too few
+   * are known to be running. The two counts can differ because a killed member still counts as present for some
+   * seconds.
    */
   hasDoubtfulQuorum(map: ClusterMap, member: MemberId, isRunning: (voter: MemberId) => boolean): boolean {
     return map.partitions.some((partition) => {
@@ -69,7 +76,10 @@ export class ChangeProblems {
     return `${this.#absentVoters(map, partition)} cannot be reached, so partition ${map.partitions.findIndex(({ id }) => id === partition.id)} has no quorum`
   }
 
-  /** Whether a partition has lost its quorum permanently: even with the absent voters that are expected back, too few are left. */
+  /**
+   * Whether a partition has lost its quorum permanently: even with the absent voters that are expected back, too few
+   * are left.
+   */
   isBeyondRepair(map: ClusterMap, partition: MapPartition, nowMs: number): boolean {
     if (!this.isWithoutQuorum(partition)) return false
     const voters = this.#reports.votersOf(partition)
@@ -77,7 +87,8 @@ export class ChangeProblems {
   }
 
   /**
-   * Finds a partition that cannot move off `member` because too few of `others` can hold a usable copy of it. Returns undefined if there is none.
+   * Finds a partition that cannot move off `member` because too few of `others` can hold a usable copy of it. Returns
+   * undefined if there is none.
    * @param isFull whether a member's disk has no room for a new copy
    */
   #withoutSuccessor(
@@ -109,15 +120,15 @@ export class ChangeProblems {
    * - too few other members are present or expected back,
    * - too few of those members can hold a usable copy of one of its partitions,
    * - one of its partitions has lost its quorum permanently, or
-   * - the configuration file places replicas on it. That placement can change after the member began to leave: a node may be started with a new file,
-   *   or a plan (a change of the number of partitions) may be cancelled.
+   * - the configuration file places replicas on it. That placement can change after the member began to leave: a node
+   *   may be started with a new file, or a plan (a change of the number of partitions) may be cancelled.
    */
   isNeeded(map: ClusterMap, member: MemberId, nowMs: number): boolean {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
-    // A lost member is one that is both marked as leaving and absent. `others` omits all leaving members, so the lost ones are added back below:
-    // losing a member must not lower `neededCount`.
+    // A lost member is one that is both marked as leaving and absent. `others` omits all leaving members, so the lost
+    // ones are added back below: losing a member must not lower `neededCount`.
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable =
@@ -130,8 +141,8 @@ export class ChangeProblems {
   }
 
   /**
-   * Why a present member is not allowed to leave now, or why an absent member cannot be declared lost. Returns undefined if there is no objection.
-   * The cluster map's own rules are checked elsewhere (`applyMapCommand`).
+   * Why a present member is not allowed to leave now, or why an absent member cannot be declared lost. Returns
+   * undefined if there is no objection. The cluster map's own rules are checked elsewhere (`applyMapCommand`).
    */
   ofLeave(map: ClusterMap, member: MemberId): string | undefined {
     const { isPresent } = this.#attendance
@@ -165,7 +176,10 @@ export class ChangeProblems {
     return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
   }
 
-  /** Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep theirs. */
+  /**
+   * Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep
+   * theirs.
+   */
   ofRevocation(map: ClusterMap, peer: PeerId, isRunning: (voter: MemberId) => boolean): string | undefined {
     const member = memberByPeer(map, peer)
     if (member === undefined) return undefined
@@ -194,8 +208,9 @@ export class ChangeProblems {
   }
 
   /**
-   * Why the number of partitions cannot change now, or undefined if it can. The plan that carries out such a change waits for every partition. A
-   * partition without a quorum would block the plan, and even its cancellation, until absent members return.
+   * Why the number of partitions cannot change now, or undefined if it can. The plan that carries out such a change
+   * waits for every partition. A partition without a quorum would block the plan, and even its cancellation, until
+   * absent members return.
    */
   ofScale(map: ClusterMap): string | undefined {
     const stuck = map.partitions.find((partition) => this.isWithoutQuorum(partition))

@@ -24,8 +24,9 @@ export interface CoordinatorServiceParts {
 }
 
 /**
- * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is allowed, which nodes are admitted,
- * and what a plan (a change of the number of partitions) would do. The coordinator is the leader of the Raft group that replicates the cluster map.
+ * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is
+ * allowed, which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator
+ * is the leader of the Raft group that replicates the cluster map.
  */
 export class CoordinatorService implements ChangeReview, PlanSource {
   readonly #parts: CoordinatorServiceParts
@@ -49,14 +50,15 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
-    // The member may have been killed a moment ago, or its machine may have lost power. Within seconds, the failure detector will know whether the
-    // member is lost, or is still running and can hand over its replicas.
+    // The member may have been killed a moment ago, or its machine may have lost power. Within seconds, the failure
+    // detector will know whether the member is lost, or is still running and can hand over its replicas.
     return !health.isRunning(command.member) || health.isSilent(command.member, nowMs)
   }
 
   /**
-   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just returned. Or another voter in one of
-   * its groups may have just failed, so that the group needs this member for a quorum. In both cases, the failure detector will know within seconds.
+   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just
+   * returned. Or another voter in one of its groups may have just failed, so that the group needs this member for a
+   * quorum. In both cases, the failure detector will know within seconds.
    */
   #isLossUncertain(map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const { coordinator, health } = this.#parts
@@ -118,8 +120,8 @@ export class CoordinatorService implements ChangeReview, PlanSource {
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
-        // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a member lost: it may have the
-        // newest copies, and a disk that hangs may work again later.
+        // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a
+        // member lost: it may have the newest copies, and a disk that hangs may work again later.
         if (command.generation !== undefined)
           return {
             kind: 'refused',
@@ -142,8 +144,8 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   }
 
   /**
-   * Whether a member is running, is expected back, or is gone. For a member that is gone, the result includes any reason why it cannot be declared
-   * lost.
+   * Whether a member is running, is expected back, or is gone. For a member that is gone, the result includes any
+   * reason why it cannot be declared lost.
    */
   #presenceOf(map: ClusterMap, member: MemberId, nowMs: number): Presence {
     const { coordinator, health } = this.#parts
@@ -172,7 +174,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
       : { plan, map, missing: coordinator.missingCopies(map, nowMs), tolerance: this.#toleranceOf(map, nowMs) ?? 0 }
   }
 
-  /** How many nodes may fail while all data stays available, according to the reports that the partitions' leaders send to the coordinator. */
+  /**
+   * How many nodes may fail while all data stays available, according to the reports that the partitions' leaders send
+   * to the coordinator.
+   */
   #toleranceOf(map: ClusterMap, nowMs: number): number | undefined {
     const { replicas, reports, health } = this.#parts
     return failureTolerance({

@@ -31,28 +31,32 @@ import { Setbacks } from './setbacks.js'
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
 /**
- * Milliseconds between two checks while there is nothing to do and no partition's master (Raft leader) sends reports. These checks find members that
- * have been gone for too long.
+ * Milliseconds between two checks while there is nothing to do and no partition's master (Raft leader) sends reports.
+ * These checks find members that have been gone for too long.
  */
 const CHECK_AT_REST_EVERY_MS = 2000
 /** Milliseconds until the next check if this node's log has a change of the cluster map that is not applied yet. */
 const RECHECK_MS = 20
 
 /**
- * If the map has more members than this, those that have been gone for too long and hold no replicas are removed. Without this cleanup, a cluster
- * whose machines always get new names would eventually fill its map and admit no more nodes. A higher value leaves less room for many nodes that join
- * at once; with a lower value, a node that returns after weeks is more likely to have been removed.
+ * If the map has more members than this, those that have been gone for too long and hold no replicas are removed.
+ * Without this cleanup, a cluster whose machines always get new names would eventually fill its map and admit no more
+ * nodes. A higher value leaves less room for many nodes that join at once; with a lower value, a node that returns
+ * after weeks is more likely to have been removed.
  */
 const CLEANUP_MEMBER_COUNT = (MAP_MEMBER_COUNT_MAX * 3) / 4
 /** The most members that are removed in one check because the map has too many. */
 const REMOVALS_MAX = 16
 
 /**
- * No replicas move for this many ms after a member was asked to leave. Otherwise its replicas could move to another member that is asked
- * to leave right afterwards.
+ * No replicas move for this many ms after a member was asked to leave. Otherwise its replicas could move to another
+ * member that is asked to leave right afterwards.
  */
 const LEAVING_PAUSE_MS = 1000
-/** A running member needs at most this many ms to become the master of a partition that has a quorum, and to send a report on it. */
+/**
+ * A running member needs at most this many ms to become the master of a partition that has a quorum, and to send a
+ * report on it.
+ */
 const REPORT_WAIT_MS = 5000
 
 /** The parts of the node that the coordinator works with. */
@@ -73,11 +77,12 @@ export interface CoordinatorParts {
 }
 
 /**
- * Decides which members should hold each partition's replicas: the desired placement in the cluster map (`../DESIGN.md`, "How copies move"). It
- * replaces members that have been gone for a long time, moves all replicas off members that leave, and keeps up to five voters in the system
- * partition (the Raft group that replicates the map). It moves no data itself: each partition's master carries out the placement in safe steps, and
- * reports each step. The failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one
- * on the system partition's master proposes changes.
+ * Decides which members should hold each partition's replicas: the desired placement in the cluster map
+ * (`../DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
+ * members that leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It
+ * moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The
+ * failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only
+ * the one on the system partition's master proposes changes.
  *
  * Vocabulary of this folder:
  * - A member is *awaited* if it is present or expected back (`Attendance`).
@@ -96,11 +101,14 @@ export class Coordinator {
   readonly #scaling: Scaling
   readonly #attendance: Attendance
   /**
-   * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was first seen. Empty while another
-   * node coordinates, because that node may place copies on them again.
+   * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was
+   * first seen. Empty while another node coordinates, because that node may place copies on them again.
    */
   readonly #undesiredSince = new Map<MemberId, Epoch>()
-  /** How many members are leaving, and when that number last grew. `sinceMs` is -Infinity if it has never grown, or has shrunk since. */
+  /**
+   * How many members are leaving, and when that number last grew. `sinceMs` is -Infinity if it has never grown, or has
+   * shrunk since.
+   */
   #leaving: { readonly count: number; readonly sinceMs: number } = { count: 0, sinceMs: -Infinity }
   #isCoordinating = false
   /** The time at which this node, while not the coordinator, last recorded which members are absent. */
@@ -113,7 +121,10 @@ export class Coordinator {
   readonly #unusable: Setbacks<UnusableCopy>
   /** The last result of `missingCopies`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
-  /** When this node began to see each member as present. Masters may not have heard yet from a member that has just appeared. */
+  /**
+   * When this node began to see each member as present. Masters may not have heard yet from a member that has just
+   * appeared.
+   */
   readonly #presentSinceMs = new Map<MemberId, number>()
 
   constructor(
@@ -154,12 +165,16 @@ export class Coordinator {
     return this.#isCoordinating ? this.#checkAtMs : Infinity
   }
 
-  /** Takes a master's report on where its groups' replicas are. All voters of the system partition get it, since each may be the next coordinator. */
+  /**
+   * Takes a master's report on where its groups' replicas are. All voters of the system partition get it, since each
+   * may be the next coordinator.
+   */
   report(placements: readonly GroupPlacement[], master: MemberId): void {
     for (const placement of placements) {
       // The report of a deposed master may arrive after its successor's first report, and is then stale.
       if (!this.#reports.take(placement, master, this.#nowMs)) continue
-      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0 // a partition sealed for a merge serves no requests until the merge is decided
+      // A partition sealed for a merge serves no requests until the merge is decided.
+      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
         for (const member of placement.silent ?? []) {
@@ -172,7 +187,10 @@ export class Coordinator {
     this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
   }
 
-  /** Another member has connected to this node. If the link between the two was reported as broken, it now counts as working again. */
+  /**
+   * Another member has connected to this node. If the link between the two was reported as broken, it now counts as
+   * working again.
+   */
   memberConnected(member: MemberId, self: MemberId): void {
     this.#links.connected(self, member)
   }
@@ -192,8 +210,8 @@ export class Coordinator {
   }
 
   /**
-   * Brings the next check forward because the map or a partition has changed: it is due now if a plan is running, else `CHECK_EVERY_MS` after the
-   * last check.
+   * Brings the next check forward because the map or a partition has changed: it is due now if a plan is running, else
+   * `CHECK_EVERY_MS` after the last check.
    */
   checkSoon(): void {
     const map = this.#parts.system.coordinatorMap
@@ -206,7 +224,8 @@ export class Coordinator {
     const map = this.#parts.system.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
-      if (this.#undesiredSince.size > 0) this.#undesiredSince.clear() // `clear` allocates a table each time, and this runs in every main-loop pass
+      // `clear` allocates a table each time, and this runs in every main-loop pass.
+      if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
       this.#trackAbsences(nowMs)
       return
     }
@@ -228,8 +247,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether a leaving member may be removed from the map now. A member that asked to leave while shutting down may only be removed while the process
-   * that asked is still running. Once that process has exited, the request is void, and the member stays (`Departures`).
+   * Whether a leaving member may be removed from the map now. A member that asked to leave while shutting down may only
+   * be removed while the process that asked is still running. Once that process has exited, the request is void, and
+   * the member stays (`Departures`).
    */
   #mayRemove(map: ClusterMap, member: MemberId): boolean {
     const { health } = this.#parts
@@ -243,8 +263,9 @@ export class Coordinator {
   }
 
   /**
-   * Records absences and full disks while another node coordinates, so that this node knows how long members have been gone or present when it takes
-   * over. If each new coordinator started counting from 0, frequent changes of the coordinator could keep a lost member from ever being replaced.
+   * Records absences and full disks while another node coordinates, so that this node knows how long members have been
+   * gone or present when it takes over. If each new coordinator started counting from 0, frequent changes of the
+   * coordinator could keep a lost member from ever being replaced.
    */
   #trackAbsences(nowMs: number): void {
     if (nowMs < this.#trackedMs + CHECK_EVERY_MS) return
@@ -295,8 +316,8 @@ export class Coordinator {
   }
 
   /**
-   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest time. Only members without
-   * replicas are chosen, so they can be removed right afterwards.
+   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest
+   * time. Only members without replicas are chosen, so they can be removed right afterwards.
    */
   #removeLongGone(map: ClusterMap, nowMs: number): MapCommand[] {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
@@ -321,8 +342,8 @@ export class Coordinator {
   }
 
   /**
-   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member as present for at least
-   * that long. A firewall may separate the master and the member.
+   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member
+   * as present for at least that long. A firewall may separate the master and the member.
    */
   #isOutOfReach({ silent = [] }: GroupPlacement, member: MemberId): boolean {
     return (
@@ -331,7 +352,10 @@ export class Coordinator {
     )
   }
 
-  /** Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no use. */
+  /**
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no
+   * use.
+   */
   #isUseless(placement: GroupPlacement, member: MemberId): boolean {
     return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
   }
@@ -342,11 +366,13 @@ export class Coordinator {
   }
 
   /**
-   * The new desired voters of the system partition, or undefined if they stay as they are or its master has not reported yet. The choice starts from
-   * the current voters, not from the desired ones, so that another member is chosen if a desired voter cannot join the group.
+   * The new desired voters of the system partition, or undefined if they stay as they are or its master has not
+   * reported yet. The choice starts from the current voters, not from the desired ones, so that another member is
+   * chosen if a desired voter cannot join the group.
    *
-   * A new voter has to be connected to this node. Otherwise a member behind a firewall would gain and lose its vote over and over. A large cluster
-   * opens connections on demand, so there it is enough that the link to the member has not recently been reported as broken.
+   * A new voter has to be connected to this node. Otherwise a member behind a firewall would gain and lose its vote
+   * over and over. A large cluster opens connections on demand, so there it is enough that the link to the member has
+   * not recently been reported as broken.
    */
   #systemVoters(map: ClusterMap, nowMs: number): MemberId[] | undefined {
     const placement = this.#reports.of(SYSTEM_PARTITION)
@@ -378,9 +404,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether a voter of the system partition is leaving, while a member that would take over from it does not answer. Either that member returns, or
-   * the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the system partition with three voters, so it must not be reduced
-   * to one voter in the meantime.
+   * Whether a voter of the system partition is leaving, while a member that would take over from it does not answer.
+   * Either that member returns, or the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the
+   * system partition with three voters, so it must not be reduced to one voter in the meantime.
    */
   #isLeaveUncertain(map: ClusterMap, seated: readonly MemberId[]): boolean {
     const { isPresent } = this.#attendance
@@ -402,18 +428,20 @@ export class Coordinator {
   }
 
   /**
-   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts only if the master sent it after
-   * learning of a map that places no replica on the member. An older report may be from before the member got its replica.
+   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts
+   * only if the master sent it after learning of a map that places no replica on the member. An older report may be
+   * from before the member got its replica.
    *
-   * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts, however old it is. If there is no
-   * report from such a partition, an absent member may hold the vote that the partition needs. That member stays in the map until the partition
-   * has a master again, which happens when members return or an operator runs `gokeydb recover`.
+   * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts,
+   * however old it is. If there is no report from such a partition, an absent member may hold the vote that the
+   * partition needs. That member stays in the map until the partition has a master again, which happens when members
+   * return or an operator runs `gokeydb recover`.
    */
   #isEmpty(map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const since = this.#undesiredSince.get(member) ?? map.epoch
     this.#undesiredSince.set(member, since)
-    // Whether the member would have sent a report by now if it were the master of a partition. Being present is not enough: the member may have just
-    // failed, or may have returned so recently that its reports are still to come.
+    // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
+    // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
     const wouldHaveReported =
       this.#parts.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
@@ -432,7 +460,8 @@ export class Coordinator {
   }
 
   /**
-   * The progress of the plan that runs or ran last, or a preview of a new one. Returns undefined if this node is not the coordinator.
+   * The progress of the plan that runs or ran last, or a preview of a new one. Returns undefined if this node is not
+   * the coordinator.
    * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
    */
   plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
@@ -444,8 +473,8 @@ export class Coordinator {
   }
 
   /**
-   * How many partitions lack copies (`missing-copies.ts`). The result is cached, because every new node asks several times a second, and counting
-   * takes as long as a check of the placement.
+   * How many partitions lack copies (`missing-copies.ts`). The result is cached, because every new node asks several
+   * times a second, and counting takes as long as a check of the placement.
    */
   missingCopies(map: ClusterMap, nowMs: number): number {
     if (this.#missing?.map !== map || nowMs >= this.#missing.atMs + CHECK_EVERY_MS)
@@ -460,7 +489,8 @@ export class Coordinator {
         : this.#placer.completeGroups(map)
     const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
     if (this.#systemVoters(map, nowMs) !== undefined) toRepair.add(SYSTEM_PARTITION)
-    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs)) // a partition whose quorum is permanently lost cannot be copied
+    // A partition whose quorum is permanently lost cannot be copied.
+    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs))
     return missingCopies({
       map: { ...map, partitions },
       toRepair,

@@ -23,20 +23,27 @@ import type { CopyPlacement } from './scaling.js'
 import type { Setbacks } from './setbacks.js'
 
 /**
- * Some placement changes create no new copy (replica), for example a change of the preferred master (the member that should be the Raft leader).
- * One call of `placeCopies` returns at most this many of them. Changes to small partitions are not counted.
+ * Some placement changes create no new copy (replica), for example a change of the preferred master (the member that
+ * should be the Raft leader). One call of `placeCopies` returns at most this many of them. Changes to small partitions
+ * are not counted.
  */
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
 
-/** A copy that is of no use although its member runs, for example because the copy cannot be read (`GroupPlacement.unusable`). */
+/**
+ * A copy that is of no use although its member runs, for example because the copy cannot be read
+ * (`GroupPlacement.unusable`).
+ */
 export interface UnusableCopy {
   readonly partition: PartitionId
   readonly member: MemberId
 }
 
-/** Members that are present (not known to be down), but might never finish receiving a new copy (replica) of any partition. */
+/**
+ * Members that are present (not known to be down), but might never finish receiving a new copy (replica) of any
+ * partition.
+ */
 interface UnfitMembers {
   readonly all: readonly MemberId[]
   /** The members in `all` whose disks are full now, or that keep coming and going. */
@@ -51,13 +58,16 @@ export interface CopyPlacerParts {
   readonly links: BrokenLinks
   readonly unusable: Setbacks<UnusableCopy>
   readonly fullDisks: FullDisks
-  /** Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no use. */
+  /**
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no
+   * use.
+   */
   isUseless(placement: GroupPlacement, member: MemberId): boolean
 }
 
 /**
- * Chooses the members that should hold each partition's replicas: replaces missing copies, and balances replicas and preferred masters. It only
- * computes changes of the desired placement. The `Coordinator` decides when to propose them.
+ * Chooses the members that should hold each partition's replicas: replaces missing copies, and balances replicas and
+ * preferred masters. It only computes changes of the desired placement. The `Coordinator` decides when to propose them.
  */
 export class CopyPlacer implements CopyPlacement {
   readonly #parts: CopyPlacerParts
@@ -71,14 +81,14 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * The members that may hold replicas: those that are not leaving, and are present or expected back. If there are too few such members, leaving or
-   * absent members may be added.
+   * The members that may hold replicas: those that are not leaving, and are present or expected back. If there are too
+   * few such members, leaving or absent members may be added.
    */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
     const candidates = staying.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
-    // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not return soon, the leaving
-    // members will have to stay in the cluster (`ChangeProblems.isNeeded`).
+    // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not
+    // return soon, the leaving members will have to stay in the cluster (`ChangeProblems.isNeeded`).
     const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
     if (lackingCount > 0)
       candidates.push(
@@ -87,9 +97,9 @@ export class CopyPlacer implements CopyPlacement {
           .slice(0, lackingCount)
           .map(({ id }) => id)
       )
-    // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and their number is even, add an
-    // absent member: the number becomes odd, and all replicas vote. The partition still tolerates the same number of failures. But its quorum is
-    // larger, so each write must reach more disks.
+    // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and
+    // their number is even, add an absent member: the number becomes odd, and all replicas vote. The partition still
+    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks.
     const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0)
       candidates.push(absent)
@@ -97,9 +107,10 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in `partitions`.
-   * @param how `repair` only replaces missing copies, as far as the limits on concurrent moves allow. `repair-all` does the same, but ignores those
-   * limits. `balance` repairs and balances.
+   * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in
+   * `partitions`.
+   * @param how `repair` only replaces missing copies, as far as the limits on concurrent moves allow. `repair-all` does
+   * the same, but ignores those limits. `balance` repairs and balances.
    */
   placeCopies(
     map: ClusterMap,
@@ -109,30 +120,32 @@ export class CopyPlacer implements CopyPlacement {
   ): readonly MapCommand[] {
     const present = members.filter(this.#attendance.isPresent)
     if (present.length === 0) return []
-    // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay repairs of the others.
+    // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
+    // repairs of the others.
     const partitions = map.partitions.filter((partition) => !this.#parts.problems.isWithoutQuorum(partition))
     const unfit = this.#unfit(present)
     const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
     const attainable = partitions.map((partition, index) =>
       this.#attainable(map, partition, avoided[index] ?? [], nowMs)
     )
-    // `current` omits voters that the master cannot reach and copies for which a disk has no room, so that `nextMoves` replaces them. If there is no
-    // replacement, the partition keeps them.
+    // `current` omits voters that the master cannot reach and copies for which a disk has no room, so that `nextMoves`
+    // replaces them. If there is no replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) =>
       (attainable[index] ?? []).filter(
         (member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)
       )
     )
-    // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete (`#attainable`). `arriving` lists,
-    // for each member, the busy partitions that are moving to that member.
+    // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete
+    // (`#attainable`). `arriving` lists, for each member, the busy partitions that are moving to that member.
     const busy = new Set<number>()
     const arriving = new Map<MemberId, number[]>()
     partitions.forEach((partition, index) => {
       if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
       busy.add(index)
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
-      // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member may receive other partitions.
+      // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member
+      // may receive other partitions.
       if (this.#lacksAbleVoters(partition.id)) return
       for (const member of partition.replicas)
         if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
@@ -142,7 +155,8 @@ export class CopyPlacer implements CopyPlacement {
       partitions.flatMap((partition, index) => (busy.has(index) && this.#isStalled(partition) ? [index] : []))
     )
     const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
-    // In a cluster of two members, the same member is the only voter of every partition (`#inOrderOfRoles`), so preferred masters are not balanced.
+    // In a cluster of two members, the same member is the only voter of every partition (`#inOrderOfRoles`), so
+    // preferred masters are not balanced.
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
@@ -159,13 +173,14 @@ export class CopyPlacer implements CopyPlacement {
         repairsOnly,
         avoids
       })
-    // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the copy stays missing. A pure repair
-    // never chooses such a member. So if any member is avoided, repairs come first.
+    // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the
+    // copy stays missing. A pure repair never chooses such a member. So if any member is avoided, repairs come first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
-    // A member that cannot get its copy stays in the placement until a move replaces it, even if other moves have to finish first. Dropping the
-    // member earlier could leave two desired replicas, of which only one votes. The master would then take the vote away from a working replica.
+    // A member that cannot get its copy stays in the placement until a move replaces it, even if other moves have to
+    // finish first. Dropping the member earlier could leave two desired replicas, of which only one votes. The master
+    // would then take the vote away from a working replica.
     const awaitsTurn = (index: number): boolean => {
       const kept = attainable[index] ?? []
       return (
@@ -183,8 +198,8 @@ export class CopyPlacer implements CopyPlacement {
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
     if (how === 'repair-all') return this.#limitTrials(commands)
-    // Commands that only change the preferred master move no data, so the limits on moves do not apply to them. They have a limit of their own,
-    // because clients wait for each new master.
+    // Commands that only change the preferred master move no data, so the limits on moves do not apply to them. They
+    // have a limit of their own, because clients wait for each new master.
     let largeCount = 0
     return this.#limitTrials(commands)
       .filter((command) => !this.#isLargeWithoutCopy(command) || ++largeCount <= LARGE_CHANGES_MAX)
@@ -192,9 +207,10 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement. A placement of two replicas
-   * has only one voter, so going from three members to two would leave every write on a single disk. A voter that is not expected back is kept only
-   * if that makes the number of replicas odd. Keeping such a voter does not reduce the number of further failures that the partition tolerates.
+   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement.
+   * A placement of two replicas has only one voter, so going from three members to two would leave every write on a
+   * single disk. A voter that is not expected back is kept only if that makes the number of replicas odd. Keeping such
+   * a voter does not reduce the number of further failures that the partition tolerates.
    */
   keepingVotes(
     map: ClusterMap,
@@ -215,8 +231,8 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would probably never be complete.
-   * If the placement were proposed anyway, that copy would be withdrawn immediately.
+   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would
+   * probably never be complete. If the placement were proposed anyway, that copy would be withdrawn immediately.
    */
   takeBackCheck(
     map: ClusterMap,
@@ -254,7 +270,8 @@ export class CopyPlacer implements CopyPlacement {
   /** The members to avoid for every partition. */
   #unfit(present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
-    const failing = unusable.current.map(({ member }) => member) // the disk may be the reason, and fail for other partitions too
+    // The disk may be the reason, and fail for other partitions too.
+    const failing = unusable.current.map(({ member }) => member)
     const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#attendance.isFlapping(member))
     return {
       all: present.filter(
@@ -278,10 +295,10 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Present members that get no new copy of a partition because that copy might never be complete: their disks are nearly full or cannot be read, the
-   * partition's master does not reach them, or they keep coming and going. If that leaves too few members for all copies, the list is narrowed in
-   * steps until enough are left: first to the `unsteady` members, then to the unsteady members that do not have the partition's data yet, and finally
-   * to an empty list.
+   * Present members that get no new copy of a partition because that copy might never be complete: their disks are
+   * nearly full or cannot be read, the partition's master does not reach them, or they keep coming and going. If that
+   * leaves too few members for all copies, the list is narrowed in steps until enough are left: first to the `unsteady`
+   * members, then to the unsteady members that do not have the partition's data yet, and finally to an empty list.
    */
   #avoided(
     map: ClusterMap,
@@ -290,7 +307,8 @@ export class CopyPlacer implements CopyPlacement {
     { all, unsteady }: UnfitMembers
   ): readonly MemberId[] {
     const placement = this.#reports.of(id)
-    const master = replicas.find((member) => present.includes(member)) // the preferred master, or the next replica that is present
+    // The preferred master, or the next replica that is present.
+    const master = replicas.find((member) => present.includes(member))
     const useless =
       placement === undefined
         ? []
@@ -306,7 +324,10 @@ export class CopyPlacer implements CopyPlacement {
     return choices.find((avoided) => present.length - avoided.length >= map.replicaCount) ?? []
   }
 
-  /** The replicas, the preferred master first. If the first member does not reach all others, a present member that reaches them all comes first. */
+  /**
+   * The replicas, the preferred master first. If the first member does not reach all others, a present member that
+   * reaches them all comes first.
+   */
   #preferConnectedMaster(replicas: readonly MemberId[]): readonly MemberId[] {
     const reachesAll = (member: MemberId): boolean =>
       !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
@@ -317,12 +338,12 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a member that is not expected
-   * back. The second choice is a member whose disk is nearly full. Such a member is chosen only if all replicas are present and have their data, so
-   * that another replica can take over its vote.
-   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster map). This member is made the
-   * only voter of every other partition too, so that the cluster survives the loss of the other member. If each member were the voter of some
-   * partitions, the loss of either member would stop the cluster.
+   * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a
+   * member that is not expected back. The second choice is a member whose disk is nearly full. Such a member is chosen
+   * only if all replicas are present and have their data, so that another replica can take over its vote.
+   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
+   * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
+   * other member. If each member were the voter of some partitions, the loss of either member would stop the cluster.
    */
   #inOrderOfRoles(
     map: ClusterMap,
@@ -341,9 +362,10 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * A partition's desired replicas, without new ones that would probably never be complete: those on members that are not expected back, whose disks
-   * are nearly full, or that the master does not reach. A voter that waits for a snapshot on a full disk is left out too. Otherwise the move would
-   * never end, because the old copy is kept until that voter has its data.
+   * A partition's desired replicas, without new ones that would probably never be complete: those on members that are
+   * not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for a
+   * snapshot on a full disk is left out too. Otherwise the move would never end, because the old copy is kept until
+   * that voter has its data.
    */
   #attainable(
     map: ClusterMap,
@@ -365,9 +387,10 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the last plan (a change of the
-   * number of partitions) gets its copies once it is present. If all members that the file names for a partition were absent at that time, other
-   * members hold the partition's copies. The copies stay there until enough of the named members are present to take them all over.
+   * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the
+   * last plan (a change of the number of partitions) gets its copies once it is present. If all members that the file
+   * names for a partition were absent at that time, other members hold the partition's copies. The copies stay there
+   * until enough of the named members are present to take them all over.
    */
   completeGroups(map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -390,7 +413,10 @@ export class CopyPlacer implements CopyPlacement {
     })
   }
 
-  /** For each member whose disk has been full for too long, the partitions whose copies should move to other members. The largest are chosen. */
+  /**
+   * For each member whose disk has been full for too long, the partitions whose copies should move to other members.
+   * The largest are chosen.
+   */
   #surplus(map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
     const surplus = new Map<MemberId, ReadonlySet<PartitionId>>()
     for (const member of present) {
@@ -407,8 +433,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Whether a member should be replaced although the group already has its desired voters and learners: the partition's master does not reach the
-   * member, its copy is of no use, or its disk is full. False if there are too few other members to replace it (see `#avoided`).
+   * Whether a member should be replaced although the group already has its desired voters and learners: the partition's
+   * master does not reach the member, its copy is of no use, or its disk is full. False if there are too few other
+   * members to replace it (see `#avoided`).
    */
   #isToBeReplaced(
     { id, replicas }: MapPartition,
@@ -431,8 +458,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Whether a partition's move is waiting for something other than the transfer of data. That is so if the group has too few working voters, or if
-   * no desired member both lacks the data and can accept it. Such a move may last indefinitely, so it must not keep other partitions from moving.
+   * Whether a partition's move is waiting for something other than the transfer of data. That is so if the group has
+   * too few working voters, or if no desired member both lacks the data and can accept it. Such a move may last
+   * indefinitely, so it must not keep other partitions from moving.
    */
   #isStalled({ id, replicas }: MapPartition): boolean {
     const placement = this.#reports.of(id)
@@ -447,7 +475,10 @@ export class CopyPlacer implements CopyPlacement {
     )
   }
 
-  /** Whether a partition lacks a majority of voters that are present and can store entries. It might then be unable to commit the steps of a move. */
+  /**
+   * Whether a partition lacks a majority of voters that are present and can store entries. It might then be unable to
+   * commit the steps of a move.
+   */
   #lacksAbleVoters(id: PartitionId): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false
@@ -461,8 +492,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that tells whether all the given partitions may now begin to move to the given members. The function counts the moves under
-   * way, and those that it has allowed in earlier calls. A change that makes no new copy counts like the move of a small partition.
+   * Returns a function that tells whether all the given partitions may now begin to move to the given members. The
+   * function counts the moves under way, and those that it has allowed in earlier calls. A change that makes no new
+   * copy counts like the move of a small partition.
    */
   throttle(
     map: ClusterMap,

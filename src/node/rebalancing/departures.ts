@@ -7,15 +7,18 @@ import type { Coordinator } from './coordinator.js'
 /** Milliseconds between two checks. */
 const CHECK_EVERY_MS = 500
 /**
- * If a member that asked to leave is absent, the coordinator (the node that decides on placement) assumes that the member's process has exited.
- * A new coordinator waits this many ms before assuming so: if its own process has just started, it might not have heard from the member yet.
+ * If a member that asked to leave is absent, the coordinator (the node that decides on placement) assumes that the
+ * member's process has exited. A new coordinator waits this many ms before assuming so: if its own process has just
+ * started, it might not have heard from the member yet.
  */
 const SETTLE_MS = 2000
 
 /**
  * Cancels requests to leave the cluster, so that the member stays. This happens in two cases:
- * - A member's process asked to leave because it was shutting down, but exited before the member had been removed from the cluster.
- * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns the replicas to this member.
+ * - A member's process asked to leave because it was shutting down, but exited before the member had been removed from
+ *   the cluster.
+ * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns
+ *   the replicas to this member.
  */
 export class Departures {
   readonly #system: SystemPartition

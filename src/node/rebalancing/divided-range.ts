@@ -7,16 +7,19 @@ interface HeldCopy {
   readonly range: BucketRange | undefined
 }
 
-/** Some of a lost partition's buckets (parts of the key space), and the copy to restore them from. `source` is undefined if no copy is left. */
+/**
+ * Some of a lost partition's buckets (parts of the key space), and the copy to restore them from. `source` is undefined
+ * if no copy is left.
+ */
 export interface Piece<Copy> {
   readonly range: BucketRange
   readonly source: Copy | undefined
 }
 
 /**
- * Divides the buckets of a lost partition, so that each piece can be restored from the copies on a single member. Several pieces are needed if the
- * only surviving copies predate a merge that formed the partition, and no single member has copies of both halves. The pieces are halves, quarters
- * and so on.
+ * Divides the buckets of a lost partition, so that each piece can be restored from the copies on a single member.
+ * Several pieces are needed if the only surviving copies predate a merge that formed the partition, and no single
+ * member has copies of both halves. The pieces are halves, quarters and so on.
  * @param copies all copies from which the partition's keys can be restored
  * @param sourceOf returns the best of these copies for a given range of buckets
  */

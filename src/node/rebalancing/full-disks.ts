@@ -2,51 +2,66 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 
 /**
- * How long a report of a nearly full disk is valid, in ms. The master (Raft leader) of a group repeats its report every 30 s, so the report only
- * expires if the group has no master.
+ * How long a report of a nearly full disk is valid, in ms. The master (Raft leader) of a group repeats its report every
+ * 30 s, so the report only expires if the group has no master.
  */
 const REPORT_VALID_MS = 90_000
 /**
- * How long a member gets no new copies (replicas) after the last report that its disk is nearly full, in ms. A timeout is needed: waiting for a
- * report that the disk has room could take forever, because no master reports on a member without copies.
+ * How long a member gets no new copies (replicas) after the last report that its disk is nearly full, in ms. A timeout
+ * is needed: waiting for a report that the disk has room could take forever, because no master reports on a member
+ * without copies.
  */
 const AVOIDED_MS = 60_000
 /**
- * The upper limit of `FullDisk.avoidedMs`, the backoff during which a member gets no new copies. The backoff starts at `AVOIDED_MS`. It doubles
- * whenever new copies fill the disk up again, because data are then moved onto the disk only to be moved off again.
+ * The upper limit of `FullDisk.avoidedMs`, the backoff during which a member gets no new copies. The backoff starts at
+ * `AVOIDED_MS`. It doubles whenever new copies fill the disk up again, because data are then moved onto the disk only
+ * to be moved off again.
  */
 const AVOIDED_MS_MAX = 3_600_000
-/** How long a disk is remembered after its member becomes eligible for new copies again, in ms. The disk might take that long to fill up again. */
+/**
+ * How long a disk is remembered after its member becomes eligible for new copies again, in ms. The disk might take that
+ * long to fill up again.
+ */
 const REMEMBERED_MS = 3_600_000
 /**
- * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for the copies moved in one round to free
- * their space. With a lower value, more copies are moved than necessary; with a higher one, the disk stays full for longer, and the copies that
- * remain on it fall behind.
+ * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for the
+ * copies moved in one round to free their space. With a lower value, more copies are moved than necessary; with a
+ * higher one, the disk stays full for longer, and the copies that remain on it fall behind.
  */
 const ROUND_MS = 60_000
 
 interface FullDisk {
-  /** The partitions whose masters report the disk as nearly full, and the times of their last reports. Empty once the disk has room again. */
+  /**
+   * The partitions whose masters report the disk as nearly full, and the times of their last reports. Empty once the
+   * disk has room again.
+   */
   readonly reportedMs: Map<PartitionId, number>
   /** The time since which the disk has been full, apart from pauses shorter than `avoidedMs`. */
   sinceMs: number
   /** The time of the last report that the disk is nearly full. */
   lastMs: number
-  /** Whether a master has reported after `lastMs` that the disk has room again. No master reports this if the member has no copies left. */
+  /**
+   * Whether a master has reported after `lastMs` that the disk has room again. No master reports this if the member has
+   * no copies left.
+   */
   hasRoom: boolean
   avoidedMs: number
   /** The number of copies that the disk probably has room for, or Infinity if none has been moved off it yet. */
   keptCount: number
   /** The number of copies that the member held or was assigned at the last call of `plan`. */
   count: number
-  /** How many copies the next round moves off the disk. Doubles each time, so that all copies soon leave a disk that other programs have filled. */
+  /**
+   * How many copies the next round moves off the disk. Doubles each time, so that all copies soon leave a disk that
+   * other programs have filled.
+   */
   roundCount: number
   nextRoundMs: number
 }
 
 /**
- * Members whose disks are nearly full, according to the masters of their groups. They get no new copies. If a disk stays full, some of its copies are
- * moved to other members, more in each round until the disk has room. Moving all of them at once could fill the other disks too.
+ * Members whose disks are nearly full, according to the masters of their groups. They get no new copies. If a disk
+ * stays full, some of its copies are moved to other members, more in each round until the disk has room. Moving all of
+ * them at once could fill the other disks too.
  */
 export class FullDisks {
   readonly #replaceAfterMs: number
@@ -103,14 +118,18 @@ export class FullDisks {
     }
   }
 
-  /** Decides how many copies each full disk should keep. @param copiesOn the number of copies that a member holds or is assigned */
+  /**
+   * Decides how many copies each full disk should keep.
+   * @param copiesOn the number of copies that a member holds or is assigned
+   */
   plan(copiesOn: (member: MemberId) => number): void {
     const nowMs = this.#nowMs
     for (const [member, disk] of this.#disks) {
       const count = copiesOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
-      if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS // copies are still moving, or none were added
+      // Copies are still moving, or none were added.
+      if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS
       else if (nowMs < disk.nextRoundMs) continue
       else if (!isFull) disk.keptCount = count // the newly added copies have fitted on the disk for a whole round
       else if (count > 0 && nowMs - disk.sinceMs >= this.#replaceAfterMs) {
@@ -122,8 +141,9 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for `avoidedMs` after the last
-   * report. Without this delay, a copy could move back and forth between two full disks forever.
+   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for
+   * `avoidedMs` after the last report. Without this delay, a copy could move back and forth between two full disks
+   * forever.
    */
   isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -140,15 +160,18 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member's disk is nearly full, or was a short time ago. The recent past counts because the disk's present free space might just come
-   * from deleting a copy that did not fit.
+   * Whether a member's disk is nearly full, or was a short time ago. The recent past counts because the disk's present
+   * free space might just come from deleting a copy that did not fit.
    */
   wasFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < AVOIDED_MS)
   }
 
-  /** Whether a member gets no further copies, because its disk was full or already has as many copies as `mostCopies` allows. */
+  /**
+   * Whether a member gets no further copies, because its disk was full or already has as many copies as `mostCopies`
+   * allows.
+   */
   isAvoided(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return (
@@ -169,5 +192,7 @@ export class FullDisks {
   }
 }
 
-/** The current limit on the number of copies on a disk: twice as many as it has had room for so far, but at least one. */
+/**
+ * The current limit on the number of copies on a disk: twice as many as it has had room for so far, but at least one.
+ */
 const mostCopies = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

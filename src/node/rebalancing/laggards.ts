@@ -4,18 +4,19 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import type { MasterReports } from './master-reports.js'
 
 /**
- * Tracks members that have not died or left, but might fail to store what the masters (Raft leaders) send them: their disks are nearly full, or a
- * master does not hear from them. A plan (a change of the number of partitions) has to know these members before it begins a merge, because they can
- * prolong an outage: a partition that is being merged serves no requests after a log entry called the seal, and the merge has to wait until the
- * partition's replicas have stored that entry.
+ * Tracks members that have not died or left, but might fail to store what the masters (Raft leaders) send them: their
+ * disks are nearly full, or a master does not hear from them. A plan (a change of the number of partitions) has to know
+ * these members before it begins a merge, because they can prolong an outage: a partition that is being merged serves
+ * no requests after a log entry called the seal, and the merge has to wait until the partition's replicas have stored
+ * that entry.
  */
 export class Laggards {
   readonly #reports: Pick<MasterReports, 'of'>
   /** When each lagging member began to lag. */
   readonly #sinceMs = new Map<MemberId, number>()
   /**
-   * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows nothing about the disk of a member
-   * that has never answered it.
+   * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows
+   * nothing about the disk of a member that has never answered it.
    */
   #full: ReadonlySet<MemberId> = new Set()
   /** Members that did not store the last seal in time. */
@@ -59,7 +60,8 @@ export class Laggards {
   }
 
   /**
-   * Why a member might fail to store what a partition's master sends it, as text for operators. Returns undefined if the master knows of no problem.
+   * Why a member might fail to store what a partition's master sends it, as text for operators. Returns undefined if
+   * the master knows of no problem.
    */
   problemOf(map: ClusterMap, { id }: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { full = [], silent = [], unavailable = [], unusable = [] } = this.#reports.of(id) ?? {}
@@ -75,8 +77,9 @@ export class Laggards {
   }
 
   /**
-   * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is likely to store it. A nearly
-   * full disk may still have enough room for the seal, so it only counts as a problem after the member has failed to store a seal in time.
+   * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is
+   * likely to store it. A nearly full disk may still have enough room for the seal, so it only counts as a problem
+   * after the member has failed to store a seal in time.
    */
   sealProblemOf(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

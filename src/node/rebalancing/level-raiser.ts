@@ -10,7 +10,10 @@ import type { SystemPartition } from '../replicas/system-partition.js'
 
 /** How often the coordinator checks whether the level can rise, and repeats its questions, in ms. */
 const CHECK_EVERY_MS = 500
-/** The most members that are asked at one time. In a large cluster each question may open a connection, and one silent member blocks all anyway. */
+/**
+ * The most members that are asked at one time. In a large cluster each question may open a connection, and one silent
+ * member blocks all anyway.
+ */
 const ASKED_MAX = 16
 
 type LevelReply = Extract<ClusterMessage, { readonly kind: 'level-reply' }>
@@ -26,13 +29,17 @@ export interface LevelRaiserParts {
 }
 
 /**
- * Raises the cluster's level of commands, if this node is the coordinator, and answers the coordinator otherwise (`../../cluster-map/DESIGN.md`,
- * "Levels"). There are three steps: all members run a version that knows the next level; all promise on their disks never to run an older one; the
- * map gets the level. Nothing is sent or kept once the cluster has the level that this version knows.
+ * Raises the cluster's level of commands, if this node is the coordinator, and answers the coordinator otherwise
+ * (`../../cluster-map/DESIGN.md`, "Levels"). There are three steps: all members run a version that knows the next
+ * level; all promise on their disks never to run an older one; the map gets the level. Nothing is sent or kept once the
+ * cluster has the level that this version knows.
  */
 export class LevelRaiser {
   readonly #parts: LevelRaiserParts
-  /** The last answer of each member. A promise holds for good, but what a member knows holds only for the process that said it. */
+  /**
+   * The last answer of each member. A promise holds for good, but what a member knows holds only for the process that
+   * said it.
+   */
   readonly #answers = new Map<PeerId, LevelReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
 
@@ -97,7 +104,10 @@ export class LevelRaiser {
       system.proposeMap({ kind: 'raise', level, epoch: map.epoch })
   }
 
-  /** The level that a member's running process knows, from its handshake or its answer. Undefined if it has given neither, or is not running. */
+  /**
+   * The level that a member's running process knows, from its handshake or its answer. Undefined if it has given
+   * neither, or is not running.
+   */
   #knownBy(member: MemberId, peer: PeerId): number | undefined {
     const { levels, health } = this.#parts
     const answer = this.#answers.get(peer)

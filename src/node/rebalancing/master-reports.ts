@@ -3,7 +3,10 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { hasSameRoles, isMergedAway, rolesOf } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
-/** Copying a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this many bytes per key. */
+/**
+ * Copying a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this
+ * many bytes per key.
+ */
 const BYTES_PER_KEY = 1024
 
 /** A partition's last report, and the master that sent it. */
@@ -17,7 +20,10 @@ export interface ReportedPlacement extends GroupPlacement {
 export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member: MemberId): boolean =>
   (voters.includes(member) || learners.includes(member)) && incomplete?.includes(member) !== true
 
-/** The last report from the master (leader) of each partition's Raft group: which members have its replicas, and what data the replicas hold. */
+/**
+ * The last report from the master (leader) of each partition's Raft group: which members have its replicas, and what
+ * data the replicas hold.
+ */
 export class MasterReports {
   readonly #placements = new Map<PartitionId, ReportedPlacement>()
   /** A partition of at most this many bytes counts as small (`NodeTuning.smallPartitionBytes`). */
@@ -27,7 +33,9 @@ export class MasterReports {
     this.smallPartitionBytes = smallPartitionBytes
   }
 
-  /** Stores a report unless a newer one (by term, then by log index) is known. Returns whether the report was stored. */
+  /**
+   * Stores a report unless a newer one (by term, then by log index) is known. Returns whether the report was stored.
+   */
   take(placement: GroupPlacement, master: MemberId, receivedMs: number): boolean {
     const known = this.#placements.get(placement.partition)
     if (
@@ -68,8 +76,8 @@ export class MasterReports {
   }
 
   /**
-   * How much a partition counts against the limits on moving replicas: its bytes, plus `BYTES_PER_KEY` for each key. The result is 0 if the partition
-   * is small, and Infinity if its size has not been reported yet.
+   * How much a partition counts against the limits on moving replicas: its bytes, plus `BYTES_PER_KEY` for each key.
+   * The result is 0 if the partition is small, and Infinity if its size has not been reported yet.
    */
   weightOf(partition: PartitionId): number {
     const { sizeBytes, keyCount } = this.#placements.get(partition)?.slice ?? { sizeBytes: Infinity, keyCount: 0 }
@@ -77,7 +85,8 @@ export class MasterReports {
   }
 
   /**
-   * Whether a partition has its desired buckets (parts of the key space) and replicas according to its master's last report, and is not being merged.
+   * Whether a partition has its desired buckets (parts of the key space) and replicas according to its master's last
+   * report, and is not being merged.
    */
   isSettled({ id, range, replicas, merge }: MapPartition): boolean {
     const slice = this.#placements.get(id)?.slice

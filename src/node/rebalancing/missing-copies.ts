@@ -5,7 +5,10 @@ import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/inde
 
 export interface MissingCopiesView {
   readonly map: ClusterMap
-  /** Partitions that lack copies. The coordinator (the node that decides on placement) is about to choose new members for them. */
+  /**
+   * Partitions that lack copies. The coordinator (the node that decides on placement) is about to choose new members
+   * for them.
+   */
   readonly toRepair: ReadonlySet<PartitionId>
   /** The last report from a partition's master (Raft leader), or undefined if none has arrived yet. */
   reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
@@ -14,8 +17,9 @@ export interface MissingCopiesView {
 }
 
 /**
- * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than they could have. Until the
- * missing copies are complete, the loss of another member may destroy data. The following do not count as missing:
+ * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than
+ * they could have. Until the missing copies are complete, the loss of another member may destroy data. The following do
+ * not count as missing:
  * - A copy that is only moving to another member. The old copy stays until the new one is complete.
  * - A copy on an absent member that is expected back, unless the copy was incomplete when the member went away.
  * - A copy for a node that is listed in the configuration file but has never joined. That node may be started later.
@@ -29,17 +33,20 @@ export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCop
     if (report === undefined) return true
     const desired = replicas.filter(isAwaited)
     const voters = report.voters.filter(isAwaited)
-    // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new copy is complete.
+    // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new
+    // copy is complete.
     const learners = report.learners.filter(
       (member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true)
     )
-    // `voterCount` is how many voters the group can have, counting only members that are present or expected back. With an even number of replicas,
-    // one is a learner (`rolesOf`). Two examples:
-    // - Five members are desired and one is gone. The other four make three voters and a learner, so three voters are enough.
-    // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the configuration file, the learner is
-    //   not promoted to replace that voter. So two voters are enough.
+    // `voterCount` is how many voters the group can have, counting only members that are present or expected back. With
+    // an even number of replicas, one is a learner (`rolesOf`). Two examples:
+    // - Five members are desired and one is gone. The other four make three voters and a learner, so three voters are
+    //   enough.
+    // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the
+    //   configuration file, the learner is not promoted to replace that voter. So two voters are enough.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
-    // A single learner is not promoted if that would make the number of voters even, and no voter leaves (`nextStep`). It would wait for ever.
+    // A single learner is not promoted if that would make the number of voters even, and no voter leaves (`nextStep`).
+    // It would wait for ever.
     const isLearnerEnough =
       report.voters.length % 2 === 1 &&
       report.voters.every((member) => rolesOf(replicas).voters.includes(member)) &&

@@ -5,20 +5,26 @@ import type { MessageRelay } from '../coordination/message-relay.js'
 import type { Coordinator } from './coordinator.js'
 import type { ReportedPlacement } from './master-reports.js'
 
-/** In clusters of up to this many members, each partition's master (Raft leader) sends its placement reports to every member. */
+/**
+ * In clusters of up to this many members, each partition's master (Raft leader) sends its placement reports to every
+ * member.
+ */
 const REPORT_TO_ALL_MAX = 32
 
 /**
- * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group) always listen, because any of
- * them can become that group's leader. That leader is the coordinator, which decides on placement. In small clusters, all other members listen too,
- * and use the reports for their `/status`.
+ * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group)
+ * always listen, because any of them can become that group's leader. That leader is the coordinator, which decides on
+ * placement. In small clusters, all other members listen too, and use the reports for their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
   members
     .filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id)))
     .map(({ id }) => id)
 
-/** Sends this node's reports about the partitions whose master it is, and gives access to the reports that other masters have sent here. */
+/**
+ * Sends this node's reports about the partitions whose master it is, and gives access to the reports that other masters
+ * have sent here.
+ */
 export class PlacementReports {
   readonly #cluster: ClusterView
   readonly #relay: MessageRelay
@@ -36,8 +42,8 @@ export class PlacementReports {
   }
 
   /**
-   * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's `/status` shows how many more
-   * nodes the cluster can lose.
+   * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's
+   * `/status` shows how many more nodes the cluster can lose.
    * @param diskHangsMs how long this node's current disk write has been overdue, or undefined if its disk does not hang
    */
   send(placements: readonly GroupPlacement[], diskHangsMs?: number): void {
@@ -53,7 +59,10 @@ export class PlacementReports {
     })
   }
 
-  /** The last report of a partition's master. Undefined if none has arrived yet, or if masters do not report to this node. */
+  /**
+   * The last report of a partition's master. Undefined if none has arrived yet, or if masters do not report to this
+   * node.
+   */
   of(partition: PartitionId): ReportedPlacement | undefined {
     return this.isListener ? this.#coordinator.reportOf(partition) : undefined
   }

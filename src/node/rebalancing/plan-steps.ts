@@ -16,8 +16,8 @@ export interface PlannedPartition {
 }
 
 /**
- * The members that the configuration file assigns to the partition that begins at hash bucket `firstBucket`. Returns undefined if replicas are
- * placed automatically, by the coordinator (the node that directs rebalancing).
+ * The members that the configuration file assigns to the partition that begins at hash bucket `firstBucket`. Returns
+ * undefined if replicas are placed automatically, by the coordinator (the node that directs rebalancing).
  */
 export function groupAt(
   { partitionCount, groups }: ClusterShape,
@@ -27,9 +27,9 @@ export function groupAt(
 }
 
 /**
- * All steps from the current partitions to the desired number and placement, in the order of execution. First, partitions with too many buckets are
- * split in place. Then those with too few buckets are merged in pairs of neighbours, after each pair has been moved to the same members. All other
- * moves come last.
+ * All steps from the current partitions to the desired number and placement, in the order of execution. First,
+ * partitions with too many buckets are split in place. Then those with too few buckets are merged in pairs of
+ * neighbours, after each pair has been moved to the same members. All other moves come last.
  * @param members the members that may hold replicas, if the coordinator places them
  */
 export function planSteps(
@@ -63,7 +63,10 @@ function split(planned: readonly PlannedPartition[], sizeGoal: number, steps: Pl
   })
 }
 
-/** Merges each of the smallest partitions with its right neighbour, which has the same size. Larger partitions are left as they are. */
+/**
+ * Merges each of the smallest partitions with its right neighbour, which has the same size. Larger partitions are left
+ * as they are.
+ */
 function merge(planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep[]): PlannedPartition[] {
   const smallest = Math.min(...planned.map(({ bucketCount }) => bucketCount))
   const merged: PlannedPartition[] = []

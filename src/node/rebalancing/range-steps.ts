@@ -5,8 +5,8 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { SliceCommand } from '../../../protocols/kv/index.js'
 
 /**
- * What a partition's master (Raft leader) passes to `nextSliceCommand`: the buckets (parts of the key space) that the partition has now, and the
- * cluster map, which says which buckets it should have.
+ * What a partition's master (Raft leader) passes to `nextSliceCommand`: the buckets (parts of the key space) that the
+ * partition has now, and the cluster map, which says which buckets it should have.
  */
 export interface RangeView {
   readonly self: MemberId
@@ -17,11 +17,11 @@ export interface RangeView {
 }
 
 /**
- * The next log entry that brings a partition closer to the buckets that the map assigns to it. Returns undefined if there is nothing to do, or if
- * the master of another partition has to act first.
+ * The next log entry that brings a partition closer to the buckets that the map assigns to it. Returns undefined if
+ * there is nothing to do, or if the master of another partition has to act first.
  *
- * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`). Otherwise it could repeat
- * changes that were made long ago.
+ * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`).
+ * Otherwise it could repeat changes that were made long ago.
  */
 export function nextSliceCommand({
   self,
@@ -40,7 +40,8 @@ export function nextSliceCommand({
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge
   const last = merge === undefined || neighbour === undefined ? placed.range.last : neighbour.range.last
   if (range.last > last) {
-    // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition at a time, rightmost first.
+    // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition
+    // at a time, rightmost first.
     const right = partitionAt(map, range.last)
     assert(
       right.id !== partition,

@@ -45,12 +45,15 @@ export interface RebalancerParts {
 }
 
 /**
- * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement, `Reconciler` moves the replicas of
- * the partitions that this node leads towards that placement, and `CoordinatorClient` passes on operators' requests.
- * Every node has a `Rebalancer`, whatever its role.
+ * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
+ * `Reconciler` moves the replicas of the partitions that this node leads towards that placement, and
+ * `CoordinatorClient` passes on operators' requests. Every node has a `Rebalancer`, whatever its role.
  */
 export class Rebalancer {
-  /** Passes requests of this node's clients on to the coordinator: the master (Raft leader) of the system partition, which holds the cluster map. */
+  /**
+   * Passes requests of this node's clients on to the coordinator: the master (Raft leader) of the system partition,
+   * which holds the cluster map.
+   */
   readonly client: CoordinatorClient
   /** Answers requests if this node is the coordinator. */
   readonly service: CoordinatorService
@@ -76,8 +79,9 @@ export class Rebalancer {
   readonly #relay: MessageRelay
   readonly #hanging = new HangingDisks()
   /**
-   * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may include this node).
-   * While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs` ignores that deadline.
+   * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
+   * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
+   * ignores that deadline.
    */
   #isPlaced = false
   #map: ClusterMap | undefined
@@ -145,21 +149,24 @@ export class Rebalancer {
   }
 
   /**
-   * The failure tolerance (how many nodes can fail while the data stays available) to assume for a partition if its master has not reported the
-   * state of its replicas to this node. Implements `ToleranceView.reported`.
+   * The failure tolerance (how many nodes can fail while the data stays available) to assume for a partition if its
+   * master has not reported the state of its replicas to this node. Implements `ToleranceView.reported`.
    */
   reportedTolerance(nowMs: number): number | undefined {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)
   }
 
-  /** A newly joined node asks the coordinator how many partitions lack copies. This is the last answer, or undefined if there is none yet. */
+  /**
+   * A newly joined node asks the coordinator how many partitions lack copies. This is the last answer, or undefined if
+   * there is none yet.
+   */
   get missingCopies(): number | undefined {
     return this.#newcomer.missing
   }
 
   /**
-   * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the cluster applies the edits, or if
-   * the coordinator has not answered yet.
+   * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the
+   * cluster applies the edits, or if the coordinator has not answered yet.
    */
   get fileRefusal(): string | undefined {
     return this.#file.refusal

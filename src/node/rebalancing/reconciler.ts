@@ -28,43 +28,52 @@ import { spareCopiesOf, withoutSpares } from './spare-copies.js'
 import { addUseless } from './useless-copies.js'
 import type { UselessCopies } from './useless-copies.js'
 
-/** Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key space). */
+/**
+ * Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key
+ * space).
+ */
 const STEP_EVERY_MS = 100
 /**
- * Milliseconds between the splits of two neighbouring partitions, when all partitions have to split. The partitions are divided into blocks of
- * `SPLITS_IN_TURN` neighbours. Within a block, they split one after another. All blocks start at the same time.
+ * Milliseconds between the splits of two neighbouring partitions, when all partitions have to split. The partitions are
+ * divided into blocks of `SPLITS_IN_TURN` neighbours. Within a block, they split one after another. All blocks start at
+ * the same time.
  */
 const SPLIT_EVERY_MS = 100
 const SPLITS_IN_TURN = 8
 /**
- * Milliseconds between two checks while a partition is sealed for a merge (it serves no requests) or has an even number of voters (it tolerates fewer
- * failures).
+ * Milliseconds between two checks while a partition is sealed for a merge (it serves no requests) or has an even number
+ * of voters (it tolerates fewer failures).
  */
 const SHORT_STEP_EVERY_MS = 10
 /**
- * Milliseconds between two checks while any replica on this node is active. These checks notice when this node has become the master (Raft leader) of
- * another partition. A change of the cluster map causes a check at once.
+ * Milliseconds between two checks while any replica on this node is active. These checks notice when this node has
+ * become the master (Raft leader) of another partition. A change of the cluster map causes a check at once.
  */
 const CHECK_EVERY_MS = 1000
 /** Milliseconds between two checks while all replicas are idle. Regular reports still have to be sent. */
 const CHECK_AT_REST_EVERY_MS = 10_000
 /**
- * Milliseconds between two reports from a group's master in the following cases. Reports are repeated because earlier ones may have been missed.
+ * Milliseconds between two reports from a group's master in the following cases. Reports are repeated because earlier
+ * ones may have been missed.
  * - The group does not have its desired replicas and buckets yet.
- * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator, which decides on placement,
- *   has a report on every partition.
+ * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator,
+ *   which decides on placement, has a report on every partition.
  * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
  */
 const REPORT_MOVING_EVERY_MS = 1000
 /** Milliseconds between two reports on any other group. */
 const REPORT_SETTLED_EVERY_MS = 30_000
 /**
- * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a process that was
- * restarted is running again, or the failure detector no longer counts it as live. So a restart alone is not reported.
+ * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a
+ * process that was restarted is running again, or the failure detector no longer counts it as live. So a restart alone
+ * is not reported.
  */
 const UNHEARD_TIMEOUTS = 2
 
-/** A running follower answers within this fraction of an election timeout, because even an idle follower is contacted 2.5 times per timeout. */
+/**
+ * A running follower answers within this fraction of an election timeout, because even an idle follower is contacted
+ * 2.5 times per timeout.
+ */
 const JUST_ANSWERED_SHARE = 0.6
 
 /** The parts of the node that the reconciler works with. */
@@ -93,8 +102,8 @@ interface Progress {
 }
 
 /**
- * Carries out the desired placement for the groups whose master is this node: changes their replicas and buckets one step at a time, and reports the
- * groups' state to the coordinator.
+ * Carries out the desired placement for the groups whose master is this node: changes their replicas and buckets one
+ * step at a time, and reports the groups' state to the coordinator.
  */
 export class Reconciler {
   readonly #parts: ReconcilerParts
@@ -103,11 +112,16 @@ export class Reconciler {
   /** Milliseconds of silence after which a member's replica should move to another member. */
   readonly #replaceAfterMs: number
   readonly #progress = new Map<PartitionId, Progress>()
-  /** For each partition, the log position of the last proposed change to its buckets. The change may still be unapplied. */
+  /**
+   * For each partition, the log position of the last proposed change to its buckets. The change may still be unapplied.
+   */
   readonly #proposed = new Map<PartitionId, AppliedPosition>()
   /** The time at which each partition that has to split will be split. */
   readonly #splitAtMs = new Map<PartitionId, number>()
-  /** For each replica that the map no longer places on this node, when it will next ask its group whether it was removed. */
+  /**
+   * For each replica that the map no longer places on this node, when it will next ask its group whether it was
+   * removed.
+   */
   readonly #askAgainAtMs = new Map<PartitionId, number>()
   /** For each group whose master is this node, how long each follower's copy has been useless (see `#unusable`). */
   readonly #useless = new Map<PartitionId, UselessCopies>()
@@ -141,7 +155,8 @@ export class Reconciler {
   }
 
   /**
-   * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted and lost them.
+   * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted
+   * and lost them.
    */
   memberConnected(member: MemberId): void {
     if (!this.#listeners.includes(member)) return
@@ -226,7 +241,8 @@ export class Reconciler {
     const seal =
       slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
-    const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax) // followers in quiescent (unused) groups answer rarely
+    // Followers in quiescent (unused) groups answer rarely.
+    const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
     const { followers } = replica.group
     const silent = followers
       .filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member))
@@ -302,8 +318,8 @@ export class Reconciler {
   }
 
   /**
-   * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they lack the partition's data.
-   * While there are any, the next check follows soon.
+   * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they
+   * lack the partition's data. While there are any, the next check follows soon.
    */
   #unavailable(followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
     const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
@@ -319,10 +335,11 @@ export class Reconciler {
   }
 
   /**
-   * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have no state. An absent learner
-   * is only listed if its node has never joined, or if it lacked data when it went away. Reporting it only once its node is up would be too late:
-   * the coordinator may hear from that node before this master's next report, and would assume that the learner has all data. While a live learner
-   * lacks data, the next check follows soon.
+   * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have
+   * no state. An absent learner is only listed if its node has never joined, or if it lacked data when it went away.
+   * Reporting it only once its node is up would be too late: the coordinator may hear from that node before this
+   * master's next report, and would assume that the learner has all data. While a live learner lacks data, the next
+   * check follows soon.
    * @param known the members that this master has last reported as incomplete
    */
   #incomplete(
@@ -350,13 +367,15 @@ export class Reconciler {
   }
 
   /**
-   * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be read, contradicts this master's
-   * log, does not fit on the disk, or cannot be created because another partition's replica on that node still holds the same buckets.
+   * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be
+   * read, contradicts this master's log, does not fit on the disk, or cannot be created because another partition's
+   * replica on that node still holds the same buckets.
    */
   #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers
       .filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
-        const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy) // a new copy that got no snapshot, perhaps because it does not fit on the disk
+        // A new copy that got no snapshot, perhaps because it does not fit on the disk.
+        const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy)
         const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
         return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
       })
@@ -370,7 +389,10 @@ export class Reconciler {
     return [...copies.msOf].filter(([, ms]) => ms >= this.#replaceAfterMs).map(([member]) => member)
   }
 
-  /** Whether a member's process is alive and connected to this node, so that its silence in one group concerns only that group. */
+  /**
+   * Whether a member's process is alive and connected to this node, so that its silence in one group concerns only that
+   * group.
+   */
   #isReached(member: MemberId): boolean {
     return this.#parts.health.isConnected(member) === true && this.#isAlive(member)
   }
@@ -388,17 +410,19 @@ export class Reconciler {
   }
 
   /**
-   * Deletes a replica once its group has removed it. Called for replicas that are not desired on this node or have lost their log. A replica that is
-   * not desired and has no contact with a leader asks its group whether it was removed. A desired replica need not ask: it is still a member, and the
-   * leader will contact it.
+   * Deletes a replica once its group has removed it. Called for replicas that are not desired on this node or have lost
+   * their log. A replica that is not desired and has no contact with a leader asks its group whether it was removed. A
+   * desired replica need not ask: it is still a member, and the leader will contact it.
    */
   #retireIfRemoved(replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
     const { retiredIndex } = replica
-    if (replica.group.isContradicted) return // this replica may have the last copy of acknowledged writes: the operator has to decide
+    // This replica may have the last copy of acknowledged writes: the operator has to decide.
+    if (replica.group.isContradicted) return
     const { lastLeaderContactMs, configuration, isInstalling, appliedIndex, commitIndex } = replica.group
     if (retiredIndex !== undefined) {
       if (replica.isReceiving) return // deleted when the stream has ended
-      if (!isInstalling && appliedIndex < commitIndex) return // an unapplied entry may be a split, and the new partition needs its replica here
+      // An unapplied entry may be a split, and the new partition needs its replica here.
+      if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#parts.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
       this.#askAgainAtMs.delete(replica.partition)
       this.#parts.replicas.retire(replica, retiredIndex)
@@ -414,7 +438,10 @@ export class Reconciler {
     replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
   }
 
-  /** The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies are left out. */
+  /**
+   * The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies
+   * are left out.
+   */
   #currentRoles(
     { partition, group: { configuration, followers } }: Replica,
     map: ClusterMap,
@@ -429,9 +456,10 @@ export class Reconciler {
   }
 
   /**
-   * Takes the next step of a partition towards its desired buckets and replicas. A partition splits before its replicas move, so that new replicas
-   * get only the buckets that the map assigns to the partition. It is sealed for a merge only after its replicas have moved. From then on, the set of
-   * replicas does not change until the merge is complete, so that all of them reach the seal in the log.
+   * Takes the next step of a partition towards its desired buckets and replicas. A partition splits before its replicas
+   * move, so that new replicas get only the buckets that the map assigns to the partition. It is sealed for a merge
+   * only after its replicas have moved. From then on, the set of replicas does not change until the merge is complete,
+   * so that all of them reach the seal in the log.
    * @returns whether there is nothing left to do
    */
   #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
@@ -458,8 +486,8 @@ export class Reconciler {
   }
 
   /**
-   * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes with a replica busy. So
-   * neighbours split one after another.
+   * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes
+   * with a replica busy. So neighbours split one after another.
    */
   #isSplitDue(partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
     const position = partitionById(map, partition)?.position ?? 0
@@ -491,7 +519,8 @@ export class Reconciler {
         isPresent: nowMs - answeredMs <= this.#silenceMsMax,
         isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
         hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
-        // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that answers.
+        // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that
+        // answers.
         isCaughtUp: isCaughtUp && matchIndex >= configuration.index
       })
     )
@@ -530,9 +559,10 @@ export class Reconciler {
   }
 
   /**
-   * Reports how far a group's seal (the log entry that stops the partition for a merge) is replicated. The report gives a log position at or after
-   * the seal, and lists the replicas that have not stored the log up to that position.
-   * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log that far.
+   * Reports how far a group's seal (the log entry that stops the partition for a merge) is replicated. The report gives
+   * a log position at or after the seal, and lists the replicas that have not stored the log up to that position.
+   * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log
+   * that far.
    */
   #sealed({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group

@@ -9,22 +9,25 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { RemainingCopies } from './remaining-copies.js'
 
-/** Members that have not yet reported their copies (the replicas that they hold) are asked again at this interval, in ms. */
+/**
+ * Members that have not yet reported their copies (the replicas that they hold) are asked again at this interval, in
+ * ms.
+ */
 const ASK_EVERY_MS = 300
 /**
- * How long a member's answer (its list of copies) stays valid, in ms. Although a group without a quorum does not change, answers have to expire,
- * because the member may restart or lose its disk.
+ * How long a member's answer (its list of copies) stays valid, in ms. Although a group without a quorum does not
+ * change, answers have to expire, because the member may restart or lose its disk.
  */
 const ANSWER_MS = 5000
 /**
- * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a master (Raft leader).
- * The failure detector needs this time to tell lost members from running ones.
+ * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a
+ * master (Raft leader). The failure detector needs this time to tell lost members from running ones.
  */
 const SETTLE_MS = 5000
 /**
- * Once this many ms have passed since the operator declared a member lost, that member counts as gone, unless it is certainly running. The failure
- * detector alone can take longer: in a large cluster, a node that has lost all other members suspects each of them for half a minute, because
- * no other member is left to confirm the suspicions.
+ * Once this many ms have passed since the operator declared a member lost, that member counts as gone, unless it is
+ * certainly running. The failure detector alone can take longer: in a large cluster, a node that has lost all other
+ * members suspects each of them for half a minute, because no other member is left to confirm the suspicions.
  */
 const SUSPECT_MS_MAX = 10_000
 /** How long an answer stays valid, in ms, while a group without a master might be electing one. */
@@ -48,10 +51,11 @@ interface Answer {
 }
 
 /**
- * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group that has no quorum without them
- * continues from the newest remaining copy. Nothing is decided before all members that are present (not known to be down) have reported their copies.
- * The cluster map then names the one member on which each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a
- * `Recovery`, not only the coordinator (the node that manages the map).
+ * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
+ * that has no quorum without them continues from the newest remaining copy. Nothing is decided before all members that
+ * are present (not known to be down) have reported their copies. The cluster map then names the one member on which
+ * each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a `Recovery`, not only the
+ * coordinator (the node that manages the map).
  */
 export class Recovery {
   readonly #parts: RecoveryParts
@@ -60,13 +64,13 @@ export class Recovery {
   readonly #id: number
   #askAtMs = -Infinity
   /**
-   * For each set of members to declare lost: when its recovery was first and last requested. The request is repeated until it is decided. Two
-   * operators may name different members at the same time.
+   * For each set of members to declare lost: when its recovery was first and last requested. The request is repeated
+   * until it is decided. Two operators may name different members at the same time.
    */
   readonly #requested = new Map<string, { readonly sinceMs: number; readonly lastMs: number }>()
   /**
-   * The members to ask, and the first epoch (version) of the map with exactly these members. Answers from earlier epochs are ignored: a group may
-   * have been recovered on another member in the meantime.
+   * The members to ask, and the first epoch (version) of the map with exactly these members. Answers from earlier
+   * epochs are ignored: a group may have been recovered on another member in the meantime.
    */
   #members: ClusterMap['members'] = []
   #sinceEpoch = toEpoch(0)
@@ -90,8 +94,9 @@ export class Recovery {
   }
 
   get #own(): Omit<Answer, 'heardMs'> {
-    // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them.
-    // One that has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode the entry.
+    // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them. One that
+    // has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode
+    // the entry.
     const counted = this.#parts.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const copies = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
@@ -111,8 +116,9 @@ export class Recovery {
   }
 
   /**
-   * Whether the decision has to wait for facts that will be known in a moment: a member that was just killed still seems present, a member that has
-   * just joined is not known everywhere yet, or some members have not reported their copies.
+   * Whether the decision has to wait for facts that will be known in a moment: a member that was just killed still
+   * seems present, a member that has just joined is not known everywhere yet, or some members have not reported their
+   * copies.
    */
   isOpen(map: ClusterMap, command: Recover, nowMs: number): boolean {
     const { health } = this.#parts
@@ -141,7 +147,10 @@ export class Recovery {
     return sinceMs
   }
 
-  /** Asks all present members, except those in `gone`, which copies they have. Returns whether all of them have answered recently. */
+  /**
+   * Asks all present members, except those in `gone`, which copies they have. Returns whether all of them have answered
+   * recently.
+   */
   #haveAllAnswered(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
     const { cluster, relay, health } = this.#parts
     if (map.members !== this.#members) {
@@ -163,8 +172,8 @@ export class Recovery {
   }
 
   /**
-   * Why the groups cannot be recovered with these members declared lost, or undefined if they can. One reason is an absent member that is not
-   * declared lost: it may have the only copy of some keys.
+   * Why the groups cannot be recovered with these members declared lost, or undefined if they can. One reason is an
+   * absent member that is not declared lost: it may have the only copy of some keys.
    */
   problem(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
     const { cluster, health } = this.#parts
@@ -182,18 +191,23 @@ export class Recovery {
       : `${names(absent)} cannot be reached either, and may have the only copy of some keys: start ${absent.length > 1 ? 'them' : 'it'}, or declare ${absent.length > 1 ? 'them' : 'it'} lost as well`
   }
 
-  /** Completes a `recover` command with facts that only the coordinator knows: which groups to recover, and on which member each continues. */
+  /**
+   * Completes a `recover` command with facts that only the coordinator knows: which groups to recover, and on which
+   * member each continues.
+   */
   complete(map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
     return { kind: 'recover', lost, groups }
   }
 
   /**
-   * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect its master, which is the
-   * coordinator. Called when a node other than the coordinator is asked for a recovery. The member with the newest copy of the system partition's log
-   * continues from that copy. If no copy is left, the first remaining member continues from its own cluster map, as soon as no other member has a
-   * newer map. All nodes choose the same member, so that there are never two coordinators.
-   * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not decided yet
+   * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect
+   * its master, which is the coordinator. Called when a node other than the coordinator is asked for a recovery. The
+   * member with the newest copy of the system partition's log continues from that copy. If no copy is left, the first
+   * remaining member continues from its own cluster map, as soon as no other member has a newer map. All nodes choose
+   * the same member, so that there are never two coordinators.
+   * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not
+   * decided yet
    */
   recoverMap(command: Recover, nowMs: number): string | undefined {
     const {
@@ -218,7 +232,10 @@ export class Recovery {
     return undefined
   }
 
-  /** The copies reported by members that are not declared lost. A lost member may have reported its copies before it was declared lost. */
+  /**
+   * The copies reported by members that are not declared lost. A lost member may have reported its copies before it was
+   * declared lost.
+   */
   #remaining(lost: readonly MemberId[]): RemainingCopies {
     return new RemainingCopies(
       [...this.#answers].flatMap(([member, { copies }]) => (lost.includes(member) ? [] : [[member, copies] as const]))
@@ -227,8 +244,9 @@ export class Recovery {
 }
 
 /**
- * Whether a master has a voter that needs a snapshot and whose disk is full. That voter still replies, so the master does not step down, but it
- * stores no entries. If the group needs that voter for a quorum, it commits nothing, as if it had no master.
+ * Whether a master has a voter that needs a snapshot and whose disk is full. That voter still replies, so the master
+ * does not step down, but it stores no entries. If the group needs that voter for a quorum, it commits nothing, as if
+ * it had no master.
  */
 function hasStuckVoter({ followers, fullMembers }: GroupView): boolean {
   return followers.some(

@@ -12,7 +12,10 @@ interface Found extends GroupCopy {
   readonly member: MemberId
 }
 
-/** The copies that survive after some members were lost for good. Works out how each partition's Raft group can continue from these copies. */
+/**
+ * The copies that survive after some members were lost for good. Works out how each partition's Raft group can continue
+ * from these copies.
+ */
 export class RemainingCopies {
   readonly #byPartition = new Map<PartitionId, readonly Found[]>()
   readonly #newest = new Map<PartitionId, Found>()
@@ -54,25 +57,27 @@ export class RemainingCopies {
   }
 
   /**
-   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term must be higher than the terms of
-   * earlier recoveries, even if no copy is left. Otherwise the new master's reports would look outdated. The map does not record the earlier terms,
-   * so its epoch (version) is used instead. That works because each recovery raises the epoch by at least the number of terms that it skips.
+   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term
+   * must be higher than the terms of earlier recoveries, even if no copy is left. Otherwise the new master's reports
+   * would look outdated. The map does not record the earlier terms, so its epoch (version) is used instead. That works
+   * because each recovery raises the epoch by at least the number of terms that it skips.
    */
   nextSystemTerm({ epoch }: ClusterMap): Term {
     return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
   }
 
   /**
-   * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with the newest copy. If no copy of a
-   * partition is left, its keys may be in copies of other partitions, from before a split or a merge. If the copies needed are spread over several
-   * members, the partition is divided: it keeps the start of its range of buckets (parts of the key space), and new partitions get the rest. The new
-   * partitions get the next free ids, and are listed in the result after the divided partition.
+   * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with
+   * the newest copy. If no copy of a partition is left, its keys may be in copies of other partitions, from before a
+   * split or a merge. If the copies needed are spread over several members, the partition is divided: it keeps the
+   * start of its range of buckets (parts of the key space), and new partitions get the rest. The new partitions get the
+   * next free ids, and are listed in the result after the divided partition.
    * @param remaining the members that can take over a partition that has no surviving copy
    */
   recoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => (this.canContinue(id) ? [id] : [])))
-    // Keys are not restored from the copies of a group that needs no recovery. The exception is a copy that predates a split: it still has buckets
-    // that its group no longer has.
+    // Keys are not restored from the copies of a group that needs no recovery. The exception is a copy that predates a
+    // split: it still has buckets that its group no longer has.
     const isOlder = ({ partition, range }: Found): boolean =>
       (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
     const sources = [...this.#byPartition.values()].flatMap((copies) =>
@@ -112,7 +117,10 @@ export class RemainingCopies {
     })
   }
 
-  /** Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists that neighbour. */
+  /**
+   * Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists
+   * that neighbour.
+   */
   #hasAbsorbed({ id }: MapPartition, { range, merge }: MapPartition): boolean {
     const newest = this.#newest.get(id)
     return (
@@ -125,8 +133,9 @@ export class RemainingCopies {
   }
 
   /**
-   * Whether a group has no master, and needs every remaining voter for a quorum. If this state lasts, the voters cannot reach each other. It is then
-   * safe to continue from the newest of their logs: that log has all committed entries, and the other voters are too few to commit more.
+   * Whether a group has no master, and needs every remaining voter for a quorum. If this state lasts, the voters cannot
+   * reach each other. It is then safe to continue from the newest of their logs: that log has all committed entries,
+   * and the other voters are too few to commit more.
    */
   #isDeadlocked({ partition, voters }: GroupCopy): boolean {
     const remaining = this.#votersOf(partition, voters)
@@ -134,12 +143,13 @@ export class RemainingCopies {
   }
 
   /**
-   * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not count: it has lost its log, or
-   * it was removed from the group by a log entry that only the lost members have. A voter that was removed and added again cannot vote
-   * yet (`isBarred`).
+   * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not
+   * count: it has lost its log, or it was removed from the group by a log entry that only the lost members have. A
+   * voter that was removed and added again cannot vote yet (`isBarred`).
    *
-   * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log (`SplitAndMerge.keepSplitOff`).
-   * Such a voter still votes for a candidate whose log is at least as new as the voter's.
+   * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log
+   * (`SplitAndMerge.keepSplitOff`). Such a voter still votes for a candidate whose log is at least as new as the
+   * voter's.
    */
   #hasQuorum({ partition, voters }: GroupCopy): boolean {
     const remaining = this.#votersOf(partition, voters)
@@ -157,8 +167,8 @@ export class RemainingCopies {
 }
 
 /**
- * The copy that covers the most buckets of `range`. A tie goes to the copy with the fewest buckets in total. Splits make
- * partitions smaller, so the smallest copy is the newest unless there has been a merge.
+ * The copy that covers the most buckets of `range`. A tie goes to the copy with the fewest buckets in total. Splits
+ * make partitions smaller, so the smallest copy is the newest unless there has been a merge.
  */
 function bestSource(copies: readonly Found[], range: BucketRange): Found | undefined {
   const sharedWith = (copy: Found): number => (copy.range === undefined ? 0 : sharedCount(copy.range, range))
@@ -175,8 +185,8 @@ const sharedCount = (a: BucketRange, b: BucketRange): number =>
   Math.max(0, Math.min(a.last, b.last) - Math.max(a.first, b.first) + 1)
 
 /**
- * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks half of the merged partition's
- * keys, even if its log is the newest.
+ * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks
+ * half of the merged partition's keys, even if its log is the newest.
  */
 const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean =>
   isBarred &&

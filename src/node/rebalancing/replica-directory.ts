@@ -6,7 +6,10 @@ import type { PeerHealth } from '../presence/peer-health.js'
 import type { ReplicaLocations } from '../requests/gateway-parts.js'
 import type { PlacementReports } from './placement-reports.js'
 
-/** Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's master (Raft leader). */
+/**
+ * Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's
+ * master (Raft leader).
+ */
 export class ReplicaDirectory implements ReplicaLocations {
   readonly #self: PeerId
   readonly #cluster: ClusterView
@@ -21,8 +24,8 @@ export class ReplicaDirectory implements ReplicaLocations {
   }
 
   /**
-   * The other nodes that should have a replica of the partition according to the map, or that are its current voters. The voters are included because
-   * the master might be a voter that is about to be replaced.
+   * The other nodes that should have a replica of the partition according to the map, or that are its current voters.
+   * The voters are included because the master might be a voter that is about to be replaced.
    */
   peersOf(partition: PartitionId): readonly PeerId[] {
     const members = new Set([...this.#desired(partition), ...(this.#reports.of(partition)?.voters ?? [])])

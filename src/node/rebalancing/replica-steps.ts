@@ -11,7 +11,10 @@ export interface StepFollower {
   readonly isCaughtUp: boolean
   /** The member answered within the last election timeout. */
   readonly isPresent: boolean
-  /** The member has not answered for two election timeouts. A new master measures the silence from when it became master. */
+  /**
+   * The member has not answered for two election timeouts. A new master measures the silence from when it became
+   * master.
+   */
   readonly isSilent: boolean
   /** The member answered a moment ago, so that it can be counted on for the quorum when another member is removed. */
   readonly hasJustAnswered: boolean
@@ -19,7 +22,10 @@ export interface StepFollower {
   readonly isUnfit: boolean
   /** The member's log or its stored votes are damaged. */
   readonly hasLostLog: boolean
-  /** The member has a copy of the partition, maybe an outdated one. Assumed to be true until the member first answers this master. */
+  /**
+   * The member has a copy of the partition, maybe an outdated one. Assumed to be true until the member first answers
+   * this master.
+   */
   readonly hasState: boolean
 }
 
@@ -41,28 +47,33 @@ export type Step =
   | { readonly kind: 'hand-over'; readonly to: MemberId }
 
 /**
- * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first become learners, then voters.
- * Members that are not desired are removed once all desired ones have their roles (as voter or learner) and a quorum of the remaining voters answers.
- * Returns undefined if there is nothing to do, or if the group has to wait for a member.
+ * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first
+ * become learners, then voters. Members that are not desired are removed once all desired ones have their roles (as
+ * voter or learner) and a quorum of the remaining voters answers. Returns undefined if there is nothing to do, or if
+ * the group has to wait for a member.
  *
- * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers. It can then return as a new
- *   member.
- * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but stays as a learner, so no write
- *   waits for it. Even if it does not answer now, it might come back, and its copy is needed if the other copies are lost. A member that is leaving
- *   the cluster keeps its copy only until it falls silent, or until the desired copies are complete.
- * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not caught up. If the group has reached
- *   its limit of learners and a new member has to be added, a learner that is not desired is removed in any case.
- * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a group of three would have four
- *   voters, one of them unreachable, and could not tolerate another failure. If removing the unreachable voter lets the group tolerate more failures,
- *   that voter is removed without waiting for the new member, which may never catch up.
- * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only this master's own log. If
- *   this master then restarted, the group could never elect a master: the restarted member would no longer count the removed voter's vote, and would
- *   refuse to vote for the removed voter, whose log is shorter.
- * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that does not fit on that disk. The
- *   group could then commit nothing more, not even the removal.
- * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two steps the group might tolerate one
- *   failure fewer, and with two voters it tolerates none. So if the group has a single voter, its replacement is not made a voter until all desired
- *   copies are complete.
+ * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers.
+ *   It can then return as a new member.
+ * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but
+ *   stays as a learner, so no write waits for it. Even if it does not answer now, it might come back, and its copy is
+ *   needed if the other copies are lost. A member that is leaving the cluster keeps its copy only until it falls
+ *   silent, or until the desired copies are complete.
+ * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not
+ *   caught up. If the group has reached its limit of learners and a new member has to be added, a learner that is not
+ *   desired is removed in any case.
+ * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a
+ *   group of three would have four voters, one of them unreachable, and could not tolerate another failure. If removing
+ *   the unreachable voter lets the group tolerate more failures, that voter is removed without waiting for the new
+ *   member, which may never catch up.
+ * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only
+ *   this master's own log. If this master then restarted, the group could never elect a master: the restarted member
+ *   would no longer count the removed voter's vote, and would refuse to vote for the removed voter, whose log is
+ *   shorter.
+ * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that
+ *   does not fit on that disk. The group could then commit nothing more, not even the removal.
+ * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two
+ *   steps the group might tolerate one failure fewer, and with two voters it tolerates none. So if the group has a
+ *   single voter, its replacement is not made a voter until all desired copies are complete.
  */
 export function nextStep(view: StepView): Step | undefined {
   const {

@@ -35,31 +35,49 @@ import type { MasterReports } from './master-reports.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 
-/** Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt to merge it is abandoned. */
+/**
+ * Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt
+ * to merge it is abandoned.
+ */
 const SEALED_MS_MAX = 2000
-/** The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every attempt blocks clients. */
+/**
+ * The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every
+ * attempt blocks clients.
+ */
 const MERGE_RETRY_MS = 3000
 const MERGE_RETRY_MS_MAX = 300_000
 /** The most partitions that may be sealed at once. */
 const SEALS_MAX = 4
 
-/** If a plan (a change of the number of partitions) stalls for this many ms, operators are shown what it waits for. Shorter stalls are normal. */
+/**
+ * If a plan (a change of the number of partitions) stalls for this many ms, operators are shown what it waits for.
+ * Shorter stalls are normal.
+ */
 const REPORT_AFTER_MS = 3000
 /** How often the plan's remaining steps are counted, in ms. */
 const COUNT_EVERY_MS = 500
 
-/** How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `CopyPlacer` implements this interface. */
+/**
+ * How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `CopyPlacer`
+ * implements this interface.
+ */
 export interface CopyPlacement {
   /** Members that may be given replicas. */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
-  /** Returns commands that assign replicas to some of `members`. `repair` only replaces missing copies; `balance` also evens out their spread. */
+  /**
+   * Returns commands that assign replicas to some of `members`. `repair` only replaces missing copies; `balance` also
+   * evens out their spread.
+   */
   placeCopies(
     map: ClusterMap,
     members: readonly MemberId[],
     how: 'repair' | 'balance',
     nowMs: number
   ): readonly MapCommand[]
-  /** Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's current voters. */
+  /**
+   * Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's
+   * current voters.
+   */
   keepingVotes(
     map: ClusterMap,
     partition: MapPartition,
@@ -67,16 +85,16 @@ export interface CopyPlacement {
     nowMs: number
   ): readonly MemberId[]
   /**
-   * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be complete. The coordinator would
-   * withdraw such a copy immediately.
+   * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be
+   * complete. The coordinator would withdraw such a copy immediately.
    */
   takeBackCheck(
     map: ClusterMap,
     nowMs: number
   ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
   /**
-   * Returns a function that says whether all of the given partitions may begin to move to the given members now. The function counts the moves
-   * under way, and those that it has allowed in earlier calls.
+   * Returns a function that says whether all of the given partitions may begin to move to the given members now. The
+   * function counts the moves under way, and those that it has allowed in earlier calls.
    */
   throttle(
     map: ClusterMap,
@@ -115,17 +133,24 @@ interface PlanProgress {
 }
 
 /**
- * The coordinator's part in a plan. It splits partitions that have too many buckets (fixed parts of the key space). If adjacent partitions have too
- * few, it moves both to the same members and merges them. Finally it moves replicas to where they belong. Every decision is recorded in the cluster
- * map, so that the next coordinator can resume the plan. Cancelling a plan takes steps too: they restore the old number of partitions.
+ * The coordinator's part in a plan. It splits partitions that have too many buckets (fixed parts of the key space). If
+ * adjacent partitions have too few, it moves both to the same members and merges them. Finally it moves replicas to
+ * where they belong. Every decision is recorded in the cluster map, so that the next coordinator can resume the plan.
+ * Cancelling a plan takes steps too: they restore the old number of partitions.
  */
 export class Scaling {
   readonly #parts: ScalingParts
   readonly #stallMsMax: number
   #progress: PlanProgress | undefined
-  /** The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch (map version) of the merge. */
+  /**
+   * The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch
+   * (map version) of the merge.
+   */
   readonly #sealedMs = new Map<Epoch, number>()
-  /** For each partition whose merge was abandoned, the earliest time at which it may be sealed again, and the current backoff in ms. */
+  /**
+   * For each partition whose merge was abandoned, the earliest time at which it may be sealed again, and the current
+   * backoff in ms.
+   */
   readonly #retries = new Map<PartitionId, { readonly atMs: number; readonly afterMs: number }>()
   readonly #laggards: Laggards
 
@@ -186,9 +211,10 @@ export class Scaling {
   }
 
   /**
-   * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give up on a member (see
-   * `#isAwaited`). Changes that need such a member are left out, because the plan would undo them immediately. So are those of
-   * partitions that are being merged: the map refuses them, and they could crowd the command that ends the merge out of its log.
+   * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give
+   * up on a member (see `#isAwaited`). Changes that need such a member are left out, because the plan would undo them
+   * immediately. So are those of partitions that are being merged: the map refuses them, and they could crowd the
+   * command that ends the merge out of its log.
    */
   #placeCopies(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
@@ -205,10 +231,11 @@ export class Scaling {
   }
 
   /**
-   * Whether a partition is being copied: one of its desired members is a learner that lacks data, is present, and stores what it is sent. This counts
-   * as progress, because a large copy takes longer than any other step. Even a settled partition (one with its desired roles and buckets) may be in
-   * this state, because a learner gets its role before it has all data. Returns false if this copy alone cannot complete the step: the partition has
-   * lost its quorum, or another desired member is absent and not a voter yet.
+   * Whether a partition is being copied: one of its desired members is a learner that lacks data, is present, and
+   * stores what it is sent. This counts as progress, because a large copy takes longer than any other step. Even a
+   * settled partition (one with its desired roles and buckets) may be in this state, because a learner gets its role
+   * before it has all data. Returns false if this copy alone cannot complete the step: the partition has lost its
+   * quorum, or another desired member is absent and not a voter yet.
    */
   #isBeingCopied(map: ClusterMap, partition: MapPartition): boolean {
     const { id, replicas } = partition
@@ -232,8 +259,8 @@ export class Scaling {
     { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
   ): readonly MapCommand[] {
     const unsettled = this.#unsettled(map)
-    // Each command halves the largest partitions once. The next command waits until all partitions are settled, that is, until their masters have
-    // reported the desired replicas and buckets.
+    // Each command halves the largest partitions once. The next command waits until all partitions are settled, that
+    // is, until their masters have reported the desired replicas and buckets.
     const largest = Math.max(...map.partitions.map(bucketCountOf))
     if (unsettled.length === 0)
       return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, (2 * BUCKET_COUNT) / largest) }]
@@ -249,9 +276,9 @@ export class Scaling {
       const refusedBy = (members: readonly MemberId[]): MemberId | undefined =>
         findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
       const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
-      // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped, `kept` falls back on the old
-      // voter, unless that voter is leaving or already removed. In that case the move is redirected to another member. The move is already under way,
-      // so it is not throttled again.
+      // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped,
+      // `kept` falls back on the old voter, unless that voter is leaving or already removed. In that case the move is
+      // redirected to another member. The move is already under way, so it is not throttled again.
       const to =
         repairs === undefined || kept.length === partition.replicas.length
           ? kept
@@ -316,8 +343,8 @@ export class Scaling {
           ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to))
           : (groupAt(goal, left.range.first) ?? left.replicas)
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
-      // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected back. A plan that is being
-      // cancelled never waits here: it has to finish, even if that leaves one voter.
+      // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected
+      // back. A plan that is being cancelled never waits here: it has to finish, even if that leaves one voter.
       const isThirdAwaited = candidates.some(
         (member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs)
       )
@@ -329,8 +356,8 @@ export class Scaling {
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
-      // Do not place a copy that the repair at the top of this method would withdraw again. Otherwise the map would change hundreds of times a second
-      // (simulator, --scaling 4).
+      // Do not place a copy that the repair at the top of this method would withdraw again. Otherwise the map would
+      // change hundreds of times a second (simulator, --scaling 4).
       const refusing = refusedBy(target)
       if (refusing !== undefined) {
         progress.waitingFor = `${nameOf(map, refusing)} can take no copy: its disk is nearly full or cannot be read, or a master does not hear from it`
@@ -356,10 +383,11 @@ export class Scaling {
   }
 
   /**
-   * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer copies, those of the right one. A
-   * member is replaced if its new copy would be withdrawn immediately, or if the plan does not wait for it. The replacement is preferably a member
-   * that already holds one of the two partitions. Dropping the member without a replacement would cost both partitions a copy. A partition with three
-   * copies would then go from three voters to one, because only one of two copies votes.
+   * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer
+   * copies, those of the right one. A member is replaced if its new copy would be withdrawn immediately, or if the plan
+   * does not wait for it. The replacement is preferably a member that already holds one of the two partitions. Dropping
+   * the member without a replacement would cost both partitions a copy. A partition with three copies would then go
+   * from three voters to one, because only one of two copies votes.
    */
   #common(
     [left, right]: readonly [MapPartition, MapPartition],
@@ -379,14 +407,18 @@ export class Scaling {
     }
   }
 
-  /** The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to act first. */
+  /**
+   * The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to
+   * act first.
+   */
   #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: Merging): MapCommand | undefined {
     const { id: partition, merge, range } = right
     if (merge === undefined) return undefined
     const { epoch } = merge
     if (merge.sealedAt !== undefined) {
-      // The report must be based on a map that contains this merge. An older report might date from before the two partitions were split apart.
-      // The left one had the buckets of both then, so the merge would wrongly seem complete.
+      // The report must be based on a map that contains this merge. An older report might date from before the two
+      // partitions were split apart. The left one had the buckets of both then, so the merge would wrongly seem
+      // complete.
       const report = this.#parts.reports.of(left.id)
       const taken = report !== undefined && report.mapEpoch > epoch ? report.slice?.range.last : undefined
       return taken !== undefined && taken >= range.last ? { kind: 'merged', partition, epoch } : undefined
@@ -396,8 +428,8 @@ export class Scaling {
     this.#sealedMs.set(epoch, sinceMs)
     const reported = this.#parts.reports.of(partition)?.slice?.seal
     const seal = reported?.epoch === epoch ? reported : undefined
-    // A member that the plan has given up on might have recovered. So if it is present, it also gets some time to store the seal (the log entry that
-    // seals the partition), unless it is known to still have a problem.
+    // A member that the plan has given up on might have recovered. So if it is present, it also gets some time to store
+    // the seal (the log entry that seals the partition), unless it is known to still have a problem.
     const mayConfirm = (member: MemberId): boolean =>
       right.replicas.includes(member) &&
       this.#parts.attendance.isPresent(member) &&
@@ -418,8 +450,9 @@ export class Scaling {
   }
 
   /**
-   * Whether a plan waits for a member, because the member is present or expected back. A plan that is being cancelled waits at most `stallMsMax` for
-   * a member that is absent or does not store what it is sent, because no other plan can begin before the cancellation is complete.
+   * Whether a plan waits for a member, because the member is present or expected back. A plan that is being cancelled
+   * waits at most `stallMsMax` for a member that is absent or does not store what it is sent, because no other plan can
+   * begin before the cancellation is complete.
    */
   #isAwaited(map: ClusterMap, plan: ScalePlan, member: MemberId, nowMs: number): boolean {
     const waitMsMax = plan.state === 'cancelling' ? this.#stallMsMax : undefined
@@ -430,8 +463,8 @@ export class Scaling {
   }
 
   /**
-   * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal. Returns undefined if so, and
-   * otherwise the obstacle, as text for operators.
+   * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal.
+   * Returns undefined if so, and otherwise the obstacle, as text for operators.
    */
   #findObstacle(
     map: ClusterMap,
@@ -453,9 +486,10 @@ export class Scaling {
   }
 
   /**
-   * Filters `target`: keeps members that are present or expected back, and members whose part in moving these partitions is already done. If none are
-   * left, returns the current members of the first partition. If the configuration file dictates the placement, a running plan leaves no member out:
-   * it waits for all of them until it is cancelled.
+   * Filters `target`: keeps members that are present or expected back, and members whose part in moving these
+   * partitions is already done. If none are left, returns the current members of the first partition. If the
+   * configuration file dictates the placement, a running plan leaves no member out: it waits for all of them until it
+   * is cancelled.
    */
   #reachable(
     map: ClusterMap,
@@ -469,7 +503,8 @@ export class Scaling {
       partitions.every(({ id, replicas }) => {
         const desired = rolesOf(replicas)
         const roles = this.#parts.reports.of(id) ?? desired
-        // A learner is done only when the whole move is: the master removes old members only once the desired learners have all data.
+        // A learner is done only when the whole move is: the master removes old members only once the desired learners
+        // have all data.
         return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
       })
     const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))
@@ -496,9 +531,10 @@ export class Scaling {
   }
 
   /**
-   * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the right buckets, and the plan
-   * has given up on one of the partition's desired members. The coordinator then continues the move after the plan has ended. If the configuration
-   * file dictates the placement, the coordinator would not do that, so the result is false.
+   * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the
+   * right buckets, and the plan has given up on one of the partition's desired members. The coordinator then continues
+   * the move after the plan has ended. If the configuration file dictates the placement, the coordinator would not do
+   * that, so the result is false.
    */
   #mayStayUnsettled(map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
     const slice = this.#parts.reports.of(id)?.slice
@@ -611,7 +647,10 @@ export class Scaling {
     return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs))
   }
 
-  /** Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's `scale` command. */
+  /**
+   * Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's
+   * `scale` command.
+   */
   estimate(
     map: ClusterMap,
     partitionCount: number,

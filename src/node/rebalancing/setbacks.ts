@@ -1,11 +1,11 @@
 /**
- * How long a reported problem counts (is assumed to still exist), in ms. After that, the failed operation is tried again, because only a trial can
- * show whether the problem has ended.
+ * How long a reported problem counts (is assumed to still exist), in ms. After that, the failed operation is tried
+ * again, because only a trial can show whether the problem has ended.
  */
 const COUNTS_MS = 60_000
 /**
- * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: while the problem lasts, each one
- * starts copying a replica and cannot finish.
+ * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: while the
+ * problem lasts, each one starts copying a replica and cannot finish.
  */
 const COUNTS_MS_MAX = 3_600_000
 
@@ -16,7 +16,10 @@ interface Setback<Subject> {
   readonly forMs: number
 }
 
-/** Tracks problems that masters (Raft leaders) report, such as a broken link between two nodes. Such a problem can end without anyone noticing. */
+/**
+ * Tracks problems that masters (Raft leaders) report, such as a broken link between two nodes. Such a problem can end
+ * without anyone noticing.
+ */
 export class Setbacks<Subject> {
   readonly #isSame: (one: Subject, other: Subject) => boolean
   readonly #noticedAfterMs: number
@@ -37,7 +40,8 @@ export class Setbacks<Subject> {
   }
 
   /**
-   * Drops old problems. A problem that no longer counts is kept for some time: if a master reports it again in that time, it probably never ended.
+   * Drops old problems. A problem that no longer counts is kept for some time: if a master reports it again in that
+   * time, it probably never ended.
    */
   tick(nowMs: number): void {
     this.#nowMs = nowMs

@@ -10,8 +10,9 @@ import type { Coordinator } from './coordinator.js'
 const RECHECK_MS = 20
 
 /**
- * A no-op command, for a log entry that only records requests to change settings. It asks to finish a plan (resharding) begun in epoch 1 of the
- * cluster map. No plan begins in that epoch, so the command has no effect in any version of this software.
+ * A no-op command, for a log entry that only records requests to change settings. It asks to finish a plan (resharding)
+ * begun in epoch 1 of the cluster map. No plan begins in that epoch, so the command has no effect in any version of
+ * this software.
  */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
@@ -23,10 +24,11 @@ export interface SettingsServiceParts {
 }
 
 /**
- * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a node's configuration file
- * changes the cluster's settings (`../../cluster-map/DESIGN.md`, "Files and commands"). The map records these edits in a list of requests.
- * Each decision overwrites the whole list, so it must start from the latest one. The service therefore decides on one file at a time, and only
- * while the group's log has no unapplied entry.
+ * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
+ * node's configuration file changes the cluster's settings (`../../cluster-map/DESIGN.md`, "Files and commands"). The
+ * map records these edits in a list of requests. Each decision overwrites the whole list, so it must start from the
+ * latest one. The service therefore decides on one file at a time, and only while the group's log has no unapplied
+ * entry.
  */
 export class SettingsService implements SettingsSource {
   readonly #parts: SettingsServiceParts
@@ -79,7 +81,10 @@ const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({
   refusal
 })
 
-/** Compares `requests` with the requests in `map`. For each setting that gets a new value, logs the new request and the one that it replaces. */
+/**
+ * Compares `requests` with the requests in `map`. For each setting that gets a new value, logs the new request and the
+ * one that it replaces.
+ */
 export function logReplaced(log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
   const before = requestsOf(map)
   for (const setting of SETTING_NAMES) {

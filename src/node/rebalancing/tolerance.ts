@@ -6,11 +6,14 @@ import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/inde
 import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
-/** After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and hand-overs take less time. */
+/**
+ * After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and
+ * hand-overs take less time.
+ */
 const ELECTION_MS_MAX = 5000
 /**
- * For this many ms after a master's report on its partition arrives, the sender is assumed to still be the master. While a master cannot reach all
- * members of its group, it sends a new report every second.
+ * For this many ms after a master's report on its partition arrives, the sender is assumed to still be the master.
+ * While a master cannot reach all members of its group, it sends a new report every second.
  */
 const REPORT_PROVES_MS = 4000
 
@@ -23,24 +26,27 @@ export interface ToleranceView {
   /** Whether a member's process is certainly running, and its disk does not hang. */
   isRunning(member: MemberId): boolean
   /**
-   * Whether the failure detector considers a member present. The detector notices a lost member seconds later than `isRunning` does, but also covers
-   * members that this node is not connected to.
+   * Whether the failure detector considers a member present. The detector notices a lost member seconds later than
+   * `isRunning` does, but also covers members that this node is not connected to.
    */
   isPresent(member: MemberId): boolean
   /**
-   * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters report only to some nodes. If
-   * masters report to this node, the result is 0. Otherwise it is the tolerance that the coordinator (the master of the system partition) has
-   * computed from all reports, or undefined until the coordinator has sent that number.
+   * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters
+   * report only to some nodes. If masters report to this node, the result is 0. Otherwise it is the tolerance that the
+   * coordinator (the master of the system partition) has computed from all reports, or undefined until the coordinator
+   * has sent that number.
    */
   reported(): number | undefined
 }
 
 /**
- * The failure tolerance: the largest N such that all data stays readable and writable if any N nodes fail. This is the minimum over all
- * partitions, including the system partition, which holds the cluster map. Returns undefined if it is not known yet.
+ * The failure tolerance: the largest N such that all data stays readable and writable if any N nodes fail. This is the
+ * minimum over all partitions, including the system partition, which holds the cluster map. Returns undefined if it is
+ * not known yet.
  *
- * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest Raft configuration, and the
- *   lower number is used. So an uncommitted change cannot raise the tolerance. Without such a replica, the voters come from the master's last report.
+ * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest
+ *   Raft configuration, and the lower number is used. So an uncommitted change cannot raise the tolerance. Without such
+ *   a replica, the voters come from the master's last report.
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
  * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
@@ -65,7 +71,8 @@ export function failureTolerance({
   let lowest = Infinity
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
-    if (failure !== undefined || !group.isMember || group.isContradicted) continue // contradicted: its log conflicts with the master's log
+    // contradicted: its log conflicts with the master's log.
+    if (failure !== undefined || !group.isMember || group.isContradicted) continue
     local.add(partition)
     if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
     lowest = Math.min(
@@ -81,7 +88,8 @@ export function failureTolerance({
     else {
       const reportedCount = reported()
       if (reportedCount === undefined) return undefined
-      lowest = Math.min(lowest, reportedCount, spareOf(rolesOf(desired).voters, isPresent)) // this node notices a lost member before the coordinator reports it
+      // This node notices a lost member before the coordinator reports it.
+      lowest = Math.min(lowest, reportedCount, spareOf(rolesOf(desired).voters, isPresent))
     }
   }
   return Math.max(0, lowest)
@@ -102,14 +110,15 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
 /**
  * How many partitions have no master. A partition is counted as having none in two cases:
  *
- * - This node has a replica of it, the replica knows no master, and no other node seems to be the master (`isLedElsewhere`).
- * - This node has no replica of it, and too few of its voters are present for a quorum. The voters are taken from the master's last report or, if
- *   there is no report, from the cluster map.
+ * - This node has a replica of it, the replica knows no master, and no other node seems to be the master
+ *   (`isLedElsewhere`).
+ * - This node has no replica of it, and too few of its voters are present for a quorum. The voters are taken from the
+ *   master's last report or, if there is no report, from the cluster map.
  */
 export function masterlessCount(view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
-  // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the replica is still here,
-  // its partition probably has no master.
+  // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the
+  // replica is still here, its partition probably has no master.
   const local = new Map(
     replicas
       .filter(({ failure, isDamaged }) => failure === undefined || isDamaged)
@@ -126,8 +135,8 @@ export function masterlessCount(view: MastersView): number {
 }
 
 /**
- * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may separate the two nodes, or the
- * group may have removed this replica.
+ * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may
+ * separate the two nodes, or the group may have removed this replica.
  */
 function isLedElsewhere(
   { nowMs, self, reportOf, isRunning }: MastersView,
@@ -138,7 +147,8 @@ function isLedElsewhere(
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A recent report proves that its sender is still the master. But a master starts to report every second only some seconds after it loses
-  // contact with a member. So if this replica has only just lost contact, no recent report can be expected yet, and an old one is enough.
+  // A recent report proves that its sender is still the master. But a master starts to report every second only some
+  // seconds after it loses contact with a member. So if this replica has only just lost contact, no recent report can
+  // be expected yet, and an old one is enough.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

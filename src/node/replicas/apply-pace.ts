@@ -5,9 +5,15 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Machine } from '../state-machines/machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 
-/** The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries themselves have. */
+/**
+ * The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries
+ * themselves have.
+ */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
-/** Even then, a slave goes on until it has written this much itself. So one partition's backlog does not hold up the others. */
+/**
+ * Even then, a slave goes on until it has written this much itself. So one partition's backlog does not hold up the
+ * others.
+ */
 const OWN_BYTES_MIN = 256 * 1024
 /** So many entries are applied between two checks, or one once the node has reached its limit. */
 const STEP_ENTRIES = 4
@@ -22,8 +28,9 @@ interface PacedReplica extends ScheduledReplica {
 }
 
 /**
- * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an expiry writes the whole value
- * again. A master limits that when it proposes (`WriteProposer`), but a slave that was away gets thousands of such entries in one message.
+ * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an
+ * expiry writes the whole value again. A master limits that when it proposes (`WriteProposer`), but a slave that was
+ * away gets thousands of such entries in one message.
  */
 export class ApplyPace {
   readonly #commit: GroupCommit

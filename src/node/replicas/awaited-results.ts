@@ -8,12 +8,16 @@ const ASKED_AGAIN = failed('mastership_lost', 'the same write was sent again, an
 const LATE = failed('mastership_lost', 'the deadline passed before a quorum had the write')
 
 /**
- * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one request waits for each command. A
- * write stays here until it is settled (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or this
- * replica stops being the partition's master (Raft leader).
+ * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one
+ * request waits for each command. A write stays here until it is settled (answered). This happens when its result
+ * arrives, the same command is sent again, its deadline passes, or this replica stops being the partition's master
+ * (Raft leader).
  */
 export class AwaitedResults {
-  /** Replaced whenever it is empty: each table that an old Map has discarded keeps its writes alive until the next full garbage collection. */
+  /**
+   * Replaced whenever it is empty: each table that an old Map has discarded keeps its writes alive until the next full
+   * garbage collection.
+   */
   #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 
   /** How many writes wait for their results. */
@@ -29,8 +33,8 @@ export class AwaitedResults {
   }
 
   /**
-   * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the earlier write is settled
-   * without the result.
+   * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the
+   * earlier write is settled without the result.
    */
   add(work: PendingWrite): void {
     let works = this.#byPeer.get(work.peer)
@@ -63,7 +67,10 @@ export class AwaitedResults {
     work.settle(result)
   }
 
-  /** Settles writes whose deadline has passed. Without this, writes would take up more and more memory while there is no quorum. */
+  /**
+   * Settles writes whose deadline has passed. Without this, writes would take up more and more memory while there is no
+   * quorum.
+   */
   expire(nowMs: number): void {
     for (const works of this.#byPeer.values()) {
       for (const work of works.values()) if (work.deadlineMs <= nowMs) this.#settle(work, LATE)

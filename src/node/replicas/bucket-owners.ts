@@ -2,9 +2,10 @@ import { BUCKET_COUNT } from '../../base/index.js'
 import type { Bucket, BucketRange, PartitionId } from '../../base/index.js'
 
 /**
- * Keeps track of which partition each hash bucket belongs to on this node's disk. No bucket belongs to two partitions. So a new replica has to wait
- * until its buckets are free. If its partition was split off from another one, it waits until this node has applied that split too. If an old
- * replica still has the buckets, the new one waits until the old one's data is deleted.
+ * Keeps track of which partition each hash bucket belongs to on this node's disk. No bucket belongs to two partitions.
+ * So a new replica has to wait until its buckets are free. If its partition was split off from another one, it waits
+ * until this node has applied that split too. If an old replica still has the buckets, the new one waits until the old
+ * one's data is deleted.
  */
 export class BucketOwners {
   readonly #owners = new Array<PartitionId | undefined>(BUCKET_COUNT).fill(undefined)

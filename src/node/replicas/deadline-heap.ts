@@ -11,13 +11,16 @@ interface Entry<Item> {
 }
 
 /**
- * The deadlines of many items. The cost of a turn (one pass of the main loop) depends on the number of items that are due, not on the total number of
- * items. If an item's deadline is postponed, its heap entry stays as it is until the earlier deadline is reached. So deadlines can be postponed often
- * at no cost.
+ * The deadlines of many items. The cost of a turn (one pass of the main loop) depends on the number of items that are
+ * due, not on the total number of items. If an item's deadline is postponed, its heap entry stays as it is until the
+ * earlier deadline is reached. So deadlines can be postponed often at no cost.
  */
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)
-  /** An item can have several entries in the heap. Only the entry with the time stored here is valid, and the others are ignored. */
+  /**
+   * An item can have several entries in the heap. Only the entry with the time stored here is valid, and the others are
+   * ignored.
+   */
   readonly #atMs = new Map<Item, number>()
 
   /** Adds an item to the heap, or updates its position after its deadline has changed. */
@@ -41,7 +44,9 @@ export class DeadlineHeap<Item extends Due> {
     }
   }
 
-  /** Removes and returns all items whose deadlines have passed. The caller has to call `plan` for each of them again. */
+  /**
+   * Removes and returns all items whose deadlines have passed. The caller has to call `plan` for each of them again.
+   */
   take(nowMs: number): Item[] {
     const due: Item[] = []
     while (this.nextDeadlineMs <= nowMs) due.push((this.#pop() as Entry<Item>).item)

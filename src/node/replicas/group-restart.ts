@@ -25,16 +25,17 @@ export interface GroupRestart {
   readonly self: MemberId
   readonly term: Term
   /**
-   * What this node still remembers of its earlier replica of the partition: the term, the vote, and the vote floor (the log index that a replica
-   * must reach before it votes). The restart keeps the vote floor, but replaces the term and the vote. Undefined if there was no earlier replica.
+   * What this node still remembers of its earlier replica of the partition: the term, the vote, and the vote floor (the
+   * log index that a replica must reach before it votes). The restart keeps the vote floor, but replaces the term and
+   * the vote. Undefined if there was no earlier replica.
    */
   readonly before: PartitionBoot | undefined
 }
 
 /**
  * Writes the initial disk records of a partition that has lost all its copies.
- * @param state the keys with which the partition starts again. If this node still has replicas of other partitions that owned these keys before a
- * split or merge, the keys are taken from those replicas. Otherwise the state is empty
+ * @param state the keys with which the partition starts again. If this node still has replicas of other partitions that
+ * owned these keys before a split or merge, the keys are taken from those replicas. Otherwise the state is empty
  * @returns the replica's boot state
  */
 export function restartedKeys(commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {
@@ -64,8 +65,9 @@ export function storedKeys(
 }
 
 /**
- * Writes the initial disk records of the system partition (the Raft group that replicates the cluster map) when it starts again from this member's
- * copy of the map. The map itself is not stored here: the caller has to call the state machine's `store`.
+ * Writes the initial disk records of the system partition (the Raft group that replicates the cluster map) when it
+ * starts again from this member's copy of the map. The map itself is not stored here: the caller has to call the state
+ * machine's `store`.
  * @returns the replica's boot state
  */
 export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({

@@ -3,15 +3,16 @@ import type { MemoryGauge } from '../../ports/index.js'
 /** Values of up to this many bytes are never refused for lack of memory. */
 const SMALL_BYTES = 16 * 1024
 /**
- * While memory is short, larger values are admitted at this rate. Refusing them all could keep memory short, because a Raft log is only compacted
- * after a write to its partition. Besides, a node may be short of memory for reasons that have nothing to do with writes.
+ * While memory is short, larger values are admitted at this rate. Refusing them all could keep memory short, because a
+ * Raft log is only compacted after a write to its partition. Besides, a node may be short of memory for reasons that
+ * have nothing to do with writes.
  */
 const SHORT_BYTES_PER_MS = 1024
 
 /**
- * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master (Raft leader) holds: its logs can exceed
- * their budget while slaves (followers) catch up, and all other nodes can forward writes to it. With fewer writes, the slaves catch up sooner, and
- * the logs shrink again.
+ * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master (Raft leader)
+ * holds: its logs can exceed their budget while slaves (followers) catch up, and all other nodes can forward writes to
+ * it. With fewer writes, the slaves catch up sooner, and the logs shrink again.
  */
 export class LargeWrites {
   readonly #memory: MemoryGauge | undefined
@@ -22,7 +23,10 @@ export class LargeWrites {
     this.#memory = memory
   }
 
-  /** Whether a value may go into a log now. A large value that is admitted while memory is short counts against the rate limit. */
+  /**
+   * Whether a value may go into a log now. A large value that is admitted while memory is short counts against the rate
+   * limit.
+   */
   admits(valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
     if (nowMs < this.#nextAtMs) return false

@@ -9,8 +9,9 @@ export interface TimeLogging {
 }
 
 /**
- * Linearizable reads that have met a key which has ended by the clock, but not yet by the log. Answering "missing" would be wrong: after a failover to a
- * master with a slower clock, the key would be back. So the master logs its time first, once for all waiting reads, and then they are read again.
+ * Linearizable reads that have met a key which has ended by the clock, but not yet by the log. Answering "missing"
+ * would be wrong: after a failover to a master with a slower clock, the key would be back. So the master logs its time
+ * first, once for all waiting reads, and then they are read again.
  */
 export class LateReads {
   readonly #logging: TimeLogging
@@ -28,7 +29,9 @@ export class LateReads {
     this.#log()
   }
 
-  /** An entry that is under way may have an earlier time than a new read needs, so that read waits for the next entry. */
+  /**
+   * An entry that is under way may have an earlier time than a new read needs, so that read waits for the next entry.
+   */
   #log(): void {
     const reads = this.#waiting
     const [first] = reads

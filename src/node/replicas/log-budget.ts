@@ -4,8 +4,9 @@ import type { NodeTuning } from '../../ports/index.js'
 type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logMemoryBytes' | 'logBytesMin' | 'logBytesMax'>
 
 /**
- * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for slaves (Raft followers) that
- * lag but still answer the master (Raft leader). Clients' writes are slowed down in the meantime.
+ * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for
+ * slaves (Raft followers) that lag but still answer the master (Raft leader). Clients' writes are slowed down in the
+ * meantime.
  */
 export const OVERDRAFT_SHARE = 0.5
 
@@ -21,7 +22,10 @@ export class LogBudget {
     this.#replicas = replicas
   }
 
-  /** The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for entries that slaves need. */
+  /**
+   * The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for
+   * entries that slaves need.
+   */
   get #sharedBytes(): number {
     return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
   }
@@ -38,21 +42,27 @@ export class LogBudget {
   }
 
   /**
-   * How many bytes of log a replica keeps even if no follower needs them. This is `shareBytes`, capped so that all replicas together keep at most
-   * half of the space. Without the cap, the old entries of idle partitions would eventually fill the whole space, and leave nothing for a busy
-   * partition.
+   * How many bytes of log a replica keeps even if no follower needs them. This is `shareBytes`, capped so that all
+   * replicas together keep at most half of the space. Without the cap, the old entries of idle partitions would
+   * eventually fill the whole space, and leave nothing for a busy partition.
    */
   get spareBytes(): number {
     const { shareBytes } = this
     return Math.min(shareBytes, Math.max(shareBytes, this.#sharedBytes / Math.max(1, this.#replicas.all.length)) / 2)
   }
 
-  /** How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not need. */
+  /**
+   * How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not
+   * need.
+   */
   get roomBytes(): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
   }
 
-  /** Whether logs may keep growing after `roomBytes` is used up, to hold entries that lagging slaves need. See `OVERDRAFT_SHARE`. */
+  /**
+   * Whether logs may keep growing after `roomBytes` is used up, to hold entries that lagging slaves need. See
+   * `OVERDRAFT_SHARE`.
+   */
   get allowsOverdraft(): boolean {
     return this.roomBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
   }

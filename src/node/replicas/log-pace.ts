@@ -1,21 +1,26 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 
-/** Writes stop waiting for a slave that has made no progress in any partition for this many ms, since it may never catch up. */
+/**
+ * Writes stop waiting for a slave that has made no progress in any partition for this many ms, since it may never catch
+ * up.
+ */
 const STALL_MS = 2000
 /**
- * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slave makes no progress, as long as that slave
- * makes progress in other partitions. They stop waiting once their own partition has made no progress for this many ms.
+ * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slave makes no
+ * progress, as long as that slave makes progress in other partitions. They stop waiting once their own partition has
+ * made no progress for this many ms.
  */
 const TURN_MS_MAX = 30_000
 /**
- * After writes have been held back for this many ms, one log entry is let through. With a higher value, slaves catch up even if clients want to write
- * more; with a lower one, clients wait less.
+ * After writes have been held back for this many ms, one log entry is let through. With a higher value, slaves catch up
+ * even if clients want to write more; with a lower one, clients wait less.
  */
 const WAIT_MS_MAX = 1000
 /**
- * Writes are held back once the log exceeds a threshold, given as a share of the log's maximum size. While a snapshot is sent to a slave, the
- * threshold rises with the bytes sent, from `SHARE_BEFORE` to `SHARE_AFTER`. If no snapshot is being sent, the threshold is `SHARE_AFTER`. The space
- * above the threshold is needed because writes that are held back are still let through after `WAIT_MS_MAX`.
+ * Writes are held back once the log exceeds a threshold, given as a share of the log's maximum size. While a snapshot
+ * is sent to a slave, the threshold rises with the bytes sent, from `SHARE_BEFORE` to `SHARE_AFTER`. If no snapshot is
+ * being sent, the threshold is `SHARE_AFTER`. The space above the threshold is needed because writes that are held back
+ * are still let through after `WAIT_MS_MAX`.
  */
 const SHARE_BEFORE = 0.25
 const SHARE_AFTER = 0.9
@@ -39,9 +44,10 @@ export interface NeededLog {
 }
 
 /**
- * Slows down clients' writes while slaves catch up, so that the master's log can keep the entries that these slaves need. If the log dropped such
- * entries while a slave received a snapshot, that slave would need another snapshot immediately afterwards, and so on indefinitely. Entries that
- * slaves need are dropped only if the log reaches its maximum size in spite of this.
+ * Slows down clients' writes while slaves catch up, so that the master's log can keep the entries that these slaves
+ * need. If the log dropped such entries while a slave received a snapshot, that slave would need another snapshot
+ * immediately afterwards, and so on indefinitely. Entries that slaves need are dropped only if the log reaches its
+ * maximum size in spite of this.
  */
 export class LogPace {
   readonly #snapshots = new Map<MemberId, SnapshotProgress>()
@@ -49,17 +55,24 @@ export class LogPace {
   /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */
   #progress: number | undefined
   #progressMs = -Infinity
-  /** The time at which writes were first held back after the last call of `proposed()`. Infinity if no write has been held back since that call. */
+  /**
+   * The time at which writes were first held back after the last call of `proposed()`. Infinity if no write has been
+   * held back since that call.
+   */
   #heldMs = Infinity
 
-  /** @param slaveProgressMs shared by all logs of a node: for each lagging slave, the time at which it last made progress in any of them */
+  /**
+   * @param slaveProgressMs shared by all logs of a node: for each lagging slave, the time at which it last made
+   * progress in any of them
+   */
   constructor(slaveProgressMs: Map<MemberId, number>) {
     this.#slaveProgressMs = slaveProgressMs
   }
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
-   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
+   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to
+   * this slave
    */
   begin(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     if (this.#snapshots.has(to)) return undefined
@@ -92,8 +105,9 @@ export class LogPace {
       progress += sentBytes
     }
     if (progress !== this.#progress) {
-      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's shared time only if that time
-      // is at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
+      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's
+      // shared time only if that time is at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay
+      // writes anew in every partition in which it starts to lag.
       for (const [member, atMs] of this.#slaveProgressMs)
         if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
       if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)

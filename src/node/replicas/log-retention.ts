@@ -7,24 +7,30 @@ import { LogPace } from './log-pace.js'
 import type { SnapshotProgress } from './log-pace.js'
 
 /**
- * Each log has a share of the node's log budget. While a slave receives a snapshot, the master's log may grow to this many times its share, even if
- * the whole budget is used up.
+ * Each log has a share of the node's log budget. While a slave receives a snapshot, the master's log may grow to this
+ * many times its share, even if the whole budget is used up.
  */
 const SNAPSHOT_LOG_FACTOR = 8
 /** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
 const URGENT_LOG_FACTOR = 2
-/** A replica has to store its state once the changes that are applied but not stored yet exceed this fraction of the log's share. */
+/**
+ * A replica has to store its state once the changes that are applied but not stored yet exceed this fraction of the
+ * log's share.
+ */
 const UNSTORED_LOG_SHARE = 0.5
 
 /**
- * Decides how much of its log a replica keeps for slaves that were disconnected or are receiving a snapshot. Also decides when clients' writes have
- * to wait, so that the log does not outgrow its space.
+ * Decides how much of its log a replica keeps for slaves that were disconnected or are receiving a snapshot. Also
+ * decides when clients' writes have to wait, so that the log does not outgrow its space.
  */
 export class LogRetention {
   readonly #budget: LogBudget
   readonly #records: LogRecords
   readonly #pace: LogPace
-  /** The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log keeps anyway. */
+  /**
+   * The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log
+   * keeps anyway.
+   */
   #neededBytesMax: number | undefined
 
   constructor(budget: LogBudget, records: LogRecords) {
@@ -33,7 +39,10 @@ export class LogRetention {
     this.#pace = new LogPace(budget.slaveProgressMs)
   }
 
-  /** Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before entries have to be dropped. */
+  /**
+   * Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before
+   * entries have to be dropped.
+   */
   get isUrgent(): boolean {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
   }
@@ -69,7 +78,8 @@ export class LogRetention {
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
-   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
+   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to
+   * this slave
    */
   beginSnapshot(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     return this.#pace.begin(to, sizeBytes)
@@ -80,8 +90,8 @@ export class LogRetention {
   }
 
   /**
-   * The index up to which the log can be compacted, or undefined if no entry has to be removed. Entries are only removed once the
-   * stored state includes them. A slave that still needs them then gets a snapshot of that state.
+   * The index up to which the log can be compacted, or undefined if no entry has to be removed. Entries are only
+   * removed once the stored state includes them. A slave that still needs them then gets a snapshot of that state.
    * @param applied the last entry that the state on the disk contains
    */
   compactable(
@@ -93,15 +103,15 @@ export class LogRetention {
     const { shareBytes, spareBytes } = this.#budget
     let upTo = this.#leaving(spareBytes, applied)
     if (upTo < group.firstIndex) return undefined
-    // Entries after `neededIndex` are kept if possible: without them, a slave that is slow, briefly disconnected or receiving a snapshot would need
-    // the whole state again.
+    // Entries after `neededIndex` are kept if possible: without them, a slave that is slow, briefly disconnected or
+    // receiving a snapshot would need the whole state again.
     const { neededIndex, isSendingSnapshot } = group
     if (neededIndex < upTo) {
       const isAnswering = group.isNeededByAnswering(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.roomBytes, keptBytes)
-      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave that answers gets one more
-      // share, or as much as the overdraft of all logs allows.
+      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave
+      // that answers gets one more share, or as much as the overdraft of all logs allows.
       const fits =
         this.#records.bytesAfter(neededIndex) <
         (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
@@ -114,8 +124,8 @@ export class LogRetention {
   }
 
   /**
-   * The index up to which entries can leave memory. Of those that slaves still need, the newest stay, so that a slave that is a moment behind causes
-   * no reads.
+   * The index up to which entries can leave memory. Of those that slaves still need, the newest stay, so that a slave
+   * that is a moment behind causes no reads.
    * @param applied the last entry that the state on the disk contains
    */
   releasable(applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {

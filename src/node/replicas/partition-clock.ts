@@ -14,8 +14,9 @@ export type Stamp = Pick<CommandEntry, 'timeMs' | 'aheadMs'>
 const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs + Math.floor((nowMs - atMs) / 2)
 
 /**
- * The time that a partition's master logs. Normally that is the node's estimate. If the log is ahead of the estimate, because clocks were set back,
- * the time goes on at half speed until the estimate has caught up. If it stood still instead, no lock would end for as long as the clocks were wrong.
+ * The time that a partition's master logs. Normally that is the node's estimate. If the log is ahead of the estimate,
+ * because clocks were set back, the time goes on at half speed until the estimate has caught up. If it stood still
+ * instead, no lock would end for as long as the clocks were wrong.
  */
 export class PartitionClock {
   readonly #estimate: TimeEstimate
@@ -31,12 +32,17 @@ export class PartitionClock {
     return this.#anchor !== undefined
   }
 
-  /** Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and end its keys early. */
+  /**
+   * Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and end
+   * its keys early.
+   */
   mastershipLost(): void {
     this.#anchor = undefined
   }
 
-  /** The time at a slave, in ms since 1970: the estimate, or the logged time if that is ahead or there is no estimate. */
+  /**
+   * The time at a slave, in ms since 1970: the estimate, or the logged time if that is ahead or there is no estimate.
+   */
   slaveTimeMs(loggedMs: number, nowMs: number): number {
     return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
   }
@@ -53,7 +59,8 @@ export class PartitionClock {
       this.#anchor = undefined
       return estimateMs
     }
-    // The anchor moves only if the log has overtaken this clock. Otherwise each commit would lose the time that it took.
+    // The anchor moves only if the log has overtaken this clock. Otherwise each commit would lose the time that it
+    // took.
     if (this.#anchor === undefined || loggedMs > slowMs(this.#anchor, nowMs)) this.#anchor = { loggedMs, atMs: nowMs }
     return Math.min(TIME_MS_MAX, slowMs(this.#anchor, nowMs))
   }

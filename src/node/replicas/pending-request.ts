@@ -23,11 +23,17 @@ export type RequestResult =
       readonly reason: string
     }
 
-/** A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly once, with the answer. */
+/**
+ * A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly
+ * once, with the answer.
+ */
 export interface PendingWrite {
   /** The hash bucket of the key. */
   readonly bucket: Bucket
-  /** The node to which the client sent the write. `peer`, `generation` and `sequence` together identify the write, even if it is sent again. */
+  /**
+   * The node to which the client sent the write. `peer`, `generation` and `sequence` together identify the write, even
+   * if it is sent again.
+   */
   readonly peer: PeerId
   readonly generation: Generation
   readonly sequence: number
@@ -55,7 +61,10 @@ export interface PendingRead {
   /** The key of a plain get. Not used if there is a `query`. */
   readonly key: Uint8Array
   readonly query?: Query | undefined
-  /** If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs itself. */
+  /**
+   * If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs
+   * itself.
+   */
   readKeys?(replica: ReadableReplica): void
   /** Whether the master has logged its time for this read (`LateReads`). */
   isTimeLogged?: boolean

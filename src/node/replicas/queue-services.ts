@@ -10,7 +10,9 @@ export interface ReadMoment {
   readonly ageMsMax: number
 }
 
-/** What request queues need from parts of the node that are created after them. `NodeParts` implements this interface. */
+/**
+ * What request queues need from parts of the node that are created after them. `NodeParts` implements this interface.
+ */
 export interface QueueServices extends TimeLogging {
   readonly time: TimeEstimate
   /** The monotonic time of this turn. */

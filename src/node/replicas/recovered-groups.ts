@@ -17,19 +17,21 @@ export interface RecoveredGroupsParts extends SplitAndMergeParts {
 }
 
 /**
- * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a range of hash buckets. A
- * recovered partition gets its keys from its own replica on this node, or from replicas of other partitions. Those can still hold its buckets if they
- * predate a split or merge. If no replica has the buckets, the partition starts without keys.
+ * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a
+ * range of hash buckets. A recovered partition gets its keys from its own replica on this node, or from replicas of
+ * other partitions. Those can still hold its buckets if they predate a split or merge. If no replica has the buckets,
+ * the partition starts without keys.
  *
- * Each recovery is carried out only once: it raises the group's term to at least `GroupRecovery.term`, and that term marks it as done. If a partition
- * cannot continue yet, it is tried again after a replica's data has been deleted, or after a split has created a replica (`ReplicaSet.start`).
+ * Each recovery is carried out only once: it raises the group's term to at least `GroupRecovery.term`, and that term
+ * marks it as done. If a partition cannot continue yet, it is tried again after a replica's data has been deleted, or
+ * after a split has created a replica (`ReplicaSet.start`).
  */
 export class RecoveredGroups {
   readonly #parts: RecoveredGroupsParts
   #self: MemberId | undefined
   /**
-   * Replicas that missed a split and will never receive its log entry. This node has refused to replace them with snapshots, because they may hold
-   * the last copy of the keys of the partition that was split off.
+   * Replicas that missed a split and will never receive its log entry. This node has refused to replace them with
+   * snapshots, because they may hold the last copy of the keys of the partition that was split off.
    */
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
@@ -46,26 +48,30 @@ export class RecoveredGroups {
       if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
     const pending = map.partitions.filter((placed) => this.isPending(placed, self))
     if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
-    // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come first: a merge entry needs
-    // the right-hand partition to be still sealed (closed for the merge), and `#recover` removes seals.
+    // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come
+    // first: a merge entry needs the right-hand partition to be still sealed (closed for the merge), and `#recover`
+    // removes seals.
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
     }
-    // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions. When one partition takes
-    // its buckets, that replica also loses all higher buckets. So the partitions with the higher buckets must take theirs first.
+    // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions.
+    // When one partition takes its buckets, that replica also loses all higher buckets. So the partitions with the
+    // higher buckets must take theirs first.
     for (const placed of pending.reverse())
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
-    // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node gets snapshots instead.
+    // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node
+    // gets snapshots instead.
     for (const giver of this.#givers)
       if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
     this.#givers = []
   }
 
   /**
-   * Whether an earlier replica of this partition no longer holds its buckets, but its log and client sessions are still being deleted. This
-   * happens briefly after each start of the process. If a new replica were created now, the deletion would take away the new replica's sessions and
-   * buckets. All other recoveries wait too: the replicas that they recover may still hold keys of this partition, and those keys would be deleted.
+   * Whether an earlier replica of this partition no longer holds its buckets, but its log and client sessions are still
+   * being deleted. This happens briefly after each start of the process. If a new replica were created now, the
+   * deletion would take away the new replica's sessions and buckets. All other recoveries wait too: the replicas that
+   * they recover may still hold keys of this partition, and those keys would be deleted.
    */
   #isForgetting({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
@@ -73,9 +79,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether this node still has to carry out the recovery of a partition. Normally, the term of the partition's replica shows this. But a merge into
-   * the left neighbour deletes that replica. So the result is false once such a merge is decided (`sealedAt`): the recovery was completed before the
-   * merge began.
+   * Whether this node still has to carry out the recovery of a partition. Normally, the term of the partition's replica
+   * shows this. But a merge into the left neighbour deletes that replica. So the result is false once such a merge is
+   * decided (`sealedAt`): the recovery was completed before the merge began.
    */
   isPending({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
@@ -88,8 +94,8 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a split, and the split-off
-   * partitions are either unreachable or about to continue from this replica after a recovery.
+   * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a
+   * split, and the split-off partitions are either unreachable or about to continue from this replica after a recovery.
    */
   mayHaveLastKeys({ partition, hasState, machine: { slice } }: Replica): boolean {
     const {
@@ -102,18 +108,20 @@ export class RecoveredGroups {
       ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
     )
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
-    if (isTaking) replicas.startAgain() // retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced
+    // Retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced.
+    if (isTaking) replicas.startAgain()
     return isTaking || others.some(({ replicas: desired }) => !owner.isMajorityPresent(rolesOf(desired).voters))
   }
 
   /**
-   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if the replica has buckets that
-   * the snapshot lacks, and might hold the last copy of their keys.
+   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if
+   * the replica has buckets that the snapshot lacks, and might hold the last copy of their keys.
    */
   bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
     if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
-    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to finish first.
+    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to
+    // finish first.
     if (replica.serves && replica.group.hasUnapplied)
       return `the copy of partition ${replica.partition} here is still applying its log`
     if (!this.mayHaveLastKeys(replica)) return undefined
@@ -147,12 +155,14 @@ export class RecoveredGroups {
       return
     }
     const sources = this.#sources(map, id, range)
-    if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return // its data is being deleted, or a split is just creating it
+    // Its data is being deleted, or a split is just creating it.
+    if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
     const pieces = sources.map((source) => this.#take(source, range))
     if (replica !== undefined) {
       replicas.queue(id)?.machine.continueWith(range.last, pieces)
       replica.recover(term, nowMs)
-      commit.delete(installingKey(id)) // if a snapshot was going to replace the replica's old state, that state is now kept
+      // If a snapshot was going to replace the replica's old state, that state is now kept.
+      commit.delete(installingKey(id))
       return
     }
     if (pieces.length === 0)
@@ -170,8 +180,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a bucket is not available yet:
-   * either its data is being deleted, or it belongs to a replica that is still in use and has not applied the split.
+   * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a
+   * bucket is not available yet: either its data is being deleted, or it belongs to a replica that is still in use and
+   * has not applied the split.
    */
   #sources(map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
     const { replicas, buckets } = this.#parts
@@ -182,8 +193,8 @@ export class RecoveredGroups {
         if (!source.hasState) this.#delete(source)
         return undefined
       }
-      // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have replaced those entries. Any other
-      // source applies its whole log, because no newer copy of these buckets is left.
+      // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have
+      // replaced those entries. Any other source applies its whole log, because no newer copy of these buckets is left.
       if (!this.#outdated.has(source) && !this.#settle(source)) return undefined
     }
     const found: Replica[] = [] // entries that were just applied may have changed the buckets
@@ -218,8 +229,8 @@ export class RecoveredGroups {
 }
 
 /**
- * Whether a replica is of no use to its own group: the group has removed it, the partition was merged into another one, or the group continues after
- * a recovery that has not reached this replica yet.
+ * Whether a replica is of no use to its own group: the group has removed it, the partition was merged into another one,
+ * or the group continues after a recovery that has not reached this replica yet.
  */
 function isSuperseded(map: ClusterMap, { partition, group, retiredIndex }: Replica): boolean {
   const recovery = partitionById(map, partition)?.recovery

@@ -1,15 +1,16 @@
 import type { ReplicationGroup } from '../../replication/index.js'
 
 /**
- * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a refill. These are the delays before the first, second,
- * third and every later refill, in ms. A single failed read is thus repaired immediately, but a disk that keeps failing is not refilled constantly.
+ * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a refill. These are the
+ * delays before the first, second, third and every later refill, in ms. A single failed read is thus repaired
+ * immediately, but a disk that keeps failing is not refilled constantly.
  */
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
 /** How often a replica retries reading its damaged state while no other node sends an intact one, in ms. */
 export const REREAD_EVERY_MS = 1000
 /**
- * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if its refill is due later. The
- * reason is that the partition may have no other replica that can be elected.
+ * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if
+ * its refill is due later. The reason is that the partition may have no other replica that can be elected.
  */
 const REREAD_DELAY_MS_MAX = 5000
 /** After this many ms without a failure, the next refill counts as the first one again. */
@@ -39,8 +40,8 @@ export class Refills {
 
   /**
    * Whether to accept a new state that another node is offering now.
-   * @param isLogFull whether the replica's log has outgrown its space. If so, the refill is due at once, because the log cannot be compacted
-   * until the replica has a new state.
+   * @param isLogFull whether the replica's log has outgrown its space. If so, the refill is due at once, because the
+   * log cannot be compacted until the replica has a new state.
    */
   accepts(nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {
@@ -60,6 +61,7 @@ export function canBeRefilled({
 }: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
   if (role !== 'leader') return !isVoter || voters.length > 1
   const successorCount = followers.filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp).length
-  // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can still vote without its state.
+  // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can
+  // still vote without its state.
   return successorCount > 0 && 2 * (successorCount + Number(isVoter)) > voters.length
 }

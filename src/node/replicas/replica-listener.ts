@@ -4,17 +4,24 @@ export interface ReplicaListener {
   readReady(id: number): void
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
   readRefused(id: number): void
-  /** This replica is no longer the master (Raft leader). Any of its proposed writes that are not yet applied may or may not take effect. */
+  /**
+   * This replica is no longer the master (Raft leader). Any of its proposed writes that are not yet applied may or may
+   * not take effect.
+   */
   mastershipLost(): void
   /** The replica has stopped, and stays stopped until the process restarts. */
   stopped(reason: string): void
-  /** This replica is permanently gone, because its group removed it or its partition was merged. Requests have to go to other members. */
+  /**
+   * This replica is permanently gone, because its group removed it or its partition was merged. Requests have to go to
+   * other members.
+   */
   retired(): void
 }
 
 /**
- * The listener for the system partition, which replicates the cluster map. It does nothing, because no requests wait at that partition's replica:
- * code that proposes a change to the map watches the map to see whether the change took effect.
+ * The listener for the system partition, which replicates the cluster map. It does nothing, because no requests wait at
+ * that partition's replica: code that proposes a change to the map watches the map to see whether the change took
+ * effect.
  */
 export const noRequestsListener: ReplicaListener = {
   readReady() {},

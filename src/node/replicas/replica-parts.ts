@@ -8,11 +8,14 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
-  /** The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline may have changed. */
+  /**
+   * The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline
+   * may have changed.
+   */
   touched(replica: ScheduledReplica): void
   /**
-   * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for a replica on this node;
-   * `start` retries such recoveries.
+   * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for
+   * a replica on this node; `start` retries such recoveries.
    */
   startAgain(): void
   /** How often replicas have become masters, and have ceased to be. */
@@ -34,7 +37,10 @@ export interface ReplicaParts {
 
 /** What a new `Replica` has to know about its group, besides the records on disk. */
 export interface GroupStart {
-  /** The preferred master (Raft leader). Leadership is handed back to this voter once the voter has kept up with the log for long enough. */
+  /**
+   * The preferred master (Raft leader). Leadership is handed back to this voter once the voter has kept up with the log
+   * for long enough.
+   */
   readonly preferred: MemberId | undefined
   /** The group's first voters, used if no Raft configuration of the group is stored on disk. */
   readonly initialVoters: readonly MemberId[] | undefined

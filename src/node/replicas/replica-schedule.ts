@@ -10,7 +10,10 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 export interface ScheduledReplica {
   readonly nextDeadlineMs: number
   tick(nowMs: number): void
-  /** Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no heartbeats of its own). */
+  /**
+   * Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no
+   * heartbeats of its own).
+   */
   woken(wakeUp: WakeUp, nowMs: number): void
   /** Stores records and sends messages. @returns whether committed entries have to be applied */
   carryOut(): boolean
@@ -18,8 +21,9 @@ export interface ScheduledReplica {
 }
 
 /**
- * Finds the replicas that have something to do in a turn (one pass of the node's main loop): those that were given an input, those whose deadline has
- * passed, and those that another node's heartbeats wake. All other replicas cost nothing, however many there are.
+ * Finds the replicas that have something to do in a turn (one pass of the node's main loop): those that were given an
+ * input, those whose deadline has passed, and those that another node's heartbeats wake. All other replicas cost
+ * nothing, however many there are.
  */
 export class ReplicaSchedule {
   readonly liveness: NodeLiveness
@@ -47,7 +51,10 @@ export class ReplicaSchedule {
     this.activity++
   }
 
-  /** Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas on both nodes. */
+  /**
+   * Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas
+   * on both nodes.
+   */
   heartbeat(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     this.liveness.step(from, heartbeat, nowMs)
     this.#applyLiveness(nowMs)

@@ -64,7 +64,10 @@ export interface ReplicaSetParts {
 
 export interface ReplicaSetOptions {
   readonly tuning: NodeTuning
-  /** Before a restart, this node may have promised not to elect another master (a lease). That promise can hold for this many ms after startup. */
+  /**
+   * Before a restart, this node may have promised not to elect another master (a lease). That promise can hold for this
+   * many ms after startup.
+   */
   readonly promisedMs: number
 }
 
@@ -87,19 +90,28 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #replicas: Replica[] = []
   readonly #byPartition = new Map<PartitionId, Replica>()
   #system: { readonly replica: Replica; readonly machine: MapMachine } | undefined
-  /** Each partition's boot state: its records as found on the disk when the process started. An entry is removed once its replica has started. */
+  /**
+   * Each partition's boot state: its records as found on the disk when the process started. An entry is removed once
+   * its replica has started.
+   */
   #boots: Map<PartitionId, PartitionBoot> | undefined
   #self: MemberId | undefined
   /** The cluster map with which `start` was last called, or undefined before the first call. */
   map: ClusterMap | undefined
   /** The term in which the system partition has to start again on this node, or undefined if no restart is pending. */
   #mapRestartTerm: Term | undefined
-  /** Whether the next `tick` has to run `start` again (via `ReplicaSetOwner.replicasMayStart`), to retry postponed replica starts and recoveries. */
+  /**
+   * Whether the next `tick` has to run `start` again (via `ReplicaSetOwner.replicasMayStart`), to retry postponed
+   * replica starts and recoveries.
+   */
   #isStartDue = false
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
   /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
   readonly #oldHalves = new Set<PartitionId>()
-  /** Whether this node has left the cluster. Its remaining replicas get no requests, even if they have a quorum: a recovery has superseded them. */
+  /**
+   * Whether this node has left the cluster. Its remaining replicas get no requests, even if they have a quorum: a
+   * recovery has superseded them.
+   */
   hasLeft = false
   #nowMs = 0
   /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
@@ -158,7 +170,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.queues.get(partition)
   }
 
-  /** The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only an outdated copy. */
+  /**
+   * The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only
+   * an outdated copy.
+   */
   queueAt(bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
     return owner === undefined || this.hasLeft || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
@@ -174,8 +189,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Starts every replica that is on the disk. Also creates those that the map places on this member, unless another replica here has their hash
-   * buckets. A replica that the map places elsewhere might still be in its Raft group, so it runs until the group reports its removal (`retire`).
+   * Starts every replica that is on the disk. Also creates those that the map places on this member, unless another
+   * replica here has their hash buckets. A replica that the map places elsewhere might still be in its Raft group, so
+   * it runs until the group reports its removal (`retire`).
    */
   start(map: ClusterMap, self: MemberId, boots: Map<PartitionId, PartitionBoot>, nowMs: number): void {
     this.#self = self
@@ -184,7 +200,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#startSystem(map, self, nowMs)
     for (const [partition, boot] of this.#boots) {
       const placed = partitionById(map, partition)
-      // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are taken from the map.
+      // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are
+      // taken from the map.
       const guessed = boot.failure === undefined ? foundingRange(map, partition) : placed?.range
       const buckets = boot.slice?.range ?? guessed ?? placed?.range
       if (buckets !== undefined)
@@ -196,7 +213,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#sweep(map)
   }
 
-  /** Revives the system partition after a permanent loss of quorum. Uses the local replica's state if there is any, or else this node's map. */
+  /**
+   * Revives the system partition after a permanent loss of quorum. Uses the local replica's state if there is any, or
+   * else this node's map.
+   */
   recoverMap(term: Term, nowMs: number): void {
     const found = this.#system?.replica
     if (found?.hasState === true) {
@@ -205,17 +225,20 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (this.map !== undefined) this.#system?.machine.continueFrom(this.map)
       return
     }
-    if (found?.isReceiving === true) return // the request will be repeated; if the snapshot is complete by then, the recovery uses it
+    // The request will be repeated; if the snapshot is complete by then, the recovery uses it.
+    if (found?.isReceiving === true) return
     this.#mapRestartTerm = term
-    if (found !== undefined) this.retire(found, found.group.lastIndex) // once it is deleted, `replicasMayStart` triggers `#startSystem`
+    // Once it is deleted, `replicasMayStart` triggers `#startSystem`.
+    if (found !== undefined) this.retire(found, found.group.lastIndex)
     if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
   }
 
   /**
-   * Called when a candidate asks for this member's vote in a partition that has no replica here. The partition may have been split off while this
-   * node was unreachable, with this member as a voter. If this node's replica of the parent partition was retired before it applied the split, the
-   * new replica was never created. It is created now, even if the map places it elsewhere, because the group may need the vote. If an earlier replica
-   * here was removed by the group, no new one is created.
+   * Called when a candidate asks for this member's vote in a partition that has no replica here. The partition may have
+   * been split off while this node was unreachable, with this member as a voter. If this node's replica of the parent
+   * partition was retired before it applied the split, the new replica was never created. It is created now, even if
+   * the map places it elsewhere, because the group may need the vote. If an earlier replica here was removed by the
+   * group, no new one is created.
    */
   voteWanted(partition: PartitionId, nowMs: number): void {
     const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
@@ -235,7 +258,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Takes all boot states out of `boots`, and continues the deletion of retired replicas that earlier processes did not finish.
+   * Takes all boot states out of `boots`, and continues the deletion of retired replicas that earlier processes did not
+   * finish.
    * @returns the boot states of all other replicas
    */
   #readBoots(boots: Map<PartitionId, PartitionBoot>): Map<PartitionId, PartitionBoot> {
@@ -250,9 +274,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Returns the boot state of a replica that is new on this node. The replica begins empty, as its group once did, if the cluster has never
-   * had a split and nothing was ever merged into this partition. Otherwise it waits for a snapshot: the group may have begun with keys
-   * from a split, or its log may contain splits and merges that must not be carried out again.
+   * Returns the boot state of a replica that is new on this node. The replica begins empty, as its group once did, if
+   * the cluster has never had a split and nothing was ever merged into this partition. Otherwise it waits for a
+   * snapshot: the group may have begun with keys from a split, or its log may contain splits and merges that must not
+   * be carried out again.
    */
   #newcomer(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
@@ -301,16 +326,19 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       const { partition, machine, failure } = replica
       if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged))
         continue
-      if (replica.group.isContradicted) continue // it may have the last copy of acknowledged writes: the operator has to decide
-      // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the snapshot will replace this state too.
+      // It may have the last copy of acknowledged writes: the operator has to decide.
+      if (replica.group.isContradicted) continue
+      // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the
+      // snapshot will replace this state too.
       const placed = partitionAt(map, machine.slice.range.first)
       const absorbing = this.#byPartition.get(placed.id)
       if (absorbing !== undefined && absorbing.failure === undefined && !replica.isDamaged) {
         if (!absorbing.serves) this.#oldHalves.add(partition)
         continue
       }
-      // The map may show that these buckets were split off again after the merge. Even then, the local replica of the buckets just below them
-      // may still have to apply the merge from its log, and needs this state for that (simulator, `--edits 7100044`).
+      // The map may show that these buckets were split off again after the merge. Even then, the local replica of the
+      // buckets just below them may still have to apply the merge from its log, and needs this state for that
+      // (simulator, `--edits 7100044`).
       const { first } = machine.slice.range
       const mayBeAbsorbed =
         !replica.isDamaged &&
@@ -321,7 +349,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
             !group.isInstalling &&
             group.appliedIndex < group.lastIndex
         )
-      // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys (`RecoveredGroups`).
+      // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys
+      // (`RecoveredGroups`).
       if (
         mayBeAbsorbed ||
         !this.#owner.isMajorityPresent(placed.replicas) ||
@@ -338,12 +367,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Deletes a replica that its group has removed: its records first, then the data of its state machine. Three facts are kept for a new replica of
-   * the partition on this node: term, vote, and the log index up to which the old one may have acknowledged entries (`encodeRetired`).
+   * Deletes a replica that its group has removed: its records first, then the data of its state machine. Three facts
+   * are kept for a new replica of the partition on this node: term, vote, and the log index up to which the old one may
+   * have acknowledged entries (`encodeRetired`).
    */
   retire(replica: Replica, retiredIndex: LogIndex): void {
     const buckets = replica.machine.slice?.range
-    // If a record was damaged, the replica's buckets are only a guess. If some of them belong to another replica, no data is deleted.
+    // If a record was damaged, the replica's buckets are only a guess. If some of them belong to another replica, no
+    // data is deleted.
     const isOthers = buckets !== undefined && this.#owners.others(buckets, replica.partition).size > 0
     this.#retire(replica, retiredIndex, isOthers ? undefined : buckets)
   }
@@ -369,7 +400,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     if (partition === SYSTEM_PARTITION) this.#system = undefined
   }
 
-  /** If a snapshot with these buckets would destroy keys that are still needed, returns the reason to refuse it. Otherwise returns undefined. */
+  /**
+   * If a snapshot with these buckets would destroy keys that are still needed, returns the reason to refuse it.
+   * Otherwise returns undefined.
+   */
   bucketConflict(replica: Replica, range: BucketRange): string | undefined {
     return (
       this.recoveredGroups.bucketConflict(replica, range) ??
@@ -377,7 +411,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     )
   }
 
-  /** Retires other replicas that have some of these buckets, because a snapshot for this replica contains the buckets. */
+  /**
+   * Retires other replicas that have some of these buckets, because a snapshot for this replica contains the buckets.
+   */
   freeBuckets(replica: Replica, range: BucketRange): void {
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
@@ -387,7 +423,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#self === undefined ? [] : this.#splitAndMerge.keepSplitOff(replica.partition, last, this.#self)
   }
 
-  /** Starts the replica of the system partition if the disk has one or the map places it here, or starts it again after a recovery. */
+  /**
+   * Starts the replica of the system partition if the disk has one or the map places it here, or starts it again after
+   * a recovery.
+   */
   #startSystem(map: ClusterMap, self: MemberId, nowMs: number): void {
     const found = this.#boots?.get(SYSTEM_PARTITION)
     this.#boots?.delete(SYSTEM_PARTITION)
@@ -406,9 +445,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Starts the replica of the system partition. The commands in its log are based on the cluster's very first map, which the first voters store as
-   * their initial state. A voter that is added later only has a newer map, and would apply those commands a second time. So such a voter begins
-   * without a state and waits for a snapshot.
+   * Starts the replica of the system partition. The commands in its log are based on the cluster's very first map,
+   * which the first voters store as their initial state. A voter that is added later only has a newer map, and would
+   * apply those commands a second time. So such a voter begins without a state and waits for a snapshot.
    */
   #openSystem(
     map: ClusterMap,
@@ -444,7 +483,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const self = this.#self
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
-    // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps this replica a non-voter.
+    // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps
+    // this replica a non-voter.
     const configuration = boot.group.configuration ?? {
       index: toLogIndex(0),
       voters: initialVoters ?? [toMemberId(self + 1)],
@@ -518,7 +558,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#schedule.nextDeadlineMs
   }
 
-  /** Handles a message of a replica on another node, or a heartbeat of that node for all quiescent (unused) groups that the two nodes share. */
+  /**
+   * Handles a message of a replica on another node, or a heartbeat of that node for all quiescent (unused) groups that
+   * the two nodes share.
+   */
   step(from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
     if (message.kind === 'node-heartbeat') this.#schedule.heartbeat(from, message, nowMs)
     else this.get(message.partition)?.step(from, message, nowMs)
@@ -541,7 +584,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
-  /** Tells all replicas whether this node is fast enough to be a master. 'unfit' is passed on even if unchanged, so that masters retry handovers. */
+  /**
+   * Tells all replicas whether this node is fast enough to be a master. 'unfit' is passed on even if unchanged, so that
+   * masters retry handovers.
+   */
   setFitness(fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness
@@ -549,7 +595,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.setFitness(fitness, nowMs)
   }
 
-  /** Puts the states of all replicas into the next disk batch, so that the next process has no log entries to apply again. */
+  /**
+   * Puts the states of all replicas into the next disk batch, so that the next process has no log entries to apply
+   * again.
+   */
   store(): void {
     for (const replica of this.#replicas) replica.store()
   }
@@ -572,7 +621,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#schedule.activity
   }
 
-  /** Counts of work in progress: waiting requests, request queues that the main loop handles on each pass, and waiting read indexes. */
+  /**
+   * Counts of work in progress: waiting requests, request queues that the main loop handles on each pass, and waiting
+   * read indexes.
+   */
   get underWay(): Readonly<Record<string, number>> {
     let reads = 0
     for (const { group } of this.#replicas) reads += group.readCount

@@ -15,7 +15,10 @@ export class ReplicaWarnings {
     this.#partition = partition
   }
 
-  /** The group has ignored a message, for instance from a master whose disk was rolled back. Does nothing without a `reason`. */
+  /**
+   * The group has ignored a message, for instance from a master whose disk was rolled back. Does nothing without a
+   * `reason`.
+   */
   anomaly(reason: string | undefined, nowMs: number): void {
     if (reason === undefined || nowMs < this.#anomalyAtMs) return
     this.#anomalyAtMs = nowMs + WARN_EVERY_MS

@@ -25,13 +25,17 @@ import { ReplicaWarnings } from './replica-warnings.js'
 import { UnstoredState } from './unstored-state.js'
 
 /**
- * One replica of one partition: its Raft group, its state machine, and its records on disk. `ReplicationGroup` does no I/O. It returns effects:
- * records to persist, messages to send, and entries to apply. This class carries them out in this order.
+ * One replica of one partition: its Raft group, its state machine, and its records on disk. `ReplicationGroup` does no
+ * I/O. It returns effects: records to persist, messages to send, and entries to apply. This class carries them out in
+ * this order.
  */
 export class Replica {
   readonly partition: PartitionId
   readonly machine: Machine
-  /** Whether `SnapshotReceiver` is deleting the old state or writing a new one. The snapshot's stream may already have ended. */
+  /**
+   * Whether `SnapshotReceiver` is deleting the old state or writing a new one. The snapshot's stream may already have
+   * ended.
+   */
   isReceiving = false
   readonly #group: ReplicationGroup
   readonly #parts: ReplicaParts
@@ -49,9 +53,15 @@ export class Replica {
   readonly #refills = new Refills()
   readonly #retention: LogRetention
   readonly #silenceMsMax: number
-  /** When to retry reading the damaged state from this disk. Infinity if the state is intact, or if only a snapshot can replace it. */
+  /**
+   * When to retry reading the damaged state from this disk. Infinity if the state is intact, or if only a snapshot can
+   * replace it.
+   */
   #rereadAtMs = Infinity
-  /** While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry. Normally undefined. */
+  /**
+   * While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry.
+   * Normally undefined.
+   */
   #heldIndex: LogIndex | undefined
   readonly #warnings: ReplicaWarnings
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
@@ -85,13 +95,17 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // Keys but no log: they came from a local replica that missed a split (`SplitAndMerge.keepSplitOff`). Setting `#heldIndex` keeps them readable.
+    // Keys but no log: they came from a local replica that missed a split (`SplitAndMerge.keepSplitOff`). Setting
+    // `#heldIndex` keeps them readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
   }
 
-  /** Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have effects to carry out. */
+  /**
+   * Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have
+   * effects to carry out.
+   */
   #touch(): ReplicationGroup {
     this.#parts.replicas.touched(this)
     return this.#group
@@ -129,12 +143,18 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or conflict with a master's log. */
+  /**
+   * Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or
+   * conflict with a master's log.
+   */
   get hasState(): boolean {
     return this.isReadable || this.#hasStoppedWithKeys || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
 
-  /** Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as readable (`#holdBefore`). */
+  /**
+   * Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as
+   * readable (`#holdBefore`).
+   */
   get isReadable(): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
   }
@@ -161,7 +181,10 @@ export class Replica {
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
-  /** Ends quiescence, in which an idle group relies on its nodes' heartbeats. Called when another member wakes the group or falls silent. */
+  /**
+   * Ends quiescence, in which an idle group relies on its nodes' heartbeats. Called when another member wakes the group
+   * or falls silent.
+   */
   woken(wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
@@ -179,9 +202,13 @@ export class Replica {
       : { kind: 'refused', reason: 'not_leader' }
   }
 
-  /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
+  /**
+   * Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery
+   * continues from this copy.
+   */
   settle(): void {
-    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry the split or merge; skip it if still blocked
+    // Retry the split or merge; skip it if still blocked.
+    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs)
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
     if (
@@ -192,7 +219,10 @@ export class Replica {
       this.storeAll()
   }
 
-  /** Restarts a group that has permanently lost its quorum, with this replica as its only voter (`GroupRecovery`). Call `settle` first. */
+  /**
+   * Restarts a group that has permanently lost its quorum, with this replica as its only voter (`GroupRecovery`). Call
+   * `settle` first.
+   */
   recover(term: Term, nowMs: number): void {
     const { lastIndex, commitIndex } = this.#group
     if (this.#failure !== undefined || !this.#touch().recover(term, nowMs)) return
@@ -209,7 +239,10 @@ export class Replica {
     this.#touch().setPreferred(member)
   }
 
-  /** Hands mastership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the most up-to-date voter. */
+  /**
+   * Hands mastership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the
+   * most up-to-date voter.
+   */
   transfer(to: MemberId | undefined, nowMs: number): boolean {
     return this.#failure === undefined && this.#touch().transferLeadership(to, nowMs)
   }
@@ -239,7 +272,9 @@ export class Replica {
     if (this.#failure === undefined) this.#touch().memberConnected(member, nowMs)
   }
 
-  /** Sets whether this node can do a master's work. If it cannot, mastership moves to another node as soon as possible. */
+  /**
+   * Sets whether this node can do a master's work. If it cannot, mastership moves to another node as soon as possible.
+   */
   setFitness(fitness: Fitness, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().setFitness(fitness, nowMs)
   }
@@ -249,7 +284,10 @@ export class Replica {
     return this.isMaster && this.#retention.holdsWrites(this.#group, nowMs)
   }
 
-  /** Begins a snapshot for a slave. @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already under way */
+  /**
+   * Begins a snapshot for a slave.
+   * @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already under way
+   */
   beginSnapshot(to: MemberId): SnapshotProgress | undefined {
     return this.#retention.beginSnapshot(to, this.machine.storedBytes)
   }
@@ -259,7 +297,10 @@ export class Replica {
     if (this.#failure === undefined) this.#touch().snapshotSent(to, ok, nowMs)
   }
 
-  /** Returns true if this replica accepts the offer. @param keepsState if true, it keeps using its old state until the snapshot is complete */
+  /**
+   * Returns true if this replica accepts the offer.
+   * @param keepsState if true, it keeps using its old state until the snapshot is complete
+   */
   offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
     return (
       this.#failure === undefined &&
@@ -268,7 +309,10 @@ export class Replica {
     )
   }
 
-  /** Gives up the old state in favour of a complete snapshot. @returns false if the snapshot is no longer needed, so the old state stays */
+  /**
+   * Gives up the old state in favour of a complete snapshot.
+   * @returns false if the snapshot is no longer needed, so the old state stays
+   */
   giveUpState(header: SnapshotHeader, nowMs: number): boolean {
     if (this.#failure !== undefined || !this.#touch().giveUpState(header, nowMs)) return false
     this.forgetState()
@@ -287,12 +331,18 @@ export class Replica {
     this.#storeState({ index: header.lastIndex, term: header.lastTerm })
   }
 
-  /** A snapshot for this replica has failed. Schedules the replica: if its group has removed it, the node can now delete it. */
+  /**
+   * A snapshot for this replica has failed. Schedules the replica: if its group has removed it, the node can now delete
+   * it.
+   */
   snapshotFailed(): void {
     if (this.#failure === undefined) this.#parts.replicas.touched(this)
   }
 
-  /** Stops a replica with damaged records, so that it cannot vote with an incomplete log. Once its group removes it, an empty replica can start. */
+  /**
+   * Stops a replica with damaged records, so that it cannot vote with an incomplete log. Once its group removes it, an
+   * empty replica can start.
+   */
   stopDamaged(reason: string): void {
     this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', {
       partition: this.partition,
@@ -320,7 +370,10 @@ export class Replica {
     this.#listener.stopped(reason)
   }
 
-  /** Ends this replica and deletes its log in the next disk batch. The caller deletes the state. @returns the term and vote, which are kept */
+  /**
+   * Ends this replica and deletes its log in the next disk batch. The caller deletes the state.
+   * @returns the term and vote, which are kept
+   */
   retire(): HardState {
     const hardState = this.#damaged?.hardState ?? {
       term: this.#group.term,
@@ -332,12 +385,17 @@ export class Replica {
     return hardState
   }
 
-  /** Ends this replica because another partition has absorbed its state. Once the merged state is stored, the caller deletes the log. */
+  /**
+   * Ends this replica because another partition has absorbed its state. Once the merged state is stored, the caller
+   * deletes the log.
+   */
   endAbsorbed(): void {
     this.#end('its partition was merged into another one')
   }
 
-  /** Deletes the log, the term and the vote in the next disk batch. The caller deletes the data of the state machine. */
+  /**
+   * Deletes the log, the term and the vote in the next disk batch. The caller deletes the data of the state machine.
+   */
   deleteRecords(): void {
     this.#records.deleteLog(undefined)
   }
@@ -351,8 +409,8 @@ export class Replica {
   }
 
   /**
-   * Persists and sends what the group requested in this pass of the main loop. Committed entries are left to `apply`, which runs after the disk write
-   * has started. They can wait, because no other node depends on them being applied.
+   * Persists and sends what the group requested in this pass of the main loop. Committed entries are left to `apply`,
+   * which runs after the disk write has started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
   carryOut(): boolean {
@@ -450,7 +508,8 @@ export class Replica {
         return
       }
       this.#unstored.applied(entry)
-      // Store the state right after a split, merge or seal (a merge's first step): other local replicas need the result, and a later entry may fail.
+      // Store the state right after a split, merge or seal (a merge's first step): other local replicas need the
+      // result, and a later entry may fail.
       if (entry.kind === 'slice') this.store()
     }
     if (this.#unstored.isEmpty) return
@@ -458,7 +517,10 @@ export class Replica {
     else this.#unstored.defer(this.#nowMs)
   }
 
-  /** Puts the state into the next disk batch. Until that batch is durable, the log keeps all entries since the previous stored state. */
+  /**
+   * Puts the state into the next disk batch. Until that batch is durable, the log keeps all entries since the previous
+   * stored state.
+   */
   store(): void {
     const upTo = this.#failure === undefined ? this.#unstored.take() : undefined
     if (upTo !== undefined) this.#storeState(upTo)
@@ -478,18 +540,25 @@ export class Replica {
     const hasShrunk = this.#unstored.hasShrunk(this.machine.storedBytes)
     this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = applied.index
-      if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs) // only now, because snapshots are read from the disk
+      // Only now, because snapshots are read from the disk.
+      if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs)
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
   }
 
-  /** A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests for the value fail. */
+  /**
+   * A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests
+   * for the value fail.
+   */
   readFailed(reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
     else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
-  /** The state cannot be read. Log and vote are kept, and the master sends a new state. While no master is heard, the old one is tried again. */
+  /**
+   * The state cannot be read. Log and vote are kept, and the master sends a new state. While no master is heard, the
+   * old one is tried again.
+   */
   #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
     this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', {
@@ -527,8 +596,9 @@ export class Replica {
   }
 
   /**
-   * Called if a split or merge cannot be carried out, usually because the other partition involved has no usable state here. This replica waits for a
-   * snapshot. Meanwhile it keeps its state, which may be one of the last copies. After a restart, it stops at the same entry again.
+   * Called if a split or merge cannot be carried out, usually because the other partition involved has no usable state
+   * here. This replica waits for a snapshot. Meanwhile it keeps its state, which may be one of the last copies. After a
+   * restart, it stops at the same entry again.
    */
   #holdBefore({ index }: LogEntry): void {
     this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', {
@@ -538,10 +608,14 @@ export class Replica {
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    this.#parts.replicas.startAgain() // so that `ReplicaSet` stops sending requests to this node's stale replica of the other partition
+    // So that `ReplicaSet` stops sending requests to this node's stale replica of the other partition.
+    this.#parts.replicas.startAgain()
   }
 
-  /** Applies all entries up to the given one, which must be committed. @returns false if this replica lacks that entry, or has no usable state */
+  /**
+   * Applies all entries up to the given one, which must be committed.
+   * @returns false if this replica lacks that entry, or has no usable state
+   */
   catchUpWith({ index, term }: AppliedPosition): boolean {
     return this.#learnCommitted(index, term) && this.serves && this.#group.appliedIndex >= index
   }

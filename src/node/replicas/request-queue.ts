@@ -15,19 +15,20 @@ import { WriteProposer } from './write-proposer.js'
 const NO_STATE = 'this replica is being installed or has stopped'
 
 /**
- * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master (the Raft leader), if that is
- * another node.
+ * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master (the Raft
+ * leader), if that is another node.
  */
 const READ_WAIT_MS_MAX = 1000
 /**
- * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms ago. The limit has to exceed two
- * seconds, because a replica of a quiescent (idle) group may go that long without confirmation that it is up to date.
- * Also, once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads go to the master for this many ms.
+ * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms
+ * ago. The limit has to exceed two seconds, because a replica of a quiescent (idle) group may go that long without
+ * confirmation that it is up to date. Also, once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads
+ * go to the master for this many ms.
  */
 const READ_AGE_MS_MAX = 5000
 /**
- * A scan may show a key for this many ms after its end. A master logs the time every second where keys are due, so normally no scan has to wait.
- * The contract allows 2 s, the rest of which is for the answer's way.
+ * A scan may show a key for this many ms after its end. A master logs the time every second where keys are due, so
+ * normally no scan has to wait. The contract allows 2 s, the rest of which is for the answer's way.
  */
 const SCAN_OVERDUE_MS_MAX = 1500
 
@@ -38,10 +39,16 @@ interface ReadBatch {
   reads: readonly PendingRead[]
 }
 
-/** A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is used up. */
+/**
+ * A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is
+ * used up.
+ */
 interface PostponedRead {
   readonly work: PendingRead
-  /** For a linearizable read, the replica's applied index when the read was postponed: at least the read index. Undefined for a local read. */
+  /**
+   * For a linearizable read, the replica's applied index when the read was postponed: at least the read index.
+   * Undefined for a local read.
+   */
   readonly appliedIndex: LogIndex | undefined
 }
 
@@ -51,19 +58,26 @@ const LINEARIZABLE: ReadMoment = { isLocal: false, ageMsMax: 0 }
 export interface RequestQueueOwner {
   /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
   readonly isUnfit: boolean
-  /** What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of each value they return. */
+  /**
+   * What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of
+   * each value they return.
+   */
   readRoomBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
   readonly services: QueueServices
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
   wantsTurn: boolean
-  /** Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until `isBusy` is false. */
+  /**
+   * Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until
+   * `isBusy` is false.
+   */
   busy(queue: RequestQueue): void
 }
 
 /**
- * The requests that wait for one partition's replica on this node. Writes that arrive while the disk flushes a batch become one log entry, and reads
- * that arrive in one turn (one pass of the main loop) share one read index. Each request is settled (answered) exactly once.
+ * The requests that wait for one partition's replica on this node. Writes that arrive while the disk flushes a batch
+ * become one log entry, and reads that arrive in one turn (one pass of the main loop) share one read index. Each
+ * request is settled (answered) exactly once.
  */
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
@@ -75,8 +89,8 @@ export class RequestQueue implements ReplicaListener {
   #reads: PendingRead[] = []
   readonly #postponed: PostponedRead[] = []
   /**
-   * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old hash table to the new one,
-   * and that chain keeps answered requests in memory until the next full garbage collection.
+   * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old
+   * hash table to the new one, and that chain keeps answered requests in memory until the next full garbage collection.
    */
   #pendingReads: ReadBatch[] = []
   #nextReadId = 1
@@ -136,9 +150,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether linearizable reads should go to the master on another node instead of this replica. There are two reasons. While this node's disk hangs,
-   * the replica cannot answer its master, and may get no new entries. And after a disconnection or with a full disk, the replica may be so far behind
-   * that a read would wait too long.
+   * Whether linearizable reads should go to the master on another node instead of this replica. There are two reasons.
+   * While this node's disk hangs, the replica cannot answer its master, and may get no new entries. And after a
+   * disconnection or with a full disk, the replica may be so far behind that a read would wait too long.
    */
   sendsReadsToMaster(nowMs: number): boolean {
     return (
@@ -155,10 +169,11 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it answers no local reads. This applies to a
-   * learner that was just added, and to a replica that was removed from this node and added again. The group's initial Raft configuration may list
-   * the latter as a voter, but like a learner it must not vote until it has caught up. A restarted learner does not count as new while there is no
-   * master, because it may hold the last copy of the data.
+   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it answers no
+   * local reads. This applies to a learner that was just added, and to a replica that was removed from this node and
+   * added again. The group's initial Raft configuration may list the latter as a voter, but like a learner it must not
+   * vote until it has caught up. A restarted learner does not count as new while there is no master, because it may
+   * hold the last copy of the data.
    */
   isNew(nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
@@ -166,7 +181,9 @@ export class RequestQueue implements ReplicaListener {
     return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
   }
 
-  /** Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up. */
+  /**
+   * Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up.
+   */
   readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
     else if (this.#owner.readRoomBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
@@ -179,8 +196,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Answers as many postponed reads as this turn has room for. A linearizable read needs a new read index if, while it was postponed, the replica's
-   * state was replaced by one with a lower applied index.
+   * Answers as many postponed reads as this turn has room for. A linearizable read needs a new read index if, while it
+   * was postponed, the replica's state was replaced by one with a lower applied index.
    */
   answerPostponed(nowMs: number): void {
     while (this.#owner.readRoomBytes > 0) {
@@ -195,8 +212,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per
-   * turn, and again if the role changes. The result remains an upper bound for the rest of the turn.
+   * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown.
+   * The age is computed once per turn, and again if the role changes. The result remains an upper bound for the rest of
+   * the turn.
    */
   ageMsMax(nowMs: number): number {
     const { role } = this.replica.group
@@ -245,7 +263,10 @@ export class RequestQueue implements ReplicaListener {
     this.#writes.expireProposed(nowMs)
   }
 
-  /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
+  /**
+   * Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log
+   * yet.
+   */
   expire(nowMs: number): void {
     for (const pending of this.#pendingReads.slice()) {
       if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== undefined) {
@@ -311,7 +332,10 @@ export class RequestQueue implements ReplicaListener {
     this.mastershipLost()
   }
 
-  /** The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it cannot tell. */
+  /**
+   * The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it
+   * cannot tell.
+   */
   get timeMs(): number {
     const loggedMs = this.machine.counts.timeMs
     const { nowMs } = this.#owner.services
@@ -321,8 +345,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. If this node does not know the time, any key
-   * with an expiry may have ended long ago.
+   * Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. If this node
+   * does not know the time, any key with an expiry may have ended long ago.
    * @returns whether it did
    */
   waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
@@ -338,7 +362,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no master for a while.
+   * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no
+   * master for a while.
    * @param firstEndMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
    */
   pageWaitsForTime(work: PendingRead, firstEndMs: number): boolean {

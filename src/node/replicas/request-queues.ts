@@ -11,10 +11,16 @@ import type { RequestQueueOwner } from './request-queue.js'
 
 /** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`). */
 const HELD_CHECK_MS = 20
-/** Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they only free memory. */
+/**
+ * Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they
+ * only free memory.
+ */
 const EXPIRE_PROPOSED_EVERY_MS = 1000
 
-/** The request queues of all partitions on this node. Decides when waiting requests are passed to the partitions' Raft groups. */
+/**
+ * The request queues of all partitions on this node. Decides when waiting requests are passed to the partitions' Raft
+ * groups.
+ */
 export class RequestQueues implements RequestQueueOwner {
   /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
@@ -33,7 +39,10 @@ export class RequestQueues implements RequestQueueOwner {
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
-  /** Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been postponed. */
+  /**
+   * Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been
+   * postponed.
+   */
   #wasFull = false
 
   constructor(
@@ -81,8 +90,9 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Passes waiting requests to the groups. While the disk flushes a batch, writes wait here, because they could not become durable before the next
-   * flush. Batched together, they then need only one log entry, one network frame and one fsync instead of several.
+   * Passes waiting requests to the groups. While the disk flushes a batch, writes wait here, because they could not
+   * become durable before the next flush. Batched together, they then need only one log entry, one network frame and
+   * one fsync instead of several.
    */
   submit(nowMs: number): void {
     let writesWaiting = 0
@@ -107,8 +117,8 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the start of each turn: answers postponed reads before newer ones can use the turn's byte budget. A queue that exhausts the budget
-   * moves to the end of the line, so that one partition cannot keep the others waiting.
+   * Called at the start of each turn: answers postponed reads before newer ones can use the turn's byte budget. A queue
+   * that exhausts the budget moves to the end of the line, so that one partition cannot keep the others waiting.
    */
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
@@ -130,7 +140,9 @@ export class RequestQueues implements RequestQueueOwner {
     return wantsTurn
   }
 
-  /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */
+  /**
+   * The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting.
+   */
   get submitDeadlineMs(): number {
     return Math.min(this.#holdEndsMs, this.#delay.nextDeadlineMs)
   }
@@ -143,7 +155,10 @@ export class RequestQueues implements RequestQueueOwner {
     for (const queue of this.#queues.values()) queue.expireProposed(nowMs)
   }
 
-  /** The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited in every turn. */
+  /**
+   * The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited
+   * in every turn.
+   */
   get underWay(): Readonly<Record<string, number>> {
     let work = 0
     for (const queue of this.#queues.values()) work += queue.workCount

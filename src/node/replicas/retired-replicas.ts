@@ -18,33 +18,41 @@ export interface RetiredReplicasParts {
   readonly buckets: BucketOwners
   readonly owner: Pick<ReplicaSetOwner, 'replicasMayStart'>
   /**
-   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the retired one's data to be
-   * deleted, so the deletion runs without pauses.
+   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the
+   * retired one's data to be deleted, so the deletion runs without pauses.
    */
   readonly isPlacedHere: (partition: PartitionId) => boolean
 }
 
 /**
- * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their hash buckets until that is
- * done. Three things are kept, because a new replica of the same partition needs them to vote correctly: the term, the vote, and the log index up to
- * which the removed replica may have acknowledged entries.
+ * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their
+ * hash buckets until that is done. Three things are kept, because a new replica of the same partition needs them to
+ * vote correctly: the term, the vote, and the log index up to which the removed replica may have acknowledged entries.
  */
 export class RetiredReplicas {
   readonly #parts: RetiredReplicasParts
   readonly #kept = new Map<PartitionId, PartitionBoot>()
-  /** For each partition, how many deletions of data are running. No replica is created before the last one has ended. */
+  /**
+   * For each partition, how many deletions of data are running. No replica is created before the last one has ended.
+   */
   readonly #clearing = new Map<PartitionId, number>()
 
   constructor(parts: RetiredReplicasParts) {
     this.#parts = parts
   }
 
-  /** What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a replica here again. */
+  /**
+   * What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a
+   * replica here again.
+   */
   get(partition: PartitionId): PartitionBoot | undefined {
     return this.#kept.get(partition)
   }
 
-  /** Whether a replica of the partition may be created here: no data of a retired replica of the partition is being deleted. */
+  /**
+   * Whether a replica of the partition may be created here: no data of a retired replica of the partition is being
+   * deleted.
+   */
   isClear(partition: PartitionId): boolean {
     return !this.#clearing.has(partition)
   }
@@ -56,7 +64,10 @@ export class RetiredReplicas {
     this.#clear(partition, boot.slice?.range)
   }
 
-  /** The replica has ended. Adds a retirement record to the next disk batch, and starts to delete the replica's data once that batch is durable. */
+  /**
+   * The replica has ended. Adds a retirement record to the next disk batch, and starts to delete the replica's data
+   * once that batch is durable.
+   */
   retire(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
     const { commit } = this.#parts
     commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
@@ -94,13 +105,15 @@ export class RetiredReplicas {
 
   #clear(partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
-    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged records.
+    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
+    // records.
     this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)])
   }
 
   /**
-   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to another partition. They
-   * are therefore removed from the retirement record; otherwise a restart would clear them again and delete the new owner's data.
+   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to
+   * another partition. They are therefore removed from the retirement record; otherwise a restart would clear them
+   * again and delete the new owner's data.
    */
   #cleared(partition: PartitionId): void {
     const runningCount = (this.#clearing.get(partition) as number) - 1
@@ -120,8 +133,8 @@ export class RetiredReplicas {
   }
 
   /**
-   * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a crash, all ranges can safely be
-   * deleted again, because no new replica uses them before the last one is deleted.
+   * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a
+   * crash, all ranges can safely be deleted again, because no new replica uses them before the last one is deleted.
    */
   clearRanges(partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
     if (range === undefined) {

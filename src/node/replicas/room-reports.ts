@@ -22,7 +22,10 @@ export class RoomReports {
     if (this.#room !== 'ample') replica.setRoom(this.#room, nowMs)
   }
 
-  /** Call this repeatedly while the disk is low on space: each call makes the Raft leaders on this node try again to transfer their leadership. */
+  /**
+   * Call this repeatedly while the disk is low on space: each call makes the Raft leaders on this node try again to
+   * transfer their leadership.
+   */
   tell(replicas: readonly Replica[], nowMs: number): void {
     const { room } = this.#commit
     if (room === 'ample' && this.#room === 'ample') return

@@ -28,7 +28,8 @@ import type { Replica } from './replica.js'
 import type { RequestQueue } from './request-queue.js'
 
 /**
- * A group that was created by a split begins as if it had applied a log entry with index 1 and term 1. Its first master (Raft leader) leads term 2.
+ * A group that was created by a split begins as if it had applied a log entry with index 1 and term 1. Its first master
+ * (Raft leader) leads term 2.
  */
 const FIRST_POSITION: AppliedPosition = { index: toLogIndex(1), term: toTerm(1) }
 const FIRST_TERM = toTerm(2)
@@ -41,7 +42,8 @@ export interface ReplicaRegistry {
   queue(partition: PartitionId): RequestQueue | undefined
   /**
    * Starts a replica of a partition that was created here, by a split or a recovery.
-   * @param initialLeader the group's first master, which leads without an election. If it is undefined, an election decides
+   * @param initialLeader the group's first master, which leads without an election. If it is undefined, an election
+   * decides
    */
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
   /** See `ReplicaSet.retire`. */
@@ -52,7 +54,10 @@ export interface ReplicaRegistry {
   remove(replica: Replica): void
   /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
   retireWithoutBuckets(replica: Replica): void
-  /** A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or unsealed. */
+  /**
+   * A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or
+   * unsealed.
+   */
   resliced(): void
 }
 
@@ -66,14 +71,15 @@ export interface SplitAndMergeParts {
 }
 
 /**
- * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets (the fixed parts of the key space)
- * move to another partition in the same disk batch that records the split, merge or snapshot.
+ * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets (the
+ * fixed parts of the key space) move to another partition in the same disk batch that records the split, merge or
+ * snapshot.
  */
 export class SplitAndMerge implements Neighbours {
   readonly #parts: SplitAndMergeParts
   /**
-   * Replicas whose state another replica has absorbed. Their records are deleted in the disk batch in which the absorbing replica stores its new
-   * state.
+   * Replicas whose state another replica has absorbed. Their records are deleted in the disk batch in which the
+   * absorbing replica stores its new state.
    */
   readonly #absorbed = new Map<PartitionId, Replica>()
 
@@ -95,8 +101,8 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Whether it is too late to start a replica of the split-off partition `right`. True if this node has already had a replica of `right`, or if
-   * `right` has since been merged into another partition.
+   * Whether it is too late to start a replica of the split-off partition `right`. True if this node has already had a
+   * replica of `right`, or if `right` has since been merged into another partition.
    */
   #isObsolete(right: PartitionId): boolean {
     const {
@@ -107,11 +113,12 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Creates the replica of a partition that is split off. The replica starts only once its first records are durable. Otherwise, after a crash, the
-   * group's first master could lead the same term again with other entries.
+   * Creates the replica of a partition that is split off. The replica starts only once its first records are durable.
+   * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
    *
-   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries that the state from the split
-   * does not reflect. In that case no replica is started from that state, and a new replica gets a snapshot later.
+   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
+   * that the state from the split does not reflect. In that case no replica is started from that state, and a new
+   * replica gets a snapshot later.
    */
   splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas } = this.#parts
@@ -194,8 +201,9 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can. It cannot be installed if, on
-   * this node, some of the buckets belong to another partition, and the cluster may still be using that partition.
+   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can.
+   * It cannot be installed if, on this node, some of the buckets belong to another partition, and the cluster may still
+   * be using that partition.
    */
   bucketConflict(receiver: PartitionId, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
@@ -204,8 +212,9 @@ export class SplitAndMerge implements Neighbours {
         map !== undefined &&
         (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
       const replica = this.#parts.replicas.get(partition)
-      // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from `receiver`, but the group of
-      // `receiver` may be unable to commit that split until this snapshot is installed (simulator, `--losses 910023`).
+      // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from
+      // `receiver`, but the group of `receiver` may be unable to commit that split until this snapshot is installed
+      // (simulator, `--losses 910023`).
       const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
       if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank))
         return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
@@ -214,8 +223,9 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Retires the replicas of other partitions that have some of these buckets, because a snapshot for the partition `receiver` contains the buckets'
-   * keys. The data of the retired replicas is deleted together with the old state of `receiver`.
+   * Retires the replicas of other partitions that have some of these buckets, because a snapshot for the partition
+   * `receiver` contains the buckets' keys. The data of the retired replicas is deleted together with the old state of
+   * `receiver`.
    */
   freeBuckets(receiver: PartitionId, range: BucketRange): void {
     for (const partition of this.#parts.buckets.others(range, receiver)) {
@@ -226,9 +236,10 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Called when a snapshot replaces the state of `left`, and the local replica has missed a split. The snapshot ends at the bucket `last`; the old
-   * state's keys in later buckets belong to partitions that were split off. If the map places such a partition on this node, its keys are kept as a
-   * stale copy until it gets a snapshot of its own. If that partition loses its quorum in the meantime, a recovery can fall back on the copy.
+   * Called when a snapshot replaces the state of `left`, and the local replica has missed a split. The snapshot ends at
+   * the bucket `last`; the old state's keys in later buckets belong to partitions that were split off. If the map
+   * places such a partition on this node, its keys are kept as a stale copy until it gets a snapshot of its own. If
+   * that partition loses its quorum in the meantime, a recovery can fall back on the copy.
    * @returns the buckets of these copies
    */
   keepSplitOff(left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {

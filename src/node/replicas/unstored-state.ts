@@ -1,7 +1,10 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { AppliedPosition } from '../state-machines/machine.js'
 
-/** A slave (follower) may have no room for a snapshot. The master offers one again once its state shrinks below this fraction of its peak size. */
+/**
+ * A slave (follower) may have no room for a snapshot. The master offers one again once its state shrinks below this
+ * fraction of its peak size.
+ */
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
 const GOLDEN_RATIO = 0.618034
@@ -9,8 +12,8 @@ const GOLDEN_RATIO = 0.618034
 const MEMBER_SHARE = 1 / 20
 
 /**
- * Keeps track of the changes that a replica has applied but not stored yet, and of the time at which they have to be stored. Until they are stored,
- * the log still contains them.
+ * Keeps track of the changes that a replica has applied but not stored yet, and of the time at which they have to be
+ * stored. Until they are stored, the log still contains them.
  */
 export class UnstoredState {
   readonly #delayMs: number
@@ -28,7 +31,9 @@ export class UnstoredState {
     this.#momentMs = ((partition * GOLDEN_RATIO + member * MEMBER_SHARE) % 1) * delayMs
   }
 
-  /** The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet. */
+  /**
+   * The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet.
+   */
   get dueMs(): number {
     return this.#dueMs
   }
@@ -42,14 +47,17 @@ export class UnstoredState {
   }
 
   /**
-   * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied before then join the same
-   * batch.
+   * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied
+   * before then join the same batch.
    */
   defer(nowMs: number): void {
     if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
   }
 
-  /** Called when the changes are being stored. @returns the log position of the last change, or undefined if there is none */
+  /**
+   * Called when the changes are being stored.
+   * @returns the log position of the last change, or undefined if there is none
+   */
   take(): AppliedPosition | undefined {
     const upTo = this.#upTo
     this.forget()
@@ -61,7 +69,10 @@ export class UnstoredState {
     this.#dueMs = Infinity
   }
 
-  /** Whether the state has shrunk by more than a quarter. If so, slaves that had no room for it may have enough room now. */
+  /**
+   * Whether the state has shrunk by more than a quarter. If so, slaves that had no room for it may have enough room
+   * now.
+   */
   hasShrunk(storedBytes: number): boolean {
     if (storedBytes > this.#largestBytes) this.#largestBytes = storedBytes
     if (storedBytes >= SHRUNK_SHARE * this.#largestBytes) return false
@@ -70,8 +81,9 @@ export class UnstoredState {
   }
 
   /**
-   * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored their changes at once, the
-   * node would be blocked for tens of ms. Members differ too, because nodes that were started together have the same clock, and may share cores.
+   * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored
+   * their changes at once, the node would be blocked for tens of ms. Members differ too, because nodes that were
+   * started together have the same clock, and may share cores.
    */
   #nextMs(nowMs: number): number {
     const delayMs = this.#delayMs

@@ -1,7 +1,10 @@
 /** What a write needs before it can go into a log. */
 import type { LoggedWrite, Operation } from '../../../protocols/kv/index.js'
 
-/** Whether its operations may take more space than they free. Other writes are let through on a full disk, because they are the way to make room. */
+/**
+ * Whether its operations may take more space than they free. Other writes are let through on a full disk, because they
+ * are the way to make room.
+ */
 export function needsRoom(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'set'
   return write.transaction.operations.some(({ op }) => op !== 'get' && op !== 'delete')

@@ -19,13 +19,14 @@ import { hasIdempotencyKey, needsRoom, needsTime } from './write-needs.js'
 /** The maximum number of commands in one log entry. */
 const ENTRY_COMMANDS_MAX = 1024
 /**
- * No more commands are added to a log entry once its commands take this many bytes. Heartbeats have to wait while an entry is sent, so large values
- * are sent one by one.
+ * No more commands are added to a log entry once its commands take this many bytes. Heartbeats have to wait while an
+ * entry is sent, so large values are sent one by one.
  */
 const ENTRY_BYTES_MAX = 256 * 1024
 /**
- * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values. A short transaction can name 256
- * values of 1 MiB. Each replica reads them all without a pause, and the results hold those that are returned.
+ * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
+ * A short transaction can name 256 values of 1 MiB. Each replica reads them all without a pause, and the results hold
+ * those that are returned.
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 
@@ -68,7 +69,10 @@ export class WriteProposer {
   #timedIndex = 0
   /** Where the log ended when this master first proposed writes. Undefined until then. */
   #inheritedIndex: number | undefined
-  /** The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last applied. */
+  /**
+   * The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last
+   * applied.
+   */
   #reading = { index: 0, bytes: 0 }
 
   constructor(queue: ProposingQueue, limits: WriteLimits) {
@@ -86,7 +90,10 @@ export class WriteProposer {
     return this.#proposed.count
   }
 
-  /** Whether new writes have to wait: until slaves have caught up, or until transactions that touch many large values are applied. */
+  /**
+   * Whether new writes have to wait: until slaves have caught up, or until transactions that touch many large values
+   * are applied.
+   */
   holdsWrites(nowMs: number): boolean {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
@@ -106,7 +113,10 @@ export class WriteProposer {
     return writes
   }
 
-  /** Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master (the Raft leader). */
+  /**
+   * Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master (the
+   * Raft leader).
+   */
   submit(nowMs: number): void {
     if (this.#writes.length === 0) return
     const { replica } = this.#queue
@@ -121,7 +131,10 @@ export class WriteProposer {
     }
   }
 
-  /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
+  /**
+   * Proposes one log entry of waiting writes.
+   * @returns false if the writes have to wait, because mastership is being handed over
+   */
   #proposeSome(nowMs: number): boolean {
     const { replica } = this.#queue
     const taken: PendingWrite[] = []
@@ -199,7 +212,8 @@ export class WriteProposer {
 
   /**
    * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
-   * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
+   * @param needed the time with which such a write was accepted. It is not read again, because it may have become
+   * unknown since
    */
   #encode(origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
     const {
@@ -216,9 +230,10 @@ export class WriteProposer {
   }
 
   /**
-   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway. Small and missing values are then
-   * in the cache when the entry is applied. Values that unapplied entries write are not seen. So until a new master has applied its predecessors'
-   * entries, any key may have ended. Plain writes never need the time.
+   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway.
+   * Small and missing values are then in the cache when the entry is applied. Values that unapplied entries write are
+   * not seen. So until a new master has applied its predecessors' entries, any key may have ended. Plain writes never
+   * need the time.
    */
   #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
     const { machine, replica } = this.#queue
@@ -240,15 +255,17 @@ export class WriteProposer {
       for (const { op, key } of operations) read(key, op === 'get' || op === 'expire' || op === 'persist')
       for (const { key } of checks) read(key, false)
     } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error // these two are dealt with when the entry is applied
+      // These two are dealt with when the entry is applied.
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
     }
     return stored
   }
 
   /**
-   * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, it was judged by an outdated map,
-   * a disk or a slave's log is full, or the key's old value cannot be read.
+   * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write
+   * waits for its result. The write is answered immediately if it is a retry whose result is still stored, its key is
+   * in another partition, it was judged by an outdated map, a disk or a slave's log is full, or the key's old value
+   * cannot be read.
    * @returns false if the write needs a log entry
    */
   #settledEarly(work: PendingWrite, hasRoom: boolean, needsFullLog: boolean): boolean {
@@ -269,7 +286,8 @@ export class WriteProposer {
       work.settle(failed('misrouted', 'the node that was asked has not heard of the last revocation yet'))
       return true
     }
-    // An idempotency key takes room too. It may come with a write that deletes a stored key, as it does from the client and the command line.
+    // An idempotency key takes room too. It may come with a write that deletes a stored key, as it does from the client
+    // and the command line.
     if (!hasRoom && (needsRoom(work.operation) || (hasIdempotencyKey(work.operation) && !this.#shrinksState(work)))) {
       work.settle(this.#firstResult(work) ?? failed('disk_full', 'that of the master, or those of most replicas'))
       return true
@@ -325,8 +343,8 @@ export class WriteProposer {
   }
 
   /**
-   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
-   * on that slave's disk, and there can only be as many of them as there are keys.
+   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the
+   * only way to make a snapshot fit on that slave's disk, and there can only be as many of them as there are keys.
    */
   #shrinksState({ bucket, operation }: PendingWrite): boolean {
     try {
@@ -346,8 +364,9 @@ export class WriteProposer {
   }
 
   /**
-   * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
-   * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
+   * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this
+   * replica is the only voter. No other replica could then repair it with a snapshot, so a logged write that cannot be
+   * applied would stop the whole partition.
    */
   #failedUnread(work: PendingWrite): boolean {
     try {
@@ -385,7 +404,9 @@ export class WriteProposer {
     this.#proposed.expire(nowMs)
   }
 
-  /** Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet. */
+  /**
+   * Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet.
+   */
   settleProposed(answer: RequestResult): void {
     this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
     this.#inheritedIndex = undefined

@@ -16,7 +16,10 @@ import { clientNumberOf } from '../replicas/idempotency-reserve.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 import { hasIdempotencyKey } from '../replicas/write-needs.js'
 
-/** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
+/**
+ * How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an
+ * election takes.
+ */
 const DETOUR_AFTER_MS = 1000
 
 export type CommandAnswer = { readonly kind: 'command'; readonly result: StoreResult } | Failed
@@ -56,7 +59,10 @@ export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consis
 export class ClientRequest implements PendingRead, PendingWrite {
   readonly key: Uint8Array
   readonly bucket: Bucket
-  /** The partition that had the key when the request was last routed. It may change while the request waits, because partitions split and merge. */
+  /**
+   * The partition that had the key when the request was last routed. It may change while the request waits, because
+   * partitions split and merge.
+   */
   partition: PartitionId
   readonly write: LoggedWrite | undefined
   readonly query: Query | undefined
@@ -72,7 +78,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The epoch of the map by which `requester` was last judged. */
   epoch = 0
   readonly #gateway: RequestOwner
-  /** The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once sent to another node. */
+  /**
+   * The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once
+   * sent to another node.
+   */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'
   /** The forwarded message's id and receiver. */
   id = 0
@@ -85,27 +94,31 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The time at which the forwarded request is overdue (`ForwardedRequests.forEachOverdue`). */
   resendAtMs = 0
   /**
-   * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving from `target`. These are the
-   * byte counts (`Transport.arrivedValueBytes`) at the first and the latest check.
+   * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving
+   * from `target`. These are the byte counts (`Transport.arrivedValueBytes`) at the first and the latest check.
    */
   arrived: { readonly firstBytes: number; readonly lastBytes: number } | undefined
   retryAtMs = 0
-  /** Whether the request waits only because large values of other requests are still being sent to the master. See `Unrouted.isHeldBack`. */
+  /**
+   * Whether the request waits only because large values of other requests are still being sent to the master. See
+   * `Unrouted.isHeldBack`.
+   */
   isHeldBack = false
   attempts = 0
   redirects = 0
   /** Whether an earlier attempt may have put the write into a log, or may still do so. */
   uncertain = false
   /**
-   * Whether there has been a connection to the receiver since the request was last forwarded. If not, a failed dial proves that the request was never
-   * sent.
+   * Whether there has been a connection to the receiver since the request was last forwarded. If not, a failed dial
+   * proves that the request was never sent.
    */
   wasSent = false
   lastReason = 'the partition has no master'
   /** Whether the request was last sent to a node that should pass it on to the master. */
   isDetour = false
   /**
-   * The node that should relay the request on the next attempt, because this node cannot reach the master. Undefined for the usual routing.
+   * The node that should relay the request on the next attempt, because this node cannot reach the master. Undefined
+   * for the usual routing.
    */
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */

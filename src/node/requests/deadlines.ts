@@ -8,9 +8,9 @@ export interface Timed<Item> {
 }
 
 /**
- * Keeps the deadlines of many requests in order, at constant cost per request. Requests with the same timeout arrive in the order of their deadlines.
- * So there is one list for each timeout in use, and new requests are appended to it. The lists are linked through the requests themselves, which
- * needs no hashing and no allocation.
+ * Keeps the deadlines of many requests in order, at constant cost per request. Requests with the same timeout arrive in
+ * the order of their deadlines. So there is one list for each timeout in use, and new requests are appended to it. The
+ * lists are linked through the requests themselves, which needs no hashing and no allocation.
  */
 export class Deadlines<Item extends Timed<Item>> {
   readonly #lists = new Map<number, { first: Item; last: Item }>()

@@ -1,7 +1,10 @@
 import type { Scheduler } from '../../ports/index.js'
 import type { Answered, Asked, RequestMeter } from './request-meter.js'
 
-/** Defers answers to clients to the end of the turn: each answer is a system call, and disk and network work should start first. */
+/**
+ * Defers answers to clients to the end of the turn: each answer is a system call, and disk and network work should
+ * start first.
+ */
 export class DeferredAnswers {
   /** The requests of the present turn are timed from here. */
   arrivedMs = 0

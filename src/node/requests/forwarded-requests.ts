@@ -6,9 +6,15 @@ import type { RequestChannel } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 import type { GatewayParts } from './gateway-parts.js'
 
-/** A request without an answer for this many ms is named in inquiries. With a lower value, losses are found sooner, and busy nodes are asked more. */
+/**
+ * A request without an answer for this many ms is named in inquiries. With a lower value, losses are found sooner, and
+ * busy nodes are asked more.
+ */
 const INQUIRE_AFTER_MS = 400
-/** Milliseconds between two rounds of inquiries. They are repeated, because they and their replies can be dropped like any frame. */
+/**
+ * Milliseconds between two rounds of inquiries. They are repeated, because they and their replies can be dropped like
+ * any frame.
+ */
 const INQUIRE_EVERY_MS = 200
 /** A peer is silent if it has replied to no inquiry for this many ms, which is more than two rounds. */
 const SILENT_AFTER_MS = 500
@@ -16,35 +22,52 @@ const SILENT_AFTER_MS = 500
 const RESEND_AFTER_MS = 1000
 /** An overdue request that goes on waiting is checked again after this many ms. */
 const STAY_MS = 100
-/** A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send it again. */
+/**
+ * A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send
+ * it again.
+ */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
-/** A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and is not repeated in vain. */
+/**
+ * A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and
+ * is not repeated in vain.
+ */
 const SCAN_PATIENCE_MS = 1000
-/** The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame that was being sent. */
+/**
+ * The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame
+ * that was being sent.
+ */
 const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
- * The assumed speed of a slow link (512 kbit/s). Before a request is sent again, it waits `RESEND_AFTER_MS` plus the time that such a link needs for
- * the values of all unanswered requests to its receiver. On a slow link, a request that is sent again too early only makes the queue longer, until
- * every answer is late.
+ * The assumed speed of a slow link (512 kbit/s). Before a request is sent again, it waits `RESEND_AFTER_MS` plus the
+ * time that such a link needs for the values of all unanswered requests to its receiver. On a slow link, a request that
+ * is sent again too early only makes the queue longer, until every answer is late.
  */
 const RESEND_BYTES_PER_MS = 64
 /**
- * Back-pressure: a large write waits at this node while this many bytes of values are already in flight to its master (Raft leader). Of those bytes,
- * up to 256 KiB are on the wire, and the rest is in the transport's queue. A higher limit gives more throughput if masters are slow to commit. With a
- * lower limit, a write that times out is more likely to be still unsent, and thus known to have had no effect.
+ * Back-pressure: a large write waits at this node while this many bytes of values are already in flight to its master
+ * (Raft leader). Of those bytes, up to 256 KiB are on the wire, and the rest is in the transport's queue. A higher
+ * limit gives more throughput if masters are slow to commit. With a lower limit, a write that times out is more likely
+ * to be still unsent, and thus known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
 /**
- * The map of requests is replaced by a copy after this many requests, or later if it is large. Once V8 has moved a Map to the old generation, each
- * hash table that the Map discards keeps its entries alive until the next full garbage collection. A new Map is in the young generation again.
+ * The map of requests is replaced by a copy after this many requests, or later if it is large. Once V8 has moved a Map
+ * to the old generation, each hash table that the Map discards keeps its entries alive until the next full garbage
+ * collection. A new Map is in the young generation again.
  */
 const COPY_AFTER_REQUESTS = 64
 
-/** A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps no large values. */
+/**
+ * A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps
+ * no large values.
+ */
 const fetchesValues = ({ write }: ClientRequest): boolean =>
   write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
 
-/** The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`, "When a request is sent again"). */
+/**
+ * The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`,
+ * "When a request is sent again").
+ */
 export class ForwardedRequests {
   /** In the order in which they were sent. */
   #requests = new Map<number, ClientRequest>()
@@ -73,7 +96,9 @@ export class ForwardedRequests {
     return [...this.#requests.values()]
   }
 
-  /** Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered. */
+  /**
+   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered.
+   */
   admits({ bytes }: ClientRequest, peer: PeerId): boolean {
     return bytes <= SMALL_VALUE_BYTES_MAX || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }
@@ -104,7 +129,10 @@ export class ForwardedRequests {
     else this.#bytes.delete(target)
   }
 
-  /** Asks the receivers of requests that have waited for a while whether they have them. To be called at least every `INQUIRE_EVERY_MS`. */
+  /**
+   * Asks the receivers of requests that have waited for a while whether they have them. To be called at least every
+   * `INQUIRE_EVERY_MS`.
+   */
   inquire(nowMs: number): void {
     for (const [peer, repliedMs] of this.#repliedMs)
       if (nowMs - repliedMs >= SILENT_AFTER_MS) this.#repliedMs.delete(peer)
@@ -127,8 +155,8 @@ export class ForwardedRequests {
   }
 
   /**
-   * Takes a peer's reply that the requests with these ids do not wait there. A request is lost once that reply has come on each stream that its
-   * answer could have taken.
+   * Takes a peer's reply that the requests with these ids do not wait there. A request is lost once that reply has come
+   * on each stream that its answer could have taken.
    * @returns the lost requests, which the caller has to remove
    */
   takeReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
@@ -144,8 +172,8 @@ export class ForwardedRequests {
   }
 
   /**
-   * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica knows. The former master may
-   * have stopped, and would then never answer.
+   * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica
+   * knows. The former master may have stopped, and would then never answer.
    */
   waitsAtFormerMaster(request: ClientRequest): boolean {
     const master = this.#masterOf(request)
@@ -157,7 +185,10 @@ export class ForwardedRequests {
     return master === undefined ? undefined : this.#parts.cluster.peerOf(master)
   }
 
-  /** Calls `resend` for each overdue request that another attempt could help. `resend` has to remove the request, and must not add one. */
+  /**
+   * Calls `resend` for each overdue request that another attempt could help. `resend` has to remove the request, and
+   * must not add one.
+   */
   forEachOverdue(nowMs: number, resend: (request: ClientRequest) => void): void {
     for (const request of this.#requests.values()) {
       if (request.sentAtMs > nowMs - READ_CHECK_MS) break
@@ -168,7 +199,10 @@ export class ForwardedRequests {
     }
   }
 
-  /** Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead to the same node. */
+  /**
+   * Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead
+   * to the same node.
+   */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
     const { cluster, replicas, locations } = this.#parts
@@ -181,8 +215,9 @@ export class ForwardedRequests {
   }
 
   /**
-   * The size of a read's answer is not known in advance. If the read were sent again while its value is arriving, that value would be ignored, and
-   * the next one would have to wait behind it. So a read waits as long as large values keep arriving from its receiver, and its own may be among them.
+   * The size of a read's answer is not known in advance. If the read were sent again while its value is arriving, that
+   * value would be ignored, and the next one would have to wait behind it. So a read waits as long as large values keep
+   * arriving from its receiver, and its own may be among them.
    * @returns whether the read should go on waiting
    */
   #checkArrivals(request: ClientRequest): boolean {

@@ -34,13 +34,15 @@ import type { RequestResult } from '../replicas/pending-request.js'
 /** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
 const RETRY_DELAY_MS = 20
 /**
- * How long a request waits before it is routed again, in ms, if the node that refused it is overloaded or has a full disk. With a higher value, the
- * client waits longer than necessary. With a lower one, repeated requests add to the load.
+ * How long a request waits before it is routed again, in ms, if the node that refused it is overloaded or has a full
+ * disk. With a higher value, the client waits longer than necessary. With a lower one, repeated requests add to the
+ * load.
  */
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
- * A replica that is not the master (Raft leader) can redirect a request to another node, which is then tried immediately. But two replicas might keep
- * redirecting to each other. So a request pauses for `RETRY_DELAY_MS` after every Nth redirect, where N is this constant.
+ * A replica that is not the master (Raft leader) can redirect a request to another node, which is then tried
+ * immediately. But two replicas might keep redirecting to each other. So a request pauses for `RETRY_DELAY_MS` after
+ * every Nth redirect, where N is this constant.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
@@ -51,16 +53,16 @@ const UNREACHED_MAX = 1024
 const CHECK_EVERY_MS = 100
 
 /**
- * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores answers to requests from before the
- * restart. The ranges repeat after `ID_GENERATIONS` starts.
+ * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores answers to
+ * requests from before the restart. The ranges repeat after `ID_GENERATIONS` starts.
  */
 const ID_GENERATIONS = 2 ** 20
 const IDS_PER_GENERATION = 2 ** 32
 
 /**
- * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is routed again when masterships or
- * connections change, and is always answered by its deadline. A write keeps its sequence number through all attempts, so that it is applied at most
- * once (`../../kv/DESIGN.md`, "At most once").
+ * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
+ * routed again when masterships or connections change, and is always answered by its deadline. A write keeps its
+ * sequence number through all attempts, so that it is applied at most once (`../../kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
   readonly #parts: GatewayParts
@@ -73,11 +75,15 @@ export class Gateway implements RequestOwner {
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
-   * If the replica on this node knows no master, a request first waits in case an election is in progress, and is then sent through another replica
-   * (a detour). This map has, for each such partition, the peer of the last successful detour. Later requests go to that peer without waiting.
+   * If the replica on this node knows no master, a request first waits in case an election is in progress, and is then
+   * sent through another replica (a detour). This map has, for each such partition, the peer of the last successful
+   * detour. Later requests go to that peer without waiting.
    */
   readonly #detours = new Map<PartitionId, PeerId>()
-  /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
+  /**
+   * Peers that could not be reached when a request was last sent to them, and that have not connected since that
+   * attempt.
+   */
   readonly #unreached = new Set<PeerId>()
   /** Requests that have to be routed in the next turn (pass of the node's main loop). */
   #idle: ClientRequest[] = []
@@ -271,7 +277,10 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  /** Routes waiting requests, and fails those whose deadline has passed. Called once per turn, before waiting writes go into the logs. */
+  /**
+   * Routes waiting requests, and fails those whose deadline has passed. Called once per turn, before waiting writes go
+   * into the logs.
+   */
   route(nowMs: number): void {
     this.#nowMs = nowMs
     this.#rerouted = false
@@ -304,14 +313,18 @@ export class Gateway implements RequestOwner {
     return true
   }
 
-  /** Passes a request to a replica on this node or to another node. @returns false if no replica can be tried now and the request has to wait */
+  /**
+   * Passes a request to a replica on this node or to another node.
+   * @returns false if no replica can be tried now and the request has to wait
+   */
   #routed(request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     request.tracer?.routing()
     const queue = this.#parts.replicas.queueAt(request.bucket)
-    // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica is not a member of its Raft
-    // group yet and so does not know the master. (2) Reads with consistency `local`, while the replica is new and cannot tell how stale its state is.
+    // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica
+    // is not a member of its Raft group yet and so does not know the master. (2) Reads with consistency `local`, while
+    // the replica is new and cannot tell how stale its state is.
     if (
       queue !== undefined &&
       queue.replica.serves &&
@@ -350,8 +363,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Called if the replica on this node knows no master to send the request to. Other replicas may still know a master that this node cannot reach.
-   * So a request that has waited longer than an election takes is sent through another replica. Once that has worked, later requests do not wait.
+   * Called if the replica on this node knows no master to send the request to. Other replicas may still know a master
+   * that this node cannot reach. So a request that has waited longer than an election takes is sent through another
+   * replica. Once that has worked, later requests do not wait.
    * @returns whether the request was sent
    */
   #detoured(request: ClientRequest, nowMs: number): boolean {
@@ -366,9 +380,10 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Chooses a peer for a request whose partition has no replica on this node. The first choice is the peer that last answered or was named as the
-   * master, even if the map no longer places the partition there. If that peer is unknown, disconnected or has just failed this request, the
-   * connected replicas are tried in turn. If none is connected, all replicas are tried in turn.
+   * Chooses a peer for a request whose partition has no replica on this node. The first choice is the peer that last
+   * answered or was named as the master, even if the map no longer places the partition there. If that peer is unknown,
+   * disconnected or has just failed this request, the connected replicas are tried in turn. If none is connected, all
+   * replicas are tried in turn.
    */
   #pick(request: ClientRequest): PeerId | undefined {
     const hint = this.#hints.get(request.partition)
@@ -408,7 +423,10 @@ export class Gateway implements RequestOwner {
     return true
   }
 
-  /** The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
+  /**
+   * The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add
+   * fields to the copy.
+   */
   #messageFor(request: ClientRequest, nowMs: number): KvRequestMessage {
     const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
     const { epoch } = this.#parts.cluster
@@ -448,7 +466,10 @@ export class Gateway implements RequestOwner {
       this.#abandon(request, 'the request or its answer was lost')
   }
 
-  /** Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt took effect is unknown. */
+  /**
+   * Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt
+   * took effect is unknown.
+   */
   #abandon(request: ClientRequest, reason: string): void {
     this.#forwarded.delete(request)
     if (!request.wasSent && request.target !== undefined) this.#missed(request.target)
@@ -478,7 +499,8 @@ export class Gateway implements RequestOwner {
   /** A peer's answer to a forwarded request. */
   response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
-    if (request === undefined || request.target !== from || !answers(response, request)) return // the request was answered in the meantime, or was never sent to this peer
+    // The request was answered in the meantime, or was never sent to this peer.
+    if (request === undefined || request.target !== from || !answers(response, request)) return
     this.#forwarded.delete(request)
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
     if (request.isDetour && response.kind === 'failed') this.#detours.delete(request.partition)
@@ -515,8 +537,8 @@ export class Gateway implements RequestOwner {
           )
         } else {
           this.#hints.delete(request.partition)
-          // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master during that wait, the request
-          // is sent directly to that master.
+          // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master
+          // during that wait, the request is sent directly to that master.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
@@ -550,7 +572,10 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  /** This node's own replica has applied a write of one of this node's clients. The result is the same as the one that the master would send. */
+  /**
+   * This node's own replica has applied a write of one of this node's clients. The result is the same as the one that
+   * the master would send.
+   */
   applied(result: AppliedCommand): void {
     const request = this.#writes.find(result.sequence)
     if (
@@ -560,7 +585,8 @@ export class Gateway implements RequestOwner {
       !answers({ kind: 'result', result: result.result }, request)
     )
       return
-    if (request.tracer !== undefined && request.stage === 'forwarded') return // only the master's response has its trace
+    // Only the master's response has its trace.
+    if (request.tracer !== undefined && request.stage === 'forwarded') return
     this.#finish(request, toAnswer({ kind: 'result', result: result.result }, request))
   }
 
@@ -598,7 +624,8 @@ export class Gateway implements RequestOwner {
           : { code: 'read_timeout', reason: 'the deadline passed' }
       this.#finish(request, { kind: 'failed', detail })
     } else if (request.uncertain || request.stage !== 'idle') {
-      // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may send it later.
+      // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may
+      // send it later.
       this.#finish(request, {
         kind: 'failed',
         detail: { code: 'write_unknown', reason: 'the deadline passed while the write was being replicated' }
@@ -631,7 +658,10 @@ export class Gateway implements RequestOwner {
   }
 }
 
-/** Remembers a peer for a partition. A partition that a merge has removed is not deleted from `peers`, so `peers` is cleared when it is too large. */
+/**
+ * Remembers a peer for a partition. A partition that a merge has removed is not deleted from `peers`, so `peers` is
+ * cleared when it is too large.
+ */
 function remember(peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)

@@ -7,7 +7,10 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import type { Gateway } from './gateway.js'
 
-/** One call of `NodeApi.getNearby`. The keys of one partition wait at its replica as a single read. Nothing is forwarded or tried again. */
+/**
+ * One call of `NodeApi.getNearby`. The keys of one partition wait at its replica as a single read. Nothing is forwarded
+ * or tried again.
+ */
 export class NearbyReads {
   readonly request: NearbyRequest
   readonly buckets: Bucket[] = []

@@ -28,8 +28,8 @@ export interface ReceivedRequestsParts {
   readonly outbox: Outbox
   readonly turn: Turn
   /**
-   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that misrouted requests do not use up
-   * a peer's allowance for other requests.
+   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
+   * misrouted requests do not use up a peer's allowance for other requests.
    */
   readonly mapComparisons: RequestLimits
 }
@@ -48,14 +48,17 @@ export class ReceivedRequests {
     this.#relayed = new RelayedWrites(parts.outbox, parts.gateway)
   }
 
-  /** Handles the response to a write that this node relayed to a partition's master (Raft leader). @returns false for any other response */
+  /**
+   * Handles the response to a write that this node relayed to a partition's master (Raft leader).
+   * @returns false for any other response
+   */
   answered(from: PeerId, response: KvResponseMessage): boolean {
     return this.#relayed.answered(from, response)
   }
 
   /**
-   * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer be reached, and all writes
-   * that were relayed to it are given up too.
+   * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer
+   * be reached, and all writes that were relayed to it are given up too.
    */
   giveUp(nowMs: number, master?: PeerId): void {
     this.#relayed.giveUp(nowMs, master)
@@ -66,7 +69,10 @@ export class ReceivedRequests {
     return this.#waiting.count
   }
 
-  /** Tells a peer which of these requests do not wait here. Their answers may be on either stream, so such a reply follows them on both. */
+  /**
+   * Tells a peer which of these requests do not wait here. Their answers may be on either stream, so such a reply
+   * follows them on both.
+   */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
     this.#parts.outbox.kv(from, reply, 'kv')
@@ -102,7 +108,8 @@ export class ReceivedRequests {
     }
     const queue = this.#parts.replicas.queueAt(bucket)
     if (queue === undefined) {
-      if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch) // one of the two nodes has an old map
+      // One of the two nodes has an old map.
+      if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch)
       settle(failed('misrouted', 'this node holds no replica of the partition'))
       return
     }
@@ -113,14 +120,14 @@ export class ReceivedRequests {
         return
       }
       const { generation, floor, command, epoch, client, origin = from } = request
-      // A non-member could forge a write in another node's name and give it a high generation (the count of that node's process starts). The
-      // partition would then reject that node's real writes, because their generation is lower.
+      // A non-member could forge a write in another node's name and give it a high generation (the count of that node's
+      // process starts). The partition would then reject that node's real writes, because their generation is lower.
       if (origin !== from && !this.#parts.cluster.isMember(from)) {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return
       }
-      // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in `request.origin`, instead of
-      // leaving that field unset.
+      // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in
+      // `request.origin`, instead of leaving that field unset.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
         const master = this.#parts.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {
@@ -163,7 +170,10 @@ export class ReceivedRequests {
   }
 }
 
-/** The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys lie apart, or it is a query but writes. */
+/**
+ * The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys lie apart, or it
+ * is a query but writes.
+ */
 function requestBucket(request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'get') return bucketOf(request.key)
   if (request.op === 'write') return writeBucket(request.command.write, bucketOf)

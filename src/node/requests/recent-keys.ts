@@ -9,8 +9,8 @@ const PERIOD_COUNT = 4
 const PERIOD_MS = 30_000
 export const WINDOW_MS = PERIOD_COUNT * PERIOD_MS
 /**
- * A period counts at most this many keys. When its table is full, the colder half is dropped, so a key stays if it is sampled twice among 256 others:
- * one with 1 % of the requests soon is. With the largest keys, all tables take 2 MiB.
+ * A period counts at most this many keys. When its table is full, the colder half is dropped, so a key stays if it is
+ * sampled twice among 256 others: one with 1 % of the requests soon is. With the largest keys, all tables take 2 MiB.
  */
 const COUNTED_KEYS_MAX = 512
 
@@ -88,7 +88,8 @@ export class RecentKeys {
     const period = this.#period
     const id = keyId(database, key)
     const count = period.counts.get(id)
-    // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been asked `weight` times.
+    // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been asked
+    // `weight` times.
     period.counts.set(id, count === undefined ? 1 : count + weight)
     if (period.counts.size === COUNTED_KEYS_MAX)
       period.counts = new Map(largest(period.counts, COUNTED_KEYS_MAX / 2, ([, each]) => each))
@@ -132,7 +133,10 @@ export class RecentKeys {
     }
   }
 
-  /** The hottest and the slowest partitions. Counts are kept by bucket, so they stay true when partitions split or merge. */
+  /**
+   * The hottest and the slowest partitions. Counts are kept by bucket, so they stay true when partitions split or
+   * merge.
+   */
   #loads(map: ClusterMap): BucketLoad[] {
     const byPartition = new Map<Bucket, Load>()
     for (const period of this.#periods)

@@ -14,8 +14,9 @@ interface WaitingWrite {
 }
 
 /**
- * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin (the process that received it from
- * a client) and its sequence number. So the write is applied only once, even if it reaches the master several times and through several nodes.
+ * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin (the
+ * process that received it from a client) and its sequence number. So the write is applied only once, even if it
+ * reaches the master several times and through several nodes.
  */
 export class RelayedWrites {
   readonly #outbox: Pick<Outbox, 'kv'>
@@ -44,8 +45,8 @@ export class RelayedWrites {
   }
 
   /**
-   * Settles writes that the master has not answered in time, and all writes that were sent to a master which can no longer be reached. Any of these
-   * writes might still be applied later.
+   * Settles writes that the master has not answered in time, and all writes that were sent to a master which can no
+   * longer be reached. Any of these writes might still be applied later.
    * @param master the peer that can no longer be reached. If it is omitted, only late writes are settled
    */
   giveUp(nowMs: number, master?: PeerId): void {

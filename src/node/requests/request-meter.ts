@@ -17,7 +17,10 @@ import { RecentKeys } from './recent-keys.js'
 
 /** Rates cover the current second and this many before it. */
 const RATE_SECONDS = 3
-/** About this many keys are sampled in a second, or all if there are fewer. In a busy node, whose caches hold other things, a sample costs some µs. */
+/**
+ * About this many keys are sampled in a second, or all if there are fewer. In a busy node, whose caches hold other
+ * things, a sample costs some µs.
+ */
 const SAMPLES_PER_SECOND = 250
 
 /** A client's request, as the node has received it. */
@@ -84,8 +87,9 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
   counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
 
 /**
- * Measures the requests of this node's clients, whichever way they came (`../DESIGN.md`, "Measuring requests"). It sees the answers of a turn together.
- * A request costs a few additions, and only a sampled one or the slowest of its turn has its key looked at.
+ * Measures the requests of this node's clients, whichever way they came (`../DESIGN.md`, "Measuring requests"). It sees
+ * the answers of a turn together. A request costs a few additions, and only a sampled one or the slowest of its turn
+ * has its key looked at.
  */
 export class RequestMeter {
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<
@@ -172,7 +176,10 @@ export class RequestMeter {
     return op === 'set' ? tallies.set : op === 'get' ? tallies.get : op === 'delete' ? tallies.delete : tallies.update
   }
 
-  /** The Redis front end joins pipelined commands into one transaction, so it is the operations that correspond to clients' requests. */
+  /**
+   * The Redis front end joins pipelined commands into one transaction, so it is the operations that correspond to
+   * clients' requests.
+   */
   #transaction({ database, checks, operations }: Transaction): void {
     for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
     if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)

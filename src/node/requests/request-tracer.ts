@@ -32,7 +32,10 @@ export interface TracerParts {
   readonly turn: Pick<Turn, 'nowMs'>
 }
 
-/** Records the way of one request whose client has asked for it. Its clock is that of the turns, so a hop that ends within its turn takes 0 ms. */
+/**
+ * Records the way of one request whose client has asked for it. Its clock is that of the turns, so a hop that ends
+ * within its turn takes 0 ms.
+ */
 export class RequestTracer implements Tracer {
   readonly #parts: TracerParts
   readonly #tell: (trace: RequestTrace) => void

@@ -1,14 +1,14 @@
 import { assert } from '../../base/index.js'
 
 /**
- * The initial capacity of the ring buffer. A higher number takes more memory in an idle node. With a lower one, the buffer is copied more often while
- * it grows.
+ * The initial capacity of the ring buffer. A higher number takes more memory in an idle node. With a lower one, the
+ * buffer is copied more often while it grows.
  */
 const INITIAL_SIZE = 256
 
 /**
- * Gives items the sequence numbers 1, 2, 3 …, and keeps track of the oldest item that is still open. A ring buffer holds that item and all later
- * ones, so that opening, finding and closing an item take a few operations each.
+ * Gives items the sequence numbers 1, 2, 3 …, and keeps track of the oldest item that is still open. A ring buffer
+ * holds that item and all later ones, so that opening, finding and closing an item take a few operations each.
  */
 export class SequenceWindow<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)

@@ -1,15 +1,16 @@
 import type { PartitionId } from '../../base/index.js'
 
 /**
- * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that checking never takes more than a few
- * percent of the CPU time. If fewer than this many are waiting, all of them are checked in every turn of the main loop. A higher value finds a new
- * master (Raft leader) sooner; a lower one uses less CPU.
+ * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that
+ * checking never takes more than a few percent of the CPU time. If fewer than this many are waiting, all of them are
+ * checked in every turn of the main loop. A higher value finds a new master (Raft leader) sooner; a lower one uses less
+ * CPU.
  */
 const CHECKS_PER_MS = 64
 
 /**
- * Once unrouted requests make up this share of the node's request limit, a new request is refused if its partition already has unrouted requests.
- * The rest of the limit is reserved for partitions that have a master.
+ * Once unrouted requests make up this share of the node's request limit, a new request is refused if its partition
+ * already has unrouted requests. The rest of the limit is reserved for partitions that have a master.
  */
 const SHARE_MAX = 7 / 8
 
@@ -22,7 +23,10 @@ export interface Unrouted {
   readonly retryAtMs: number
   /** From this time on, the request may be sent through another node. */
   readonly detourAtMs: number
-  /** Whether the request is only waiting for other large values to be sent. Its partition has a master, so other requests for it are not refused. */
+  /**
+   * Whether the request is only waiting for other large values to be sent. Its partition has a master, so other
+   * requests for it are not refused.
+   */
   readonly isHeldBack: boolean
 }
 
@@ -58,7 +62,10 @@ export class UnroutedRequests<Request extends Unrouted> {
     else if (detourAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, detourAtMs)
   }
 
-  /** Removes and returns all requests if it is time to check them again. Those that still cannot be routed have to be added again. */
+  /**
+   * Removes and returns all requests if it is time to check them again. Those that still cannot be routed have to be
+   * added again.
+   */
   take(nowMs: number): Request[] {
     if (this.#requests.length === 0 || nowMs < this.#checkAtMs) return []
     const requests = this.#requests
@@ -76,7 +83,10 @@ export class UnroutedRequests<Request extends Unrouted> {
     return this.#requests.length < CHECKS_PER_MS ? Math.max(this.#checkAtMs, this.#dueMs) : this.#checkAtMs
   }
 
-  /** Whether a new request for this partition has to be refused. @param placeCount how many requests the node accepts at once */
+  /**
+   * Whether a new request for this partition has to be refused.
+   * @param placeCount how many requests the node accepts at once
+   */
   refuses(partition: PartitionId, placeCount: number): boolean {
     return (
       (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= this.#bytesMax) &&

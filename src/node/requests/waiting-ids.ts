@@ -1,8 +1,9 @@
 import type { PeerId } from '../../base/index.js'
 
 /**
- * The senders and ids of the requests that wait at this node. Every forwarded request is added and removed, and lookups are rare. So these are arrays
- * whose slots are used again, which needs no hashing. They are as long as the most requests that have waited at once.
+ * The senders and ids of the requests that wait at this node. Every forwarded request is added and removed, and lookups
+ * are rare. So these are arrays whose slots are used again, which needs no hashing. They are as long as the most
+ * requests that have waited at once.
  */
 export class WaitingIds {
   /** Undefined in a free slot. */

@@ -18,26 +18,32 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
- * A snapshot is normally written beside the replica's old state. If the disk fills up during such an attempt, the next attempt deletes the old state
- * first, unless the free space has grown by this factor since the failed attempt began.
+ * A snapshot is normally written beside the replica's old state. If the disk fills up during such an attempt, the next
+ * attempt deletes the old state first, unless the free space has grown by this factor since the failed attempt began.
  */
 const MORE_ROOM = 5 / 4
 
 /**
- * If there is no room for both the old and the new state, the old one is deleted first. The check whether the new state fits then counts
- * only this share of the old state's space as free, so that the disk has some room left afterwards.
+ * If there is no room for both the old and the new state, the old one is deleted first. The check whether the new state
+ * fits then counts only this share of the old state's space as free, so that the disk has some room left afterwards.
  */
 const REPLACED_SHARE = 3 / 4
 
-/** A small state is accepted even if the disk is full. Its size limit is this factor times `NodeTuning.smallPartitionBytes`, by default 1 MiB. */
+/**
+ * A small state is accepted even if the disk is full. Its size limit is this factor times
+ * `NodeTuning.smallPartitionBytes`, by default 1 MiB.
+ */
 const ALWAYS_FITS_FACTOR = 16
 
 /**
- * Bytes of records that are flushed together. With a higher value, a disk batch that also contains clients' writes takes longer. With a lower one, a
- * snapshot takes more fsyncs, and clients' writes have to wait for these fsyncs too.
+ * Bytes of records that are flushed together. With a higher value, a disk batch that also contains clients' writes
+ * takes longer. With a lower one, a snapshot takes more fsyncs, and clients' writes have to wait for these fsyncs too.
  */
 const BATCH_BYTES = 1024 * 1024
-/** The stream pauses while this many bytes of its records are not durable. That is two batches: one is received while the disk writes the other. */
+/**
+ * The stream pauses while this many bytes of its records are not durable. That is two batches: one is received while
+ * the disk writes the other.
+ */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
 
 /** The parts of the node that are needed to receive snapshots. */
@@ -55,15 +61,15 @@ interface Install {
   readonly stream: number
   readonly peer: PeerId
   /**
-   * 'abandoned' means that the stream ended while old data was being deleted to make way for it. Until that deletion is done, other streams for the
-   * replica are refused.
+   * 'abandoned' means that the stream ended while old data was being deleted to make way for it. Until that deletion is
+   * done, other streams for the replica are refused.
    */
   phase: 'header' | 'clearing' | 'abandoned' | 'records' | 'finishing'
   header: SnapshotHeader | undefined
   replica: Replica | undefined
   /**
-   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketSides`). Undefined if the old state was
-   * deleted first, or if the draft has not begun yet.
+   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketSides`).
+   * Undefined if the old state was deleted first, or if the draft has not begun yet.
    */
   draft: BucketRange | undefined
   /** Free bytes when the snapshot began. */
@@ -79,19 +85,24 @@ interface Install {
 }
 
 /**
- * Installs the states of partitions from snapshot streams. A replica that has an old state continues to use it while the new one is written beside
- * it. Once the new state is complete, it replaces the old one in one disk batch (`BucketSides`).
+ * Installs the states of partitions from snapshot streams. A replica that has an old state continues to use it while
+ * the new one is written beside it. Once the new state is complete, it replaces the old one in one disk batch
+ * (`BucketSides`).
  *
- * If there is no old state, or no room for both, the steps are: store a marker, delete what is there, write the records of the new state, and
- * complete it in one disk batch that also removes the marker. Until then, the replica neither campaigns nor serves requests. After a restart, the
- * marker shows that the state is incomplete, and the replica requests a new snapshot.
+ * If there is no old state, or no room for both, the steps are: store a marker, delete what is there, write the records
+ * of the new state, and complete it in one disk batch that also removes the marker. Until then, the replica neither
+ * campaigns nor serves requests. After a restart, the marker shows that the state is incomplete, and the replica
+ * requests a new snapshot.
  */
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts
   readonly #alwaysFitsBytes: number
   readonly #installsMax: number
   readonly #installs = new Map<number, Install>()
-  /** For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot began. */
+  /**
+   * For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot
+   * began.
+   */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
@@ -110,7 +121,10 @@ export class SnapshotReceiver {
     return this.#installs.size + this.#waiting.length
   }
 
-  /** A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and slaves would get no snapshots. */
+  /**
+   * A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and
+   * slaves would get no snapshots.
+   */
   opened(stream: number, peer: PeerId): void {
     const { cluster, effects } = this.#parts
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
@@ -161,7 +175,8 @@ export class SnapshotReceiver {
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
-    if (error === undefined) this.#parts.effects.ask({ kind: 'snapshot-close', stream, error: reason }) // the sender has closed its end, and waits for an answer
+    // The sender has closed its end, and waits for an answer.
+    if (error === undefined) this.#parts.effects.ask({ kind: 'snapshot-close', stream, error: reason })
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
   }
@@ -280,8 +295,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Whether a snapshot does not fit on the disk even if the old state is deleted first. The old state's space counts as free, although it is only
-   * freed a little later. If the replica can still serve requests from the old state, only `REPLACED_SHARE` of that space counts as free.
+   * Whether a snapshot does not fit on the disk even if the old state is deleted first. The old state's space counts as
+   * free, although it is only freed a little later. If the replica can still serve requests from the old state, only
+   * `REPLACED_SHARE` of that space counts as free.
    */
   #lacksRoom({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
     return (
@@ -311,11 +327,12 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an open stream prevents the
-   * sender from reclaiming disk space. If the ended stream was writing a draft, the next attempt deletes the old state first, unless more space is
-   * free by then (`MORE_ROOM`).
+   * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an
+   * open stream prevents the sender from reclaiming disk space. If the ended stream was writing a draft, the next
+   * attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
    *
-   * The check uses `freeBytes` and not `GroupCommit.room`, which can still report `short` (nearly full) after space has been freed.
+   * The check uses `freeBytes` and not `GroupCommit.room`, which can still report `short` (nearly full) after space has
+   * been freed.
    */
   #next(install: Install): void {
     const { commit } = this.#parts
@@ -365,19 +382,22 @@ export class SnapshotReceiver {
       return
     }
     const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
-    this.#parts.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true }) // urgent: until the new state is complete, the partition has one copy fewer
+    // urgent: until the new state is complete, the partition has one copy fewer.
+    this.#parts.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true })
   }
 
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
     const { commit, sides } = this.#parts
     let bytes = 0
-    // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would keep the frame's large values too.
+    // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would
+    // keep the frame's large values too.
     const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
     for (const { key, value } of hasLarge
       ? frame.records.map((record) => ({ key: lastingBytes(record.key), value: lastingBytes(record.value) }))
       : frame.records) {
       install.replica?.machine.installRecord(key, value)
-      // Data records and the system partition's record are stored now. All other records are client sessions, stored once the state is complete.
+      // Data records and the system partition's record are stored now. All other records are client sessions, stored
+      // once the state is complete.
       if (isDataKey(key))
         commit.putParts(
           sides.keyOf(key, install.draft !== undefined),
@@ -395,7 +415,10 @@ export class SnapshotReceiver {
     if (!install.isPaused) this.#next(install)
   }
 
-  /** Requests a flush of the records that were received since the last request. If the stream is paused, it continues after the flush. */
+  /**
+   * Requests a flush of the records that were received since the last request. If the stream is paused, it continues
+   * after the flush.
+   */
   #store(install: Install): void {
     const bytes = install.gatheredBytes
     install.gatheredBytes = 0
@@ -450,8 +473,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Puts the complete draft in the place of the old state. Repeats the checks from the beginning of the snapshot, because the replica and its buckets
-   * may have changed since.
+   * Puts the complete draft in the place of the old state. Repeats the checks from the beginning of the snapshot,
+   * because the replica and its buckets may have changed since.
    */
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { replicas, sides } = this.#parts
@@ -463,7 +486,8 @@ export class SnapshotReceiver {
         : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
     const { isReadable } = replica
-    if (isReadable) replica.store() // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk
+    // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk.
+    if (isReadable) replica.store()
     if (!replica.giveUpState(header, nowMs))
       throw new DecodeError(
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
@@ -480,7 +504,8 @@ export class SnapshotReceiver {
 
   #end({ stream }: Install): void {
     this.#installs.delete(stream)
-    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer) // streams that find no free slot wait again, in the same order
+    // Streams that find no free slot wait again, in the same order.
+    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer)
   }
 
   #forget(install: Install, reason: string): void {
@@ -500,7 +525,10 @@ export class SnapshotReceiver {
   }
 }
 
-/** The range that covers the buckets of a replica's old state and of its new one. Both states begin with the same bucket. */
+/**
+ * The range that covers the buckets of a replica's old state and of its new one. Both states begin with the same
+ * bucket.
+ */
 function joined({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
   return { first, last: toBucket(Math.max(last, slice?.range.last ?? last)) }
 }

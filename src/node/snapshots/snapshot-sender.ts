@@ -26,25 +26,28 @@ import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
- * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per byte, as long as a frame fits
- * into one message of the transport. Smaller frames block the event loops of both nodes for a shorter time.
+ * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per
+ * byte, as long as a frame fits into one message of the transport. Smaller frames block the event loops of both nodes
+ * for a shorter time.
  */
 const FRAME_BYTES_TARGET = 48 * 1024
 const FRAME_RECORDS_MAX = 256
 /**
- * About this many bytes are read from the disk at once. Smaller reads would cost more, because waking the reading thread takes as long as reading 24
- * KiB.
+ * About this many bytes are read from the disk at once. Smaller reads would cost more, because waking the reading
+ * thread takes as long as reading 24 KiB.
  */
 const READ_BYTES_TARGET = 128 * 1024
 
 /**
- * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data comes from one database
- * snapshot, so that the records match the applied position in the header. The database snapshot is opened when the first frame is requested. So if a
- * stream never begins, no database snapshot stays open.
+ * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data
+ * comes from one database snapshot, so that the records match the applied position in the header. The database snapshot
+ * is opened when the first frame is requested. So if a stream never begins, no database snapshot stays open.
  * @param configurationAt returns the group's configuration as of a log index
  * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
- * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any replica
- * @throws {DiskError | DecodeError} while iterating. If `problem` returns a reason, an `Error` with that message is thrown.
+ * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any
+ * replica
+ * @throws {DiskError | DecodeError} while iterating. If `problem` returns a reason, an `Error` with that message is
+ * thrown.
  */
 export async function* snapshotFrames(
   open: () => DiskSnapshot,
@@ -56,7 +59,8 @@ export async function* snapshotFrames(
   const disk = open()
   try {
     const record = disk.get(replicaStateKey(from.partition))
-    if (record === undefined) return // no state was ever stored, so the log is complete and the slave gets log entries instead
+    // No state was ever stored, so the log is complete and the slave gets log entries instead.
+    if (record === undefined) return
     const state = decodeReplicaState(from.partition, record)
     const { slice } = state
     const header: SnapshotHeader = {
@@ -128,8 +132,8 @@ export async function* counted(
 }
 
 /**
- * Each member has a few slots for concurrent snapshots. One slot is reserved for partitions of at most this size, so that small partitions do
- * not have to wait behind large ones.
+ * Each member has a few slots for concurrent snapshots. One slot is reserved for partitions of at most this size, so
+ * that small partitions do not have to wait behind large ones.
  */
 const SMALL_BYTES = 1024 * 1024
 
@@ -166,7 +170,9 @@ export class SnapshotSender {
     this.#parts = parts
   }
 
-  /** Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member. */
+  /**
+   * Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member.
+   */
   send(partition: PartitionId, to: MemberId): void {
     const { cluster, replicas, commit, disk, effects, turn } = this.#parts
     const replica = replicas.get(partition)
@@ -175,11 +181,13 @@ export class SnapshotSender {
     if (replica === undefined || clusterId === undefined) return
     if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
       // `peer` is undefined if no node has joined under this member's name yet
-      replica.snapshotSent(to, false, turn.nowMs) // report a failure, so that the Raft group soon asks for the snapshot again
+      // Report a failure, so that the Raft group soon asks for the snapshot again.
+      replica.snapshotSent(to, false, turn.nowMs)
       return
     }
     const progress = replica.beginSnapshot(to)
-    if (progress === undefined) return // already being sent: the Raft group asks again after a timeout, and a large snapshot takes longer than that
+    // Already being sent: the Raft group asks again after a timeout, and a large snapshot takes longer than that.
+    if (progress === undefined) return
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))
     const transfer = ++this.#lastTransfer
@@ -229,9 +237,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether a snapshot has to wait because the member accepts no more concurrent snapshots from this node. After a long absence, a member may need
-   * the states of hundreds of partitions. If they were all sent at once, the member would refuse most of them, and each refused one would be
-   * retried only after a growing delay.
+   * Whether a snapshot has to wait because the member accepts no more concurrent snapshots from this node. After a long
+   * absence, a member may need the states of hundreds of partitions. If they were all sent at once, the member would
+   * refuse most of them, and each refused one would be retried only after a growing delay.
    */
   #mustWait({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
     const waiting = this.#waiting.get(to) ?? new Set()
@@ -244,8 +252,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once. It uses `memberConnected` for this, although
-   * there is no new connection, because that call makes a replica retry its snapshot.
+   * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once. It uses
+   * `memberConnected` for this, although there is no new connection, because that call makes a replica retry its
+   * snapshot.
    */
   #sendNext(to: MemberId, nowMs: number): void {
     const replicas = [...(this.#waiting.get(to) ?? [])].map((partition) => this.#parts.replicas.get(partition))
@@ -259,9 +268,10 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether the snapshot for `to` has to wait. That is the case if another member is receiving a snapshot of the partition, `to` has an outdated
-   * copy, and no other follower has caught up. The reason: a member without disk space for two copies deletes its old copy before it receives the
-   * new one. If all followers deleted their copies at the same time, and this node were then lost, no copy would be left.
+   * Whether the snapshot for `to` has to wait. That is the case if another member is receiving a snapshot of the
+   * partition, `to` has an outdated copy, and no other follower has caught up. The reason: a member without disk space
+   * for two copies deletes its old copy before it receives the new one. If all followers deleted their copies at the
+   * same time, and this node were then lost, no copy would be left.
    */
   #isLastOldCopy({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)

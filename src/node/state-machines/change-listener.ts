@@ -5,8 +5,13 @@ import type { ChangeSpan } from '../../../protocols/kv/index.js'
 export interface ChangeListener {
   /** Asked before each entry. Changes are only listed if the partition is watched. */
   wantsChanges(range: BucketRange): boolean
-  /** After a crash, the changes since the last stored state are reported again. Those that a snapshot skips are not reported. */
+  /**
+   * After a crash, the changes since the last stored state are reported again. Those that a snapshot skips are not
+   * reported.
+   */
   changed(partition: PartitionId, span: ChangeSpan): void
-  /** The changes so far will not be reported again: the partition's state goes into the next disk batch, or is given up. */
+  /**
+   * The changes so far will not be reported again: the partition's state goes into the next disk batch, or is given up.
+   */
   storing(partition: PartitionId): void
 }

@@ -69,9 +69,10 @@ import { decodeEntry } from './undecodable-entry.js'
 import type { DiskReader } from '../../ports/index.js'
 
 /**
- * Applied changes are kept in memory, and are written to the disk once they affect this many keys. With a higher value, fewer disk batches contain
- * changed keys, and keys that are written often are stored less often. With a lower value, the main loop is blocked for less time while the changed
- * keys are encoded (2 µs each), and fewer changes are replayed after a crash.
+ * Applied changes are kept in memory, and are written to the disk once they affect this many keys. With a higher value,
+ * fewer disk batches contain changed keys, and keys that are written often are stored less often. With a lower value,
+ * the main loop is blocked for less time while the changed keys are encoded (2 µs each), and fewer changes are replayed
+ * after a crash.
  */
 const UNSTORED_KEYS_MAX = 4096
 
@@ -85,22 +86,35 @@ export interface ResultListener {
   readonly changes?: ChangeListener
 }
 
-/** The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements it. */
+/**
+ * The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements
+ * it.
+ */
 export interface Neighbours {
-  /** Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a merge) or unsealed. */
+  /**
+   * Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a
+   * merge) or unsealed.
+   */
   resliced(machine: KvMachine): void
-  /** The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that partition in the next disk batch. */
+  /**
+   * The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that
+   * partition in the next disk batch.
+   */
   splitOff(left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
   /**
-   * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is recorded in the next disk
-   * batch.
+   * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is
+   * recorded in the next disk batch.
    */
   dropBuckets(range: BucketRange): void
-  /** Whether a split may create this partition here. False if it already has a replica here. A correct leader never proposes such a split. */
+  /**
+   * Whether a split may create this partition here. False if it already has a replica here. A correct leader never
+   * proposes such a split.
+   */
   maySplitOff(right: PartitionId): boolean
   /**
-   * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state machine as it was when
-   * sealed. Returns undefined if this node does not have that state, or if `command` names a partition that is not the neighbour.
+   * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state
+   * machine as it was when sealed. Returns undefined if this node does not have that state, or if `command` names a
+   * partition that is not the neighbour.
    * @param last the last bucket of the absorbing partition
    */
   takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined
@@ -129,8 +143,8 @@ interface Arriving {
 }
 
 /**
- * The state machine of a partition with keys. Values are read from the overlay, which holds applied values that are not on the disk yet, and then
- * from the disk.
+ * The state machine of a partition with keys. Values are read from the overlay, which holds applied values that are not
+ * on the disk yet, and then from the disk.
  */
 export class KvMachine implements Machine {
   readonly partition: PartitionId
@@ -146,25 +160,28 @@ export class KvMachine implements Machine {
   readonly newExpiries = new Map<Bucket, number>()
 
   /**
-   * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving copy. A split or merge that
-   * cannot be carried out on this node is then skipped. Without this flag, the replica would give up its state and wait for a snapshot, which no
-   * other node could send.
+   * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving
+   * copy. A split or merge that cannot be carried out on this node is then skipped. Without this flag, the replica
+   * would give up its state and wait for a snapshot, which no other node could send.
    */
   isLastCopy = false
   #state: KvState
   /**
-   * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position. So if a read fails while
-   * entries are being applied, the state on the disk is still consistent.
+   * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position.
+   * So if a read fails while entries are being applied, the state on the disk is still consistent.
    */
   #unstored: UnflushedWrite[] = []
   /** Bytes of all writes since the last `store`, including overwritten ones. */
   #unstoredBytes = 0
   /**
-   * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately, because other replicas on this node
-   * depend on it.
+   * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately,
+   * because other replicas on this node depend on it.
    */
   #isReslicedUnstored = false
-  /** Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets that were given up. */
+  /**
+   * Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets
+   * that were given up.
+   */
   #splitOffs: Array<() => void> = []
   /** Machines that were absorbed. `store` deletes their records. */
   #absorbed: KvMachine[] = []
@@ -210,7 +227,9 @@ export class KvMachine implements Machine {
     return this.#state.slice
   }
 
-  /** If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined. */
+  /**
+   * If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined.
+   */
   get sealed(): Epoch | undefined {
     return this.#state.sealed
   }
@@ -229,7 +248,10 @@ export class KvMachine implements Machine {
     return this.#state.owns(bucket)
   }
 
-  /** The newest applied value of a key, unless it has ended by the logged time. @throws {DiskError | DecodeError} if it cannot be read */
+  /**
+   * The newest applied value of a key, unless it has ended by the logged time.
+   * @throws {DiskError | DecodeError} if it cannot be read
+   */
   read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
     const { record, text } = placeOf(this.counts, bucket, database, key)
     const known = this.#parts.overlay.get(record, text)
@@ -243,7 +265,10 @@ export class KvMachine implements Machine {
     return stored === undefined || hasEnded(stored, this.counts.timeMs) ? undefined : stored
   }
 
-  /** Reads a record, and keeps it in memory for the next reader, even if it is missing. @throws {DiskError | DecodeError} */
+  /**
+   * Reads a record, and keeps it in memory for the next reader, even if it is missing.
+   * @throws {DiskError | DecodeError}
+   */
   readonly #readRecord = (
     bucket: Bucket,
     record: Uint8Array,
@@ -257,7 +282,10 @@ export class KvMachine implements Machine {
     return stored
   }
 
-  /** Reads and caches a record, but leaves the bytes of a large value on the disk (`peekStored`). @throws {DiskError | DecodeError} */
+  /**
+   * Reads and caches a record, but leaves the bytes of a large value on the disk (`peekStored`).
+   * @throws {DiskError | DecodeError}
+   */
   peekRecord(bucket: Bucket, record: Uint8Array, text?: string): StoredValue | undefined {
     return this.#readRecord(bucket, record, text, peekStored)
   }
@@ -293,7 +321,10 @@ export class KvMachine implements Machine {
     return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
   }
 
-  /** Reads the records into memory that a write will need when it is applied. @throws {DiskError | DecodeError} if one cannot be read */
+  /**
+   * Reads the records into memory that a write will need when it is applied.
+   * @throws {DiskError | DecodeError} if one cannot be read
+   */
   prepare(bucket: Bucket, write: LoggedWrite): void {
     if (write.op === 'set' || write.op === 'delete')
       this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
@@ -346,10 +377,10 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Carries out a split, seal, unseal or merge. A command that does not match the partition's current buckets changes nothing, because two successive
-   * leaders might have proposed the same change.
-   * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split would create a partition that
-   * exists already
+   * Carries out a split, seal, unseal or merge. A command that does not match the partition's current buckets changes
+   * nothing, because two successive leaders might have proposed the same change.
+   * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split
+   * would create a partition that exists already
    */
   #reslice(command: SliceCommand, { index, term }: AppliedPosition): boolean {
     const state = this.#state
@@ -405,7 +436,10 @@ export class KvMachine implements Machine {
     return true
   }
 
-  /** A merge continues with the higher revision. The other half has no changes up to there, and watches have to know that. */
+  /**
+   * A merge continues with the higher revision. The other half has no changes up to there, and watches have to know
+   * that.
+   */
   #skipRevisions(right: KvMachine): void {
     const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
     const listener = this.#parts.results.changes
@@ -418,12 +452,17 @@ export class KvMachine implements Machine {
     })
   }
 
-  /** The whole state, to be handed to another partition in a recovery. The replica of this partition must end afterwards. */
+  /**
+   * The whole state, to be handed to another partition in a recovery. The replica of this partition must end
+   * afterwards.
+   */
   get state(): KvState {
     return this.#state
   }
 
-  /** Deletes the keys in all buckets after `last`, because a recovery has assigned these buckets to other partitions. */
+  /**
+   * Deletes the keys in all buckets after `last`, because a recovery has assigned these buckets to other partitions.
+   */
   endAt(last: Bucket): void {
     if (this.slice.range.last <= last) return
     const { range } = this.splitFrom(toBucket(last + 1)).slice
@@ -441,14 +480,15 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Changes the last bucket of this partition to `last`, in a recovery. `pieces` are the states of the added buckets. An added bucket that is in none
-   * of the pieces is empty.
+   * Changes the last bucket of this partition to `last`, in a recovery. `pieces` are the states of the added buckets.
+   * An added bucket that is in none of the pieces is empty.
    */
   continueWith(last: Bucket, pieces: readonly KvState[]): void {
     this.endAt(last)
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
-    this.#parts.overlay.forget() // as in the constructor: an earlier replica on this node may have had the added buckets
+    // As in the constructor: an earlier replica on this node may have had the added buckets.
+    this.#parts.overlay.forget()
     this.#resliced()
   }
 
@@ -529,7 +569,8 @@ export class KvMachine implements Machine {
     } = record === undefined
       ? { appliedIndex: toLogIndex(0), revision: toRevision(0), slice: emptySlice(this.slice.range) }
       : decodeReplicaState(this.partition, record)
-    // No log entry removes a session. So every peer that has a session on the disk has one in memory too, even if the contents differ.
+    // No log entry removes a session. So every peer that has a session on the disk has one in memory too, even if the
+    // contents differ.
     const sessions = this.origins.flatMap((peer) => {
       const key = sessionKey(this.partition, peer)
       const session = disk.get(key)
@@ -550,7 +591,8 @@ export class KvMachine implements Machine {
     if (keepsState) return
     this.discard()
     this.#forgetAbsorbed() // the absorbed partitions have ended, even if the state that absorbed them is dropped here
-    // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of both, as all must be cleared.
+    // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of
+    // both, as all must be cleared.
     const { first, last } = this.slice.range
     this.#state = new KvState({
       revision: toRevision(0),
@@ -607,7 +649,8 @@ export class KvMachine implements Machine {
     this.discard()
     this.#arriving = undefined
     this.#state = state
-    for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer) // `store` deletes the sessions that only the old state had
+    // `store` deletes the sessions that only the old state had.
+    for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)
     this.#parts.overlay.replaceBuckets({ first, last: toBucket(Math.max(last, this.slice.range.last)) })
     this.#resliced()
   }

@@ -18,13 +18,16 @@ import { decodeEntry } from './undecodable-entry.js'
 export interface MapListener {
   /**
    * Called when this node has applied a new cluster map.
-   * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. A map from a snapshot can be
-   * several epochs (versions) newer than the previous one
+   * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. A
+   * map from a snapshot can be several epochs (versions) newer than the previous one
    */
   mapApplied(map: ClusterMap, command: MapCommand | undefined): void
 }
 
-/** The state machine of the system partition, the Raft group that replicates the cluster map (the list of all members and partitions). */
+/**
+ * The state machine of the system partition, the Raft group that replicates the cluster map (the list of all members
+ * and partitions).
+ */
 export class MapMachine implements Machine {
   readonly partition: PartitionId = SYSTEM_PARTITION
   readonly slice = undefined
@@ -56,9 +59,9 @@ export class MapMachine implements Machine {
   }
 
   /**
-   * Called after a recovery, which restarts the system partition without its lost replicas. Adopts `map` if it is newer than the map built from the
-   * surviving log. This is safe, because a map contains only committed changes. The adopted map is written in the same disk batch as the recovered
-   * state.
+   * Called after a recovery, which restarts the system partition without its lost replicas. Adopts `map` if it is newer
+   * than the map built from the surviving log. This is safe, because a map contains only committed changes. The adopted
+   * map is written in the same disk batch as the recovered state.
    */
   continueFrom(map: ClusterMap): void {
     if (map.epoch > this.#map.epoch) this.#map = map

@@ -18,7 +18,10 @@ export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Ar
   return record === undefined ? undefined : decodeValueRecord(storageKey, record)
 }
 
-/** The same, but a large value is an `UnloadedValue`, which must not be kept. Most writes need only the size and revision of what they replace. */
+/**
+ * The same, but a large value is an `UnloadedValue`, which must not be kept. Most writes need only the size and
+ * revision of what they replace.
+ */
 export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   const { disk, sides } = source
   const storageKey = sides.dataKey(bucket, key)

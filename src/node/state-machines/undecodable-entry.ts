@@ -2,8 +2,9 @@ import { DecodeError } from '../../base/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 
 /**
- * A committed entry that this version cannot decode. Its replica stops. Skipping the entry would be safe only if all replicas did the same, but one
- * that runs a newer version may understand it, and the two would differ from then on without anyone noticing.
+ * A committed entry that this version cannot decode. Its replica stops. Skipping the entry would be safe only if all
+ * replicas did the same, but one that runs a newer version may understand it, and the two would differ from then on
+ * without anyone noticing.
  */
 export class UndecodableEntry extends Error {}
 

@@ -10,7 +10,9 @@ import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []
 
-/** Makes a node's `ClusterState`, and returns the same object for as long as nothing that it was made from has changed. */
+/**
+ * Makes a node's `ClusterState`, and returns the same object for as long as nothing that it was made from has changed.
+ */
 export class ClusterStates {
   #state: ClusterState | undefined
   readonly #inputs: unknown[] = []
@@ -52,7 +54,9 @@ export class ClusterStates {
     return this.#state
   }
 
-  /** Compares all that `groupStates` reads with what it was the last time, without allocating anything for a partition. */
+  /**
+   * Compares all that `groupStates` reads with what it was the last time, without allocating anything for a partition.
+   */
   #hasChanged({ replicas, rebalancer: { reports } }: NodeView, map: ClusterMap, members: string): boolean {
     const inputs = this.#inputs
     let count = 0
@@ -77,7 +81,9 @@ export class ClusterStates {
   }
 }
 
-/** A suspected member that is still connected may well be a master, and large clusters have no connections to judge by. */
+/**
+ * A suspected member that is still connected may well be a master, and large clusters have no connections to judge by.
+ */
 const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): MemberId[] =>
   members
     .map(({ id }) => id)
@@ -136,7 +142,10 @@ export const isFilledLearner = (
 /** @param presumed the members that are taken to hold the replicas if neither a replica nor a report tells */
 type GroupStates = (partition: PartitionId, desired: readonly MemberId[], presumed: readonly MemberId[]) => GroupState
 
-/** Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last report of the group's master. */
+/**
+ * Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last
+ * report of the group's master.
+ */
 function groupStates(
   { cluster: { selfMember }, rebalancer, replicas }: NodeView,
   map: ClusterMap,

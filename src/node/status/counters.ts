@@ -3,8 +3,8 @@ import { masterless } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /**
- * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it in here. Keep the count itself
- * in the component where the event happens, as `Gateway.counts` does.
+ * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it
+ * in here. Keep the count itself in the component where the event happens, as `Gateway.counts` does.
  */
 export function countersOf(view: NodeView): Counters {
   const { cluster, commit, replicas } = view

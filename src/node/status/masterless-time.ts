@@ -3,12 +3,15 @@ import type { Replica } from '../replicas/replica.js'
 import { masterless } from './reports.js'
 import type { NodeView } from './reports.js'
 
-/** Milliseconds between two checks. The check needs no timer of its own, because a node's main loop runs at least once a second anyway. */
+/**
+ * Milliseconds between two checks. The check needs no timer of its own, because a node's main loop runs at least once a
+ * second anyway.
+ */
 const CHECK_EVERY_MS = 1000
 
 /**
- * Measures for how long this node has had no partition whose master (Raft leader) it can reach. The check runs periodically, because the result must
- * not depend on how often clients ask for it.
+ * Measures for how long this node has had no partition whose master (Raft leader) it can reach. The check runs
+ * periodically, because the result must not depend on how often clients ask for it.
  */
 export class MasterlessTime {
   /** Undefined while this node can reach a master, and -Infinity if it never could. */
@@ -16,8 +19,8 @@ export class MasterlessTime {
   #checkAtMs = 0
 
   /**
-   * @param view supplies the state for the full check, which visits all partitions. It is only called if no local replica of a data partition knows a
-   * master
+   * @param view supplies the state for the full check, which visits all partitions. It is only called if no local
+   * replica of a data partition knows a master
    */
   tick(replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
@@ -32,7 +35,10 @@ export class MasterlessTime {
     else this.measure(view())
   }
 
-  /** @returns how long all partitions have been without a master, in ms: Infinity if that has been so since the start, 0 if any has a master now */
+  /**
+   * @returns how long all partitions have been without a master, in ms: Infinity if that has been so since the start, 0
+   * if any has a master now
+   */
   measure(view: NodeView): number {
     const {
       cluster: { map },

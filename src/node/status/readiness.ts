@@ -7,7 +7,10 @@ import { absentNames } from '../presence/member-health.js'
 import { partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
-/** A node is not ready if all partitions have been without a master for more than this many ms. Elections take less time. */
+/**
+ * A node is not ready if all partitions have been without a master for more than this many ms. Elections take less
+ * time.
+ */
 const ELECTION_MS_MAX = 5000
 
 const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The copies here are kept, but not read. ${START_AS_NEW_NODE}`
@@ -78,8 +81,9 @@ export function readinessReport(view: NodeView): ReadinessReport {
           (member) => view.peerManager.isPresent(member)
         )
   const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
-  // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its partition is merged into
-  // another one, so it is reported under the partition that now owns the replica's first bucket (part of the key space).
+  // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its
+  // partition is merged into another one, so it is reported under the partition that now owns the replica's first
+  // bucket (part of the key space).
   const contradicted =
     map === undefined
       ? []
@@ -133,7 +137,10 @@ export function readinessReport(view: NodeView): ReadinessReport {
   return { ready: checks.every((check) => check.ok), checks, behindCount: behindCount(view) }
 }
 
-/** A replica has caught up once it has applied all that was committed at some time in the life of this process, and votes if it is meant to. */
+/**
+ * A replica has caught up once it has applied all that was committed at some time in the life of this process, and
+ * votes if it is meant to.
+ */
 function behindCount({ cluster: { map, selfMember }, replicas }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0
   return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(
@@ -147,9 +154,10 @@ function behindCount({ cluster: { map, selfMember }, replicas }: NodeView): numb
 }
 
 /**
- * The text for a node that has the name of a voter of the cluster map, if that voter is absent and the map has no quorum: no coordinator can admit
- * this node then. Undefined in all other cases, and while no member is present. A node with the wrong secret reaches none, and must not recover.
- * Nor must one without an invite, which may have its map from a revoked node.
+ * The text for a node that has the name of a voter of the cluster map, if that voter is absent and the map has no
+ * quorum: no coordinator can admit this node then. Undefined in all other cases, and while no member is present. A node
+ * with the wrong secret reaches none, and must not recover. Nor must one without an invite, which may have its map from
+ * a revoked node.
  */
 function lostVoterText({
   cluster: { map, notices },
@@ -173,8 +181,9 @@ export const newcomerText = (missing: number | undefined): string =>
     : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /**
- * The text for when this node's configuration file places copies here, but the cluster still follows an older file. A node that starts for the first
- * time does not ask the cluster to adopt the node's file, which may be out of date. So the operator must restart an existing member with that file.
+ * The text for when this node's configuration file places copies here, but the cluster still follows an older file. A
+ * node that starts for the first time does not ask the cluster to adopt the node's file, which may be out of date. So
+ * the operator must restart an existing member with that file.
  */
 function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView): string {
   const name =
@@ -198,7 +207,10 @@ function fileNotes(view: NodeView): readonly string[] {
   ]
 }
 
-/** Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no change is running. */
+/**
+ * Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no
+ * change is running.
+ */
 function isPlacedOnlyByOwnFile({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
   if (
     origin.kind !== 'named' ||

@@ -33,12 +33,18 @@ export interface NodeView {
   readonly failed: string | undefined
   readonly startedMs: number
   readonly nowMs: number
-  /** Measures how long this node has known of no master (Raft leader) for any partition, in ms. Implemented by `MasterlessTime`. */
+  /**
+   * Measures how long this node has known of no master (Raft leader) for any partition, in ms. Implemented by
+   * `MasterlessTime`.
+   */
   readonly masterlessTime: { measure(view: NodeView): number }
   counts(): NodeCounts
 }
 
-/** The facts from which two numbers are computed: how many node failures the cluster can tolerate, and how many partitions have no master. */
+/**
+ * The facts from which two numbers are computed: how many node failures the cluster can tolerate, and how many
+ * partitions have no master.
+ */
 export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
   self: view.cluster.selfMember,
   nowMs: view.nowMs,
@@ -53,7 +59,10 @@ export const toleranceView = (view: NodeView): ToleranceView & MastersView => ({
 /** Number of partitions that have no master, as far as this node knows. */
 export const masterless = (view: NodeView): number => masterlessCount(toleranceView(view))
 
-/** Reports about all members in the cluster map and all other peers known to the membership protocol: this node first, then the rest by name. */
+/**
+ * Reports about all members in the cluster map and all other peers known to the membership protocol: this node first,
+ * then the rest by name.
+ */
 export function memberReports({ options, cluster, peerManager, nowMs }: NodeView): MemberReport[] {
   const reports = new Map<string, MemberReport>()
   const { map } = cluster
@@ -116,8 +125,9 @@ export function partitionReports({ cluster, peerManager, replicas, gateway, reba
     const queue = replicas.queue(id)
     const preferred = nameOf(members[0])
     if (queue === undefined) {
-      // Without a replica on this node, the master is known from the reports that masters send. In large clusters, only some members get these
-      // reports. The other members assume that the master is the peer that last answered a request for the partition.
+      // Without a replica on this node, the master is known from the reports that masters send. In large clusters, only
+      // some members get these reports. The other members assume that the master is the peer that last answered a
+      // request for the partition.
       const hint = gateway.masterHint(id)
       const known = rebalancer.reports.of(id)?.master ?? (hint === undefined ? undefined : cluster.memberOf(hint))
       const master = known !== undefined && peerManager.isPresent(known) ? nameOf(known) : undefined

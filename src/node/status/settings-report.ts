@@ -15,9 +15,11 @@ import { configuredSettings } from '../cluster/founding-setup.js'
 import type { SettingsAnswer } from '../coordination/settings-questions.js'
 
 /**
- * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config` returns them.
- * @param answer a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists who asked for which value.
- * If undefined, the values come from this node's copy of the map, and their origins are unknown
+ * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`
+ * returns them.
+ * @param answer a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists
+ * who asked for which value. If undefined, the values come from this node's copy of the map, and their origins are
+ * unknown
  */
 export function settingsReport(
   map: ClusterMap,
@@ -35,7 +37,8 @@ export function settingsReport(
     changing: runningPlan(map) !== undefined,
     settings: SETTING_NAMES.map((setting) => {
       const followed = followedRequest(requests, setting)
-      // The coordinator shortens long values, so take the full text from this node's map, unless that map disagrees (it may be outdated).
+      // The coordinator shortens long values, so take the full text from this node's map, unless that map disagrees (it
+      // may be outdated).
       const value =
         followed === undefined || followed.value === valuesOf(shape)[setting]
           ? fullValuesOf(shape)[setting]

@@ -15,7 +15,10 @@ import { readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
-/** This node's answer to a survey, in which a node asks the other members about their condition and the partitions that they are master of. */
+/**
+ * This node's answer to a survey, in which a node asks the other members about their condition and the partitions that
+ * they are master of.
+ */
 export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnswer {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []
@@ -65,7 +68,8 @@ function ownCondition(view: NodeView): NodeCondition {
 /** The reports of `memberReports`, with what each member has said about itself. */
 export function surveyedMembers(view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
-  // `cannotReach` lists only running members. A member counts as running if it answered this survey, or answers indirect probes.
+  // `cannotReach` lists only running members. A member counts as running if it answered this survey, or answers
+  // indirect probes.
   const running = new Map(
     (cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
       conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []
@@ -114,14 +118,20 @@ export function surveyedPartitions(view: NodeView, findings: Findings): Surveyed
   })
 }
 
-/** The newest claim about who is a partition's master. Undefined if there is none, or if the supposed master is gone or denies being master. */
+/**
+ * The newest claim about who is a partition's master. Undefined if there is none, or if the supposed master is gone or
+ * denies being master.
+ */
 function standingClaim(view: NodeView, findings: Findings, partition: PartitionId): MasterClaim | undefined {
   const claim = ownClaims(view, partition).reduce(betterClaim, findings.claimOf(partition))
   if (claim === undefined || claim.confirmed !== undefined) return claim
   return findings.conditions.has(claim.master) || !view.peerManager.isPresent(claim.master) ? undefined : claim
 }
 
-/** The claims that this node has without a survey: from its own replica, the master's last report, and the last answer to a client's request. */
+/**
+ * The claims that this node has without a survey: from its own replica, the master's last report, and the last answer
+ * to a client's request.
+ */
 function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
   const claims: MasterClaim[] = []
   const replica = replicas.get(partition)

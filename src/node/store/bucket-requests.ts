@@ -1,4 +1,6 @@
-/** What scans, counts and clears have in common: they concern a range of buckets, which several partitions may share. */
+/**
+ * What scans, counts and clears have in common: they concern a range of buckets, which several partitions may share.
+ */
 import { toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { partitionAt } from '../../cluster-map/index.js'
@@ -28,7 +30,10 @@ export function bucketsOf(database: number | 'all', prefix?: Uint8Array): Bucket
   return bucket === undefined ? ALL_BUCKETS : { first: bucket, last: bucket }
 }
 
-/** Divides buckets as this node's map does. If the map is outdated, a partition answers for the beginning of a piece only (`restOf`). */
+/**
+ * Divides buckets as this node's map does. If the map is outdated, a partition answers for the beginning of a piece
+ * only (`restOf`).
+ */
 export function piecesOf({ cluster: { map } }: StoreParts, buckets: BucketRange): BucketRange[] {
   const pieces: Array<{ readonly first: Bucket; last: Bucket }> = []
   for (let at: number = buckets.first; at <= buckets.last; at++) {

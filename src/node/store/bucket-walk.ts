@@ -4,10 +4,16 @@ import type { FoundKey } from '../../../protocols/kv/index.js'
 import { countOfFullPage } from './page-merge.js'
 import type { PageLimits, PagePart, Run, RunRead } from './page-merge.js'
 
-/** If the buckets of a round have not filled the page, as when few keys have the prefix, the next round reads this many times as far ahead. */
+/**
+ * If the buckets of a round have not filled the page, as when few keys have the prefix, the next round reads this many
+ * times as far ahead.
+ */
 const REACH_FACTOR = 4
 
-/** Fills a page bucket by bucket, for the order `any`. It is used like `PageMerge`. `limits.after` concerns the first bucket only. */
+/**
+ * Fills a page bucket by bucket, for the order `any`. It is used like `PageMerge`. `limits.after` concerns the first
+ * bucket only.
+ */
 export class BucketWalk {
   readonly #limits: PageLimits
   readonly #keyCountOf: (bucket: Bucket) => number

@@ -22,7 +22,10 @@ import type { Scans } from './scans.js'
 import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
-/** How many commands of one clear are under way at a time. The answers to this many full transactions fit into a session. */
+/**
+ * How many commands of one clear are under way at a time. The answers to this many full transactions fit into a
+ * session.
+ */
 const COMMAND_COUNT_MAX = 64
 /** A prefix is deleted in pages of this many keys. Other clients' writes wait behind one page at most. */
 const PAGE_KEY_COUNT = 2000
@@ -70,8 +73,9 @@ export class Clearing {
   }
 
   /**
-   * The gateway repeats a command under its sequence number, and the partition with the command's first bucket then repeats its first answer, also after
-   * a split or merge. That answer says where the next command has to begin. So no bucket is cleared twice, and none is left out.
+   * The gateway repeats a command under its sequence number, and the partition with the command's first bucket then
+   * repeats its first answer, also after a split or merge. That answer says where the next command has to begin. So no
+   * bucket is cleared twice, and none is left out.
    */
   #clearDatabase(database: number | 'all'): void {
     const deadline = new Deadline(this.#parts, this.#options)

@@ -4,10 +4,15 @@ import { bucketsOf, Deadline, failure, inParallel, piecesOf, restOf } from './bu
 import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
-/** How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits. */
+/**
+ * How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits.
+ */
 const QUERY_COUNT_MAX = 64
 
-/** Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its own. */
+/**
+ * Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its
+ * own.
+ */
 export function count(
   parts: StoreParts,
   database: number,

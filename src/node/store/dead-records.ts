@@ -6,12 +6,18 @@ import type { KvMachine } from '../state-machines/kv-machine.js'
 
 /** One round reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
-/** One entry removes values of about this many bytes in all, because every replica reads each value before it removes it. */
+/**
+ * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
+ * it.
+ */
 const ROUND_BYTES_MAX = 1024 * 1024
 
 /** How far a bucket's order by expiry was read. */
 interface ExpiryCursor {
-  /** Everything before this record key is removed, or its removal is in the log. Reading on from here skips the database's tombstones. */
+  /**
+   * Everything before this record key is removed, or its removal is in the log. Reading on from here skips the
+   * database's tombstones.
+   */
   from: Uint8Array
   /** Nothing from there on ends before this time. */
   dueMs: number
@@ -27,8 +33,9 @@ export interface Round {
 }
 
 /**
- * Finds the records of one partition that have ended, or belong to a database that was cleared. It holds one cursor for each bucket, and no keys. The
- * cursors assume that every removal it has returned gets applied. So it has to be replaced if the master or the partition's buckets change.
+ * Finds the records of one partition that have ended, or belong to a database that was cleared. It holds one cursor for
+ * each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
+ * replaced if the master or the partition's buckets change.
  */
 export class DeadRecords {
   readonly #machine: KvMachine
@@ -41,7 +48,10 @@ export class DeadRecords {
     this.#machine = machine
   }
 
-  /** The buckets in which something may have ended by this time, the longest overdue first. Not to be called while a round is being read. */
+  /**
+   * The buckets in which something may have ended by this time, the longest overdue first. Not to be called while a
+   * round is being read.
+   */
   dueBuckets(timeMs: number): Bucket[] {
     const { counts, newExpiries } = this.#machine
     for (const [bucket, expiresAtMs] of newExpiries) {
@@ -66,7 +76,10 @@ export class DeadRecords {
     return cursor
   }
 
-  /** The next round of at most `countMax` removals, or undefined if nothing is dead. Ended and cleared keys take turns, so that neither starves. */
+  /**
+   * The next round of at most `countMax` removals, or undefined if nothing is dead. Ended and cleared keys take turns,
+   * so that neither starves.
+   */
   round(countMax: number): Round | undefined {
     if (this.#roundCount++ % 2 === 0) return this.#endedRound(countMax) ?? this.#clearedRound(countMax)
     return this.#clearedRound(countMax) ?? this.#endedRound(countMax)
@@ -76,7 +89,8 @@ export class DeadRecords {
     const { timeMs } = this.#machine.counts
     const due = this.dueBuckets(timeMs)
     if (due[0] === undefined) return undefined
-    // Each bucket costs a seek, which takes as long as many removals. So a bucket that is known to have much gets a round of its own.
+    // Each bucket costs a seek, which takes as long as many removals. So a bucket that is known to have much gets a
+    // round of its own.
     const buckets = due.slice(0, this.#cursor(due[0]).hasBacklog ? 1 : Math.min(ROUND_BUCKETS_MAX, countMax))
     // One record more than the bucket's share tells when the bucket is due again.
     const share = Math.floor(countMax / buckets.length) + 1

@@ -1,4 +1,7 @@
-/** The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page (`../../backup/DESIGN.md`). */
+/**
+ * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
+ * (`../../backup/DESIGN.md`).
+ */
 import { toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, Generation } from '../../base/index.js'
 import { crc32 } from '../../disk-format/index.js'
@@ -18,12 +21,15 @@ import type { RequestQueue } from '../replicas/request-queue.js'
 /** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs one at a time. */
 const HELD_COUNT_MAX = 16
 /**
- * A snapshot keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all within `UNREAD_MS_MAX`. The
- * latter happens if a query was sent twice, or its answer was lost.
+ * A snapshot keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
+ * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its answer was lost.
  */
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
-/** A page ends with the bucket's read that reaches one of these. Larger pages would block the event loop for more than a few ms. */
+/**
+ * A page ends with the bucket's read that reaches one of these. Larger pages would block the event loop for more than a
+ * few ms.
+ */
 const PAGE_COUNT_MAX = 2000
 const PAGE_BYTES_MAX = 512 * 1024
 /** Each start of a node has numbers of its own, so that no old number names a new snapshot. */
@@ -46,7 +52,10 @@ interface Held {
   /** A copy: the logged time, the generations and the numbers of keys at the snapshot's moment. */
   readonly counts: Counts
   readonly isDiskFilling: () => boolean
-  /** Has the replica get a new state, if it still has the damaged one. The next snapshot then comes from another replica. */
+  /**
+   * Has the replica get a new state, if it still has the damaged one. The next snapshot then comes from another
+   * replica.
+   */
   readonly onDamage: (reason: string) => void
   releaseAtMs: number
 }
@@ -69,7 +78,10 @@ function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResu
   }
 }
 
-/** The snapshots that this node holds for backups. One stays valid whatever becomes of its replica, until it is released or the process ends. */
+/**
+ * The snapshots that this node holds for backups. One stays valid whatever becomes of its replica, until it is released
+ * or the process ends.
+ */
 export class HeldSnapshots {
   readonly #parts: HeldSnapshotsParts
   readonly #held = new Map<number, Held>()
@@ -125,7 +137,10 @@ export class HeldSnapshots {
     })
   }
 
-  /** Calls `settle` once, now or later. A failure other than `overloaded` means that the snapshot cannot be read any more. */
+  /**
+   * Calls `settle` once, now or later. A failure other than `overloaded` means that the snapshot cannot be read any
+   * more.
+   */
   answer({ snapshot, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
     const { ranges, turn } = this.#parts
     const held = this.#held.get(snapshot)
@@ -217,7 +232,10 @@ function readsFrom({ counts, buckets }: Held, place: Place): BucketRead[] {
   return reads
 }
 
-/** Makes a page of the keys that were visible at the snapshot's moment. Each bucket must have as many records as were counted, or some are lost. */
+/**
+ * Makes a page of the keys that were visible at the snapshot's moment. Each bucket must have as many records as were
+ * counted, or some are lost.
+ */
 function collect(
   { counts, buckets }: Held,
   place: Place,

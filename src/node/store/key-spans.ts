@@ -22,7 +22,10 @@ function successorOf(key: Uint8Array): Uint8Array {
   return next
 }
 
-/** The least key that is greater than all keys with this prefix. Undefined if there is none, because the prefix has no byte below 0xFF. */
+/**
+ * The least key that is greater than all keys with this prefix. Undefined if there is none, because the prefix has no
+ * byte below 0xFF.
+ */
 function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const at = prefix.findLastIndex((byte) => byte !== 0xff)
   if (at === -1) return undefined
@@ -56,7 +59,10 @@ export function spanAfter(span: KeySpan, key: Uint8Array | undefined, reverse: b
 export const spanBefore = (span: KeySpan, key: Uint8Array | undefined, reverse: boolean): KeySpan =>
   spanAfter(span, key, !reverse)
 
-/** The bytes with which all keys of a span begin. They are not always the longest such bytes, but they include the prefix that the span was made of. */
+/**
+ * The bytes with which all keys of a span begin. They are not always the longest such bytes, but they include the
+ * prefix that the span was made of.
+ */
 export function sharedPrefixOf({ from, to }: KeySpan): Uint8Array {
   if (to === undefined) return from.subarray(0, skipHighest(from, 0))
   let length = 0

@@ -13,7 +13,10 @@ import type { PagePart } from './page-merge.js'
 const LISTING_COUNT_MAX = 32
 /** The number of reads that are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 256
-/** A listing is dropped once the writes that it has taken are this much larger than the listing was. Replaced keys are not freed before that. */
+/**
+ * A listing is dropped once the writes that it has taken are this much larger than the listing was. Replaced keys are
+ * not freed before that.
+ */
 const CHANGED_BYTES_MIN = 256 * 1024
 
 /** The result of one read of a bucket, with the keys that have ended. */
@@ -86,8 +89,9 @@ export class Listing {
 }
 
 /**
- * Keeps the pages of one bucket that are read again and again, such as a list of services, and applies every write to them. So they always show the
- * applied state. A read is only kept when it is made for the second time, so a long scan does not displace them.
+ * Keeps the pages of one bucket that are read again and again, such as a list of services, and applies every write to
+ * them. So they always show the applied state. A read is only kept when it is made for the second time, so a long scan
+ * does not displace them.
  */
 export class ListingCache implements OverlayObserver {
   readonly #bytesMax: number
@@ -101,7 +105,10 @@ export class ListingCache implements OverlayObserver {
     this.#bytesMax = bytesMax
   }
 
-  /** The applied state of a read's range, from its beginning on, if it is here. Writes may have made it longer or shorter than the read's limits. */
+  /**
+   * The applied state of a read's range, from its beginning on, if it is here. Writes may have made it longer or
+   * shorter than the read's limits.
+   */
   get(read: BucketRead, withValues: boolean): PagePart | undefined {
     if (!this.#byBucket.has(read.bucket)) return undefined
     const id = idOf(read, withValues)
@@ -112,7 +119,10 @@ export class ListingCache implements OverlayObserver {
     return listing.part
   }
 
-  /** To be called at the moment that a read of the disk sees. If it returns a listing, the caller has to pass that to `end`. */
+  /**
+   * To be called at the moment that a read of the disk sees. If it returns a listing, the caller has to pass that to
+   * `end`.
+   */
   begin(read: BucketRead, withValues: boolean): Listing | undefined {
     if (this.#bytesMax === 0) return undefined
     const id = idOf(read, withValues)

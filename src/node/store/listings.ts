@@ -4,17 +4,23 @@ import type { Failed, Requester } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { Slots } from './slots.js'
 
-/** There are many slots, because a listing keeps its own while a partition is away. One client gets up to three quarters of them. */
+/**
+ * There are many slots, because a listing keeps its own while a partition is away. One client gets up to three quarters
+ * of them.
+ */
 const RUNNING_MAX = 64
-/** A client's small listings have a line of their own, so that they do not wait behind its large ones. This is the weight of the smallest of each. */
+/**
+ * A client's small listings have a line of their own, so that they do not wait behind its large ones. This is the
+ * weight of the smallest of each.
+ */
 const WEIGHT_MIN = { small: 1 / 32, large: 1 / 16 }
 /** How often waiting listings are checked for their deadlines, in ms. */
 const EXPIRE_EVERY_MS = 100
 /** Those that run or wait. */
 const COUNT_MAX = 4096
 /**
- * The listings of one line that are in progress ask for at most this many keys together. Their answers may all come in one turn, and then take some
- * 50 ms. Asking one partition costs as much as `KEYS_PER_PARTITION`.
+ * The listings of one line that are in progress ask for at most this many keys together. Their answers may all come in
+ * one turn, and then take some 50 ms. Asking one partition costs as much as `KEYS_PER_PARTITION`.
  */
 const KEYS_PER_CLIENT_MAX = 16_000
 const KEYS_PER_PARTITION = 10
@@ -53,7 +59,10 @@ export class Listings {
     this.#slots.expire(nowMs)
   }
 
-  /** Calls `work` in the client's turn, and passes on its answer. The answer is a failure if too many listings wait, or the turn comes too late. */
+  /**
+   * Calls `work` in the client's turn, and passes on its answer. The answer is a failure if too many listings wait, or
+   * the turn comes too late.
+   */
   run<Answer>(
     { requester, atMs }: Due,
     { buckets, keyCount }: Extent,

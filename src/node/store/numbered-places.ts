@@ -1,7 +1,8 @@
 /**
- * Cursors that are whole numbers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖ place(30). A key does not fit into
- * such a number. So the node that makes the cursor keeps the key under the number `place`, and other nodes ask it. If the node is gone or has forgotten
- * the key, the bucket begins again: keys may come twice, but none is left out. The place 0 is the beginning of a bucket.
+ * Cursors that are whole numbers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖
+ * place(30). A key does not fit into such a number. So the node that makes the cursor keeps the key under the number
+ * `place`, and other nodes ask it. If the node is gone or has forgotten the key, the bucket begins again: keys may come
+ * twice, but none is left out. The place 0 is the beginning of a bucket.
  */
 import { FairQueue, toBucket } from '../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../base/index.js'
@@ -19,12 +20,16 @@ const MEMBERS = 2 ** 13
 /** Each start of a node begins this much further on, so that an old cursor does not name a new key. */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
- * The keys of this many newest cursors are kept, and of those that have been used, this many more, in case that a page is asked again: at most 11 MiB.
- * If used ones counted among the first, one fast scan would make all slow ones begin their buckets again and again.
+ * The keys of this many newest cursors are kept, and of those that have been used, this many more, in case that a page
+ * is asked again: at most 11 MiB. If used ones counted among the first, one fast scan would make all slow ones begin
+ * their buckets again and again.
  */
 const KEPT_COUNT_MAX = 10_000
 const USED_COUNT_MAX = 1000
-/** Another node is asked at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's time if that is less. */
+/**
+ * Another node is asked at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's
+ * time if that is less.
+ */
 const ASK_EVERY_MS = 250
 const ASK_MS_MAX = 1000
 /** With more open questions than this, a bucket begins again without asking. */
@@ -113,7 +118,8 @@ export class NumberedPlaces {
   cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
-    this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }) // a copy, which keeps no page alive
+    // A copy, which keeps no page alive.
+    this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) })
     return String((bucket * MEMBERS + ((this.#parts.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
@@ -125,7 +131,10 @@ export class NumberedPlaces {
     return kept.after
   }
 
-  /** Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the bucket has to begin again. */
+  /**
+   * Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the
+   * bucket has to begin again.
+   */
   find(subject: ScanSubject, { bucket, member, place }: NumberedPlace, timeoutMs: number, done: Asked['done']): void {
     const {
       cluster: { map, selfMember },

@@ -2,7 +2,10 @@ import { foundBytes } from '../../../protocols/kv/index.js'
 import type { FoundKey, KeySpan } from '../../../protocols/kv/index.js'
 import { compareKeys, spanBefore } from './key-spans.js'
 
-/** What a page is to hold: the first keys of `span` behind `after`, until there are `countMax` of them or their bytes exceed `bytesMax`. */
+/**
+ * What a page is to hold: the first keys of `span` behind `after`, until there are `countMax` of them or their bytes
+ * exceed `bytesMax`.
+ */
 export interface PageLimits {
   readonly span: KeySpan
   readonly after: Uint8Array | undefined
@@ -11,7 +14,10 @@ export interface PageLimits {
   readonly bytesMax: number
 }
 
-/** Some keys in order, and the key behind which more may follow: the last one that was looked at. Undefined if no more follow. */
+/**
+ * Some keys in order, and the key behind which more may follow: the last one that was looked at. Undefined if no more
+ * follow.
+ */
 export interface PagePart {
   readonly keys: readonly FoundKey[]
   readonly after: Uint8Array | undefined
@@ -32,10 +38,11 @@ export interface RunRead<Source> extends PageLimits {
 }
 
 /**
- * Merges sorted runs into one page, in rounds: the caller carries out `nextReads`, passes their results to `add`, and repeats until no reads are
- * left. Each run is asked for its share of the page and a little more. The merge keeps only the best page so far. Once that is full, a run is read
- * again only if it may have a key before the page's last one, and only up to that key. So memory is bounded by a page and a round. If the keys are
- * spread evenly, the second round is the last. If they are not, fewer runs stay open in each round, and their shares grow.
+ * Merges sorted runs into one page, in rounds: the caller carries out `nextReads`, passes their results to `add`, and
+ * repeats until no reads are left. Each run is asked for its share of the page and a little more. The merge keeps only
+ * the best page so far. Once that is full, a run is read again only if it may have a key before the page's last one,
+ * and only up to that key. So memory is bounded by a page and a round. If the keys are spread evenly, the second round
+ * is the last. If they are not, fewer runs stay open in each round, and their shares grow.
  */
 export class PageMerge<Source> {
   readonly #limits: PageLimits
@@ -58,18 +65,23 @@ export class PageMerge<Source> {
     this.#open.push({ source, after, isDone: false })
   }
 
-  /** The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but the first. */
+  /**
+   * The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but
+   * the first.
+   */
   nextReads(): Array<RunRead<Source>> {
     this.#settle()
     const { reverse, countMax, bytesMax } = this.#limits
     const open = this.#open
     const span = spanBefore(this.#limits.span, this.#horizon, reverse)
     const mean = countMax / open.length
-    // Hashing spreads keys by Poisson's law, so two standard deviations more than the mean are enough for some 98 % of the runs.
+    // Hashing spreads keys by Poisson's law, so two standard deviations more than the mean are enough for some 98 % of
+    // the runs.
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
-      const room = Math.max(1, countMax - this.#countUpTo(run.after)) // it is only less if a peer has sent keys out of order
+      // It is only less if a peer has sent keys out of order.
+      const room = Math.max(1, countMax - this.#countUpTo(run.after))
       // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
       const isLagging = at === 0 && run.after !== this.#limits.after
       return {
@@ -90,7 +102,10 @@ export class PageMerge<Source> {
     if (keys.length > 0) this.#added.push(keys)
   }
 
-  /** The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read at all. */
+  /**
+   * The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read
+   * at all.
+   */
   page(): PagePart | undefined {
     this.#settle()
     const [slowest] = this.#open

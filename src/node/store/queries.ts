@@ -9,7 +9,9 @@ import type { HeldSnapshots } from './held-snapshots.js'
 import { ReplicaScans } from './replica-scans.js'
 import type { ReplicaScansParts } from './replica-scans.js'
 
-/** Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs. */
+/**
+ * Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
+ */
 export class Queries {
   readonly scans: ReplicaScans
   readonly #held: HeldSnapshots
@@ -19,7 +21,10 @@ export class Queries {
     this.scans = new ReplicaScans(parts)
   }
 
-  /** Has to settle `work`, now or later. @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work` */
+  /**
+   * Has to settle `work`, now or later.
+   * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
+   */
   answer(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
     switch (query.kind) {
       case 'head':

@@ -11,23 +11,33 @@ import type { Round } from './dead-records.js'
 
 /** How often a master looks whether something has ended, in ms. */
 const LOOK_EVERY_MS = 1000
-/** A failover loses the time that has passed at half speed and was not logged. So that time is logged whenever it has grown by this many ms. */
+/**
+ * A failover loses the time that has passed at half speed and was not logged. So that time is logged whenever it has
+ * grown by this many ms.
+ */
 const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
 const STEP_EVERY_MS = 10
 /** How many of a node's partitions have a round under way at once. */
 const ROUNDS_MAX = 8
-/** How many records all rounds under way may remove while clients write. Each replica has to apply them before the writes that follow. */
+/**
+ * How many records all rounds under way may remove while clients write. Each replica has to apply them before the
+ * writes that follow.
+ */
 const BUSY_REMOVALS_MAX = 128
 /**
- * While clients write, a partition rests after a round for this many times as long as the round took, but at most for `REST_MS_MAX`. So removals
- * take a small share of the processors however slow those are. It does not rest while it grows, so that it keeps up with clients that write expiring keys.
+ * While clients write, a partition rests after a round for this many times as long as the round took, but at most for
+ * `REST_MS_MAX`. So removals take a small share of the processors however slow those are. It does not rest while it
+ * grows, so that it keeps up with clients that write expiring keys.
  */
 const REST_FACTOR = 10
 const REST_MS_MAX = 400
 /** Clients count as writing for this many ms after their last write. */
 const QUIET_AFTER_MS = 1000
-/** If a partition has been behind and larger than before for this many ms, clients create dead records too fast. Removals then stop giving way. */
+/**
+ * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
+ * Removals then stop giving way.
+ */
 const PATIENCE_MS = 5 * 60_000
 
 /** A partition with this node as its master, in which something is going to end or was cleared. */
@@ -68,8 +78,9 @@ export interface ReaperParts {
 }
 
 /**
- * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs the time wherever something is
- * due, which makes those keys invisible all at once. Then it logs their names, round by round, and also those of cleared databases' keys.
+ * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs
+ * the time wherever something is due, which makes those keys invisible all at once. Then it logs their names, round by
+ * round, and also those of cleared databases' keys.
  */
 export class Reaper {
   readonly #parts: ReaperParts
@@ -208,7 +219,9 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
   }
 }
 
-/** Whether a partition has more records that are going to end, or that were cleared, than when it last made progress. */
+/**
+ * Whether a partition has more records that are going to end, or that were cleared, than when it last made progress.
+ */
 const hasGrown = ({
   queue: {
     machine: { counts }

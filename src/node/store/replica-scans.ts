@@ -21,18 +21,28 @@ import { Slots } from './slots.js'
 /** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
 const SLOTS = { runningMax: 8, waitingMax: 4096 }
 /**
- * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended keys neither keeps other scans
- * waiting nor makes the asking node believe that its request was lost. The ms count from when every bucket has been read once. With large values that
- * takes many rounds, after which only one key is certain, and the next query would have to read them all again.
+ * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended
+ * keys neither keeps other scans waiting nor makes the asking node believe that its request was lost. The ms count from
+ * when every bucket has been read once. With large values that takes many rounds, after which only one key is certain,
+ * and the next query would have to read them all again.
  */
 const BUSY_MS_MAX = 200
-/** Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only throw reads away. */
+/**
+ * Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
+ * throw reads away.
+ */
 const USUAL_ROUNDS_MAX = 4
-/** A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by `AHEAD_COUNT_MAX` in a whole round. */
+/**
+ * A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by
+ * `AHEAD_COUNT_MAX` in a whole round.
+ */
 const AHEAD_FACTOR = 3
 const AHEAD_COUNT_MAX = 10_000
 
-/** One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds of other requests. */
+/**
+ * One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds
+ * of other requests.
+ */
 const LARGE_PAGE_BYTES = 256 * 1024
 
 export interface ReplicaScansParts {
@@ -183,12 +193,18 @@ class ReplicaScan {
     return nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)
   }
 
-  /** Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not fit in. */
+  /**
+   * Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not
+   * fit in.
+   */
   get #mayCache(): boolean {
     return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
   }
 
-  /** A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up, waiting scans read the disk. */
+  /**
+   * A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up,
+   * waiting scans read the disk.
+   */
   #tookCached([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
     const { queue, query } = this.#asked
     if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
@@ -200,7 +216,10 @@ class ReplicaScan {
     return true
   }
 
-  /** Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because they may be renewed later. */
+  /**
+   * Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because
+   * they may be renewed later.
+   */
   get #timeMs(): number {
     const { queue, moment } = this.#asked
     return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs

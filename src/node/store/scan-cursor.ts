@@ -1,6 +1,7 @@
 /**
- * The cursor of a scan, in base64url: format(1) ‖ cluster(4) ‖ request(4) ‖ bucket(2) ‖ key ‖ checksum(4). `cluster` and `request` are checksums too.
- * It names no node and no partition, so it holds at every node, whatever is split, merged or moved.
+ * The cursor of a scan, in base64url: format(1) ‖ cluster(4) ‖ request(4) ‖ bucket(2) ‖ key ‖ checksum(4). `cluster`
+ * and `request` are checksums too. It names no node and no partition, so it holds at every node, whatever is split,
+ * merged or moved.
  */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { Bucket, ClusterId } from '../../base/index.js'

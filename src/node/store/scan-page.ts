@@ -11,7 +11,10 @@ import { countOfFullPage, PageMerge } from './page-merge.js'
 import type { ScanPlace, ScanSubject } from './scan-cursor.js'
 import type { StoreParts } from './store-parts.js'
 
-/** How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the memory of a round. */
+/**
+ * How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the
+ * memory of a round.
+ */
 const QUERY_COUNT_MAX = 16
 /** A page that takes more rounds than this is slow by itself, like one for which a replica has stopped early. */
 const QUICK_ROUNDS_MAX = 64
@@ -31,8 +34,9 @@ export type Page =
   | Failed
 
 /**
- * One key more than the limit is gathered, so that a scan does not end with an empty page. A page that is slow by itself ends when half of its time is
- * over, with the keys that it has: repeating it would fail again. A page that only had to wait, as for an election, is completed.
+ * One key more than the limit is gathered, so that a scan does not end with an empty page. A page that is slow by
+ * itself ends when half of its time is over, with the keys that it has: repeating it would fail again. A page that only
+ * had to wait, as for an election, is completed.
  */
 export class PageGathering {
   readonly #parts: StoreParts

@@ -15,8 +15,8 @@ interface Line {
 }
 
 /**
- * Limits how many pieces of work are in progress together, and so their memory. The others wait, and hold no memory but their request. Clients take
- * turns for the slots, and each client's pieces begin in their order.
+ * Limits how many pieces of work are in progress together, and so their memory. The others wait, and hold no memory but
+ * their request. Clients take turns for the slots, and each client's pieces begin in their order.
  */
 export class Slots {
   /** In the order of their next turns. */
@@ -33,7 +33,10 @@ export class Slots {
     return this.#waitingCount
   }
 
-  /** Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended. @param client names the line in which it waits */
+  /**
+   * Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended.
+   * @param client names the line in which it waits
+   */
   enter(waiting: Waiting, client = ''): void {
     const line = this.#lines.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
     this.#lines.set(client, line)

@@ -1,4 +1,7 @@
-/** The asked node's side of a backup: has a replica hold a snapshot, and fetches its pages from the node that holds it. Keeps nothing between calls. */
+/**
+ * The asked node's side of a backup: has a replica hold a snapshot, and fetches its pages from the node that holds it.
+ * Keeps nothing between calls.
+ */
 import { toBucket } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import { partitionAt } from '../../cluster-map/index.js'
@@ -16,7 +19,10 @@ import type { StoreParts } from './store-parts.js'
 
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
-/** A snapshot's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can find it, and no other. */
+/**
+ * A snapshot's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can
+ * find it, and no other.
+ */
 const SNAPSHOT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 
 export interface SnapshotCallsParts {
@@ -43,7 +49,10 @@ const gone = (reason: string): SnapshotAnswer => failure({ code: 'snapshot_gone'
 /** Carries out `StoreApi.snapshot`. */
 export class SnapshotCalls {
   readonly #parts: SnapshotCallsParts
-  /** By the id of the request. None is sent twice, since a second page would queue behind the first. The client asks again. */
+  /**
+   * By the id of the request. None is sent twice, since a second page would queue behind the first. The client asks
+   * again.
+   */
   readonly #fetching = new Map<number, Fetching>()
 
   constructor(parts: SnapshotCallsParts) {

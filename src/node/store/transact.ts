@@ -10,7 +10,10 @@ import { RequestTracer } from '../requests/request-tracer.js'
 import { mapProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
-/** How long a client should wait if a partition has no room for its idempotency key. Records end all the time, each after ten minutes. */
+/**
+ * How long a client should wait if a partition has no room for its idempotency key. Records end all the time, each
+ * after ten minutes.
+ */
 const IDEMPOTENCY_RETRY_SECONDS = 10
 
 /** Carries out `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */

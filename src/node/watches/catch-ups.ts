@@ -12,11 +12,20 @@ import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
 
-/** For every so many bytes that the readers' queues may take, one pull or page may be under way. The other watches take turns. */
+/**
+ * For every so many bytes that the readers' queues may take, one pull or page may be under way. The other watches take
+ * turns.
+ */
 const READ_BYTES = 4 * 1024 * 1024
-/** So many more may be pulls that have asked all nodes in vain. These wait up to five seconds for a silent node, and seldom get any changes. */
+/**
+ * So many more may be pulls that have asked all nodes in vain. These wait up to five seconds for a silent node, and
+ * seldom get any changes.
+ */
 const DOUBTFUL_PULLS_MAX = 240
-/** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others do not read ahead. */
+/**
+ * A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others
+ * do not read ahead.
+ */
 const READ_AHEAD_BYTES = 1024 * 1024
 
 /** A watch with a position of its own. */
@@ -26,7 +35,9 @@ interface CatchUp {
   readonly index: TargetIndex<Watch>
   /** After a reset, while the state is being read. */
   state: PresentState | undefined
-  /** After a reset, once the state is read: the position from which on all keys that it left out have been delivered. */
+  /**
+   * After a reset, once the state is read: the position from which on all keys that it left out have been delivered.
+   */
   currentAt: Position | undefined
   pull: Pull | undefined
   /** A bucket whose earlier changes have to come before the span that was last pulled. */
@@ -43,13 +54,17 @@ export interface CatchUpsParts {
 }
 
 /**
- * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It also takes the feed's changes
- * for the partitions in which it has caught up, so that it catches up in one after the other. At equal positions, it joins the feed.
+ * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It
+ * also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one after the
+ * other. At equal positions, it joins the feed.
  */
 export class CatchUps {
   readonly #parts: CatchUpsParts
   readonly #readsMax: number
-  /** While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At twice as many, readers are cut off. */
+  /**
+   * While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At
+   * twice as many, readers are cut off.
+   */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
   /** Those that may be able to take a step, and those that only wait for their turn to read. */
@@ -65,7 +80,10 @@ export class CatchUps {
     this.#crowdedBytes = queuesBytesMax / 2
   }
 
-  /** The watch continues from `position`, of which it makes a copy. @param state what it has to get first, after a reset */
+  /**
+   * The watch continues from `position`, of which it makes a copy.
+   * @param state what it has to get first, after a reset
+   */
   add(watch: Watch, position: Position, state?: PresentState): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
     if (this.#joins(watch, position)) return
@@ -143,7 +161,10 @@ export class CatchUps {
     }
   }
 
-  /** What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes may then be left out. */
+  /**
+   * What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes
+   * may then be left out.
+   */
   #wantsMore({ watch, state }: CatchUp): boolean {
     return watch.latestOnly && state === undefined
       ? hasRoom(watch) && !this.#isCrowdedOut(watch)
@@ -179,7 +200,10 @@ export class CatchUps {
     return true
   }
 
-  /** Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will bring what is missing. */
+  /**
+   * Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will
+   * bring what is missing.
+   */
   #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts
     const { watch, position } = catchUp

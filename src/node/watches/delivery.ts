@@ -16,8 +16,8 @@ export interface Audience {
 }
 
 /**
- * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the position is at least `span.after`
- * in all buckets of the span.
+ * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the
+ * position is at least `span.after` in all buckets of the span.
  * @param shouldStop is asked before each event. The position then stays before that event
  */
 export function deliver(
@@ -87,7 +87,10 @@ interface Shared {
   withPrevious?: Parcel
 }
 
-/** The parcels of one event. All watches get the same object for a change, so that a door such as HTTP can encode it once. */
+/**
+ * The parcels of one event. All watches get the same object for a change, so that a door such as HTTP can encode it
+ * once.
+ */
 class Parcels {
   readonly #event: readonly Change[]
   readonly #position: Position

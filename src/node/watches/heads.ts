@@ -21,8 +21,8 @@ interface Round {
 }
 
 /**
- * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but only reads that begin after
- * they have asked.
+ * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but
+ * only reads that begin after they have asked.
  */
 export class Heads {
   readonly #read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void
@@ -78,8 +78,9 @@ export class Heads {
   }
 
   /**
-   * During a split or merge, two answers may cover a bucket. Both are recent enough. The wider one counts, so that a position never lies before a
-   * clear in some of the clear's buckets and after it in others: the reader would lose the keys that it has got for the latter.
+   * During a split or merge, two answers may cover a bucket. Both are recent enough. The wider one counts, so that a
+   * position never lies before a clear in some of the clear's buckets and after it in others: the reader would lose the
+   * keys that it has got for the latter.
    */
   #answered(round: Round, answer: HeadAnswer): void {
     const { position, widths } = round

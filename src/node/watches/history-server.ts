@@ -8,18 +8,27 @@ import type { History } from './history.js'
 import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
 
-/** A pull is answered after at most this many ms even if nothing has changed, to show that the replica and its master are alive. */
+/**
+ * A pull is answered after at most this many ms even if nothing has changed, to show that the replica and its master
+ * are alive.
+ */
 export const PULL_WAIT_MS = 2000
-/** Waiting pulls are checked this often, in ms. They are answered together, so an idle node sends one frame for all its partitions. */
+/**
+ * Waiting pulls are checked this often, in ms. They are answered together, so an idle node sends one frame for all its
+ * partitions.
+ */
 const CHECK_EVERY_MS = PULL_WAIT_MS / 2
 /**
- * A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two seconds without news. With a
- * longer election timeout than the default, three of these count instead.
+ * A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two
+ * seconds without news. With a longer election timeout than the default, three of these count instead.
  */
 export const MASTERLESS_MS = 3000
 /** The most pulls of one node that may wait: twice the number of partitions. Further ones are refused. */
 const WAITING_PER_PEER_MAX = 2048
-/** Once the answers of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that clients' writes can pass. */
+/**
+ * Once the answers of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that
+ * clients' writes can pass.
+ */
 const TURN_CHANGES_MAX = 20_000
 const TURN_BYTES_MAX = 8 * 1024 * 1024
 

@@ -18,11 +18,20 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
 const KIB = 1024
-/** A chunk is closed once its changes have this many bytes, and an answer to a pull takes no further chunk. Decoding that much takes about 1 ms. */
+/**
+ * A chunk is closed once its changes have this many bytes, and an answer to a pull takes no further chunk. Decoding
+ * that much takes about 1 ms.
+ */
 const CHUNK_BYTES = 256 * KIB
-/** A chunk counts as at least this many bytes. That bounds the number of labels, which are all in memory: 65,536 with the default `historyBytes`. */
+/**
+ * A chunk counts as at least this many bytes. That bounds the number of labels, which are all in memory: 65,536 with
+ * the default `historyBytes`.
+ */
 const CHUNK_BYTES_MIN = 4 * KIB
-/** With this limit, the changes of one revision fit in a frame: a transaction has up to 4 MiB itself, but could replace 128 MiB. */
+/**
+ * With this limit, the changes of one revision fit in a frame: a transaction has up to 4 MiB itself, but could replace
+ * 128 MiB.
+ */
 const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
 /** At most this many chunks are deleted in one turn, which takes a few ms. */
 const DELETIONS_MAX = 1024
@@ -48,13 +57,17 @@ export interface HistoryParts {
 }
 
 /**
- * The changes that this node's replicas have applied, as a list of chunks. Each chunk is a `ChangeSpan`, and stays true whatever happens to the
- * replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves and restarts need no care. Only a recovery voids them.
+ * The changes that this node's replicas have applied, as a list of chunks. Each chunk is a `ChangeSpan`, and stays true
+ * whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves
+ * and restarts need no care. Only a recovery voids them.
  */
 export class History {
   readonly #parts: HistoryParts
   readonly #bytesMax: number
-  /** The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is written then. */
+  /**
+   * The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is
+   * written then.
+   */
   readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
   #openBytes = 0
@@ -90,7 +103,10 @@ export class History {
     }
   }
 
-  /** Forgets everything if the cluster has had another recovery, which may have lost changes, and will then use their revisions again. */
+  /**
+   * Forgets everything if the cluster has had another recovery, which may have lost changes, and will then use their
+   * revisions again.
+   */
   follow(recoveryCount: number): void {
     if (recoveryCount === this.#recoveryCount) return
     this.#recoveryCount = recoveryCount
@@ -131,7 +147,10 @@ export class History {
     return open
   }
 
-  /** Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since they are not applied again then. */
+  /**
+   * Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since they
+   * are not applied again then.
+   */
   close(partition: PartitionId): void {
     const open = this.#open.get(partition)
     if (open === undefined) return
@@ -183,7 +202,10 @@ export class History {
     return this.#obsolete.length > 0
   }
 
-  /** Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that are about to ask for it. */
+  /**
+   * Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that
+   * are about to ask for it.
+   */
   trim(): void {
     const { commit } = this.#parts
     if (this.#chunks.length > 1) {
@@ -200,7 +222,10 @@ export class History {
     }
   }
 
-  /** The next changes of a bucket's partition after a revision, about `CHUNK_BYTES` at most. Undefined if the history does not have them. */
+  /**
+   * The next changes of a bucket's partition after a revision, about `CHUNK_BYTES` at most. Undefined if the history
+   * does not have them.
+   */
   read(bucket: Bucket, after: Revision): ChangeSpan | undefined {
     const follows = (chunk: Pick<ChangeSpan, 'range' | 'after' | 'upTo'>): boolean =>
       chunk.after <= after && after < chunk.upTo && hasBucket(chunk.range, bucket)

@@ -22,11 +22,17 @@ export interface LiveFeedOwner {
   watching(range: BucketRange): void
   /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
   arrived(span: ChangeSpan): void
-  /** The feed cannot continue in these buckets. The owner has to make all their watches leave. @param detail undefined if the changes are gone */
+  /**
+   * The feed cannot continue in these buckets. The owner has to make all their watches leave.
+   * @param detail undefined if the changes are gone
+   */
   interrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
 }
 
-/** Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however many watches there are. */
+/**
+ * Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however
+ * many watches there are.
+ */
 export class LiveFeed {
   /** `UNKNOWN` for buckets without a watch on this node. */
   readonly position = new Position(EVERY_BUCKET)
@@ -81,7 +87,10 @@ export class LiveFeed {
     this.#isPlanned = false
   }
 
-  /** Gives every followed bucket a lane. To be called in every turn. A lane without watches ends with its pull, unless a new one comes first. */
+  /**
+   * Gives every followed bucket a lane. To be called in every turn. A lane without watches ends with its pull, unless a
+   * new one comes first.
+   */
   plan(map: ClusterMap): void {
     if (this.#isPlanned) return
     this.#isPlanned = true
@@ -135,7 +144,8 @@ export class LiveFeed {
 
   #pulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
     if (span.upTo > span.after) {
-      // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes would be out of order.
+      // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes
+      // would be out of order.
       const laggard = this.position.lowest(span.range)
       if (laggard !== undefined && this.position.at(laggard) < span.after) {
         this.#pull(lane, laggard, rangeOf(laggard, laggard))
@@ -148,7 +158,10 @@ export class LiveFeed {
     else this.#open(lane.range.first, lane.range.last)
   }
 
-  /** Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge fewer. */
+  /**
+   * Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge
+   * fewer.
+   */
   #redraw(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {

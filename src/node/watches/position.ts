@@ -103,9 +103,10 @@ const clusterTag = (clusterId: ClusterId): number => Number.parseInt(clusterId.s
 const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 
 /**
- * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one revision, its distance from
- * the range before, its size less one, and the revision. A range continues across the gaps of the scope. A checksum detects a typo or a cut.
- * The count of recoveries comes first because it is small, so that the text begins with a letter, and not with a `-` as flags do.
+ * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one
+ * revision, its distance from the range before, its size less one, and the revision. A range continues across the gaps
+ * of the scope. A checksum detects a typo or a cut. The count of recoveries comes first because it is small, so that
+ * the text begins with a letter, and not with a `-` as flags do.
  */
 export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string =>
   toText(written(position, scope, timeline, Infinity))
@@ -144,7 +145,10 @@ function toText(writer: Writer): string {
     .toString('base64url')
 }
 
-/** Reads `WatchRequest.since`. @returns `void` if a recovery has happened since, so that the position means nothing any more */
+/**
+ * Reads `WatchRequest.since`.
+ * @returns `void` if a recovery has happened since, so that the position means nothing any more
+ */
 export function decodePosition(text: string, scope: Scope, timeline: Timeline): Position | 'void' | KvErrorDetail {
   const refuse = (reason: string): KvErrorDetail => ({
     code: 'bad_request',

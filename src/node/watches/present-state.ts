@@ -11,8 +11,9 @@ const PAGE_KEYS_MAX = 250
 export type StatePage = { readonly kind: 'page'; readonly changes: readonly KeyChange[] } | Failed
 
 /**
- * Reads the keys of a watch after a reset, page by page. Pages are read at different times, so keys that were written after `start` are left out:
- * their changes follow. That way a reader never sees a key's revision go back, and no change twice.
+ * Reads the keys of a watch after a reset, page by page. Pages are read at different times, so keys that were written
+ * after `start` are left out: their changes follow. That way a reader never sees a key's revision go back, and no
+ * change twice.
  */
 export class PresentState {
   readonly #store: Pick<StoreApi, 'scan' | 'transact'>
@@ -37,7 +38,9 @@ export class PresentState {
     return this.#at === this.#targets.length
   }
 
-  /** Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered. */
+  /**
+   * Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered.
+   */
   next(done: (page: StatePage) => void): void {
     const { database, kind, text, bucket } = this.#targets[this.#at] as Target
     const key = Buffer.from(text, 'latin1')

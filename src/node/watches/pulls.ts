@@ -10,17 +10,31 @@ import { hasBucket } from './ranges.js'
 
 /** A pull fails if no replica with a living master was found for this many ms. */
 export const GIVE_UP_MS = 5000
-/** A node that takes this many ms longer to answer than it may wait is passed over, unless a large answer is arriving. */
+/**
+ * A node that takes this many ms longer to answer than it may wait is passed over, unless a large answer is arriving.
+ */
 const ANSWER_MS_MAX = 1500
-/** While large values arrive from a node, its answer is awaited for up to this many ms. They may also be those of other requests. */
+/**
+ * While large values arrive from a node, its answer is awaited for up to this many ms. They may also be those of other
+ * requests.
+ */
 const LARGE_ANSWER_MS_MAX = 30_000
-/** Milliseconds between two rounds in which all nodes are asked. Pulls are checked for timeouts as often while one of them is in trouble. */
+/**
+ * Milliseconds between two rounds in which all nodes are asked. Pulls are checked for timeouts as often while one of
+ * them is in trouble.
+ */
 const RETRY_MS = 100
-/** Milliseconds between rounds once two have not found the changes, and only a silent node may have them. Hundreds of pulls may wait like that. */
+/**
+ * Milliseconds between rounds once two have not found the changes, and only a silent node may have them. Hundreds of
+ * pulls may wait like that.
+ */
 const DOUBTFUL_RETRY_MS = 500
 /** Pulls are checked for timeouts this often while all is well, in ms. */
 const CHECK_EVERY_MS = 500
-/** Beside a partition's replicas, at most this many other nodes are asked. One of them may have had a replica that was moved away. */
+/**
+ * Beside a partition's replicas, at most this many other nodes are asked. One of them may have had a replica that was
+ * moved away.
+ */
 const FORMER_REPLICAS_MAX = 32
 
 export type PullResult =
@@ -72,7 +86,10 @@ export interface PullsParts {
   send(to: PeerId, request: PullRequest): void
 }
 
-/** Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then any other. */
+/**
+ * Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then
+ * any other.
+ */
 export class Pulls {
   readonly #parts: PullsParts
   readonly #all = new Set<Pull>()

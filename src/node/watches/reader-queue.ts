@@ -1,7 +1,9 @@
 import { keyText } from '../../base/index.js'
 import type { KeyChange, WatchEvent, WatchReader } from '../../ports/index.js'
 
-/** About the bytes of memory that an event or a change takes beside keys and values, and those of a place in a queue. */
+/**
+ * About the bytes of memory that an event or a change takes beside keys and values, and those of a place in a queue.
+ */
 const OBJECT_BYTES = 256
 const PLACE_BYTES = 16
 
@@ -16,7 +18,10 @@ export class Parcel {
     this.event = event
   }
 
-  /** Copies keys and values. They are views of log entries, frames and chunks, and would keep these much larger buffers in memory. */
+  /**
+   * Copies keys and values. They are views of log entries, frames and chunks, and would keep these much larger buffers
+   * in memory.
+   */
   pack(): void {
     const { event } = this
     this.bytes = OBJECT_BYTES + ('position' in event ? (event.position?.length ?? 0) : 0)
@@ -73,7 +78,9 @@ export class ReaderQueue {
     return this.#bytes
   }
 
-  /** Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow. */
+  /**
+   * Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow.
+   */
   get backlogBytes(): number {
     return this.#bytes - (this.#parcels[0]?.bytes ?? 0)
   }
@@ -122,7 +129,10 @@ export class ReaderQueue {
     this.#parcels = []
   }
 
-  /** Drops the changes that a later one of the same key replaces. Does nothing if little was added since the last time, to bound its cost. */
+  /**
+   * Drops the changes that a later one of the same key replaces. Does nothing if little was added since the last time,
+   * to bound its cost.
+   */
   keepLatest(): void {
     if (4 * this.#newBytes < this.#bytes) return
     const seen = new Set<string>()

@@ -43,7 +43,10 @@ export interface WatchServiceParts {
   readonly log: Logger
 }
 
-/** Connects this room to the rest of the node: the history that it keeps for all nodes, and the watches of its own clients. */
+/**
+ * Connects this room to the rest of the node: the history that it keeps for all nodes, and the watches of its own
+ * clients.
+ */
 export class WatchService implements ChangeListener {
   readonly #parts: WatchServiceParts
   readonly #watched: WatchedBuckets
@@ -51,7 +54,10 @@ export class WatchService implements ChangeListener {
   readonly #server: HistoryServer
   readonly #pulls: Pulls
   readonly #watches: Watches
-  /** Calls and answers. They are handled at the end of a turn, because readers may take long, and other nodes should not wait for that. */
+  /**
+   * Calls and answers. They are handled at the end of a turn, because readers may take long, and other nodes should not
+   * wait for that.
+   */
   #work: Array<() => void> = []
   #map: ClusterMap | undefined
   /** The latest time for the next turn. */
@@ -174,7 +180,10 @@ export class WatchService implements ChangeListener {
       this.#watched.spread(this.#parts.locations.peersOf(partitionAt(map, range.first).id))
   }
 
-  /** The replicas hear that they have to keep history before they get the read, so that their history begins no later than the head. */
+  /**
+   * The replicas hear that they have to keep history before they get the read, so that their history begins no later
+   * than the head.
+   */
   #readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void {
     const { gateway, turn } = this.#parts
     if (this.#map !== undefined) this.#watching(partitionAt(this.#map, bucket).range)

@@ -7,7 +7,10 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 
 /** For how many ms a partition's history is kept and continued after its last watch. */
 export const KEPT_MS = 3_600_000
-/** A watch asks for this many ms more than `KEPT_MS`, and asks again when they have passed. The remaining times are stored as often. */
+/**
+ * A watch asks for this many ms more than `KEPT_MS`, and asks again when they have passed. The remaining times are
+ * stored as often.
+ */
 const RENEW_EVERY_MS = 60_000
 
 export interface WatchedBucketsParts {
@@ -17,8 +20,8 @@ export interface WatchedBucketsParts {
 }
 
 /**
- * Knows the buckets whose history has to be kept, and for how long. All connected nodes are told, whether they have replicas of these buckets or not.
- * So a replica that is moved or split off keeps history from its first entry on.
+ * Knows the buckets whose history has to be kept, and for how long. All connected nodes are told, whether they have
+ * replicas of these buckets or not. So a replica that is moved or split off keeps history from its first entry on.
  */
 export class WatchedBuckets {
   readonly #parts: WatchedBucketsParts
@@ -70,7 +73,8 @@ export class WatchedBuckets {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
         const beforeMs = this.#untilMs[bucket] as number
-        if (beforeMs === -Infinity) this.#storeAtMs = nowMs // after a crash, the entries that are applied again have to be recorded too
+        // After a crash, the entries that are applied again have to be recorded too.
+        if (beforeMs === -Infinity) this.#storeAtMs = nowMs
         if (beforeMs < untilMs) this.#untilMs[bucket] = untilMs
       }
       this.#isAnyWatched = true

@@ -20,10 +20,15 @@ import { WatchList } from './watch-list.js'
 import type { WatchGroup } from './watch-list.js'
 
 const MIB = 1024 * 1024
-/** Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are promised. */
+/**
+ * Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are
+ * promised.
+ */
 const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
-/** A live watch is cut off if more than this many bytes wait behind its reader's next event when further changes arrive. */
+/**
+ * A live watch is cut off if more than this many bytes wait behind its reader's next event when further changes arrive.
+ */
 const QUEUE_BYTES_MAX = 4 * MIB
 
 export interface WatchesParts {
@@ -86,7 +91,10 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     return this.#timeline
   }
 
-  /** To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so all watches are reset. */
+  /**
+   * To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so
+   * all watches are reset.
+   */
   follow(timeline: Timeline): void {
     this.#timeline = timeline
     this.#feed.restart()
@@ -127,7 +135,10 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     })
   }
 
-  /** `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may wait for a head. */
+  /**
+   * `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may
+   * wait for a head.
+   */
   #begin(watch: Watch, head: Position, since: string | undefined): void {
     const { scope } = watch
     const from = since === undefined ? this.#beginning(scope, head) : decodePosition(since, scope, this.timeline)
@@ -140,9 +151,10 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But the feed may have passed it in only
-   * some buckets of a partition, and the watch would then get a change, and miss a later one of the same log. That cannot be if there is only one
-   * bucket, or if a watch of the same buckets is at the feed's position. Partitions cannot be told from revisions: two may have merged since the read.
+   * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But the
+   * feed may have passed it in only some buckets of a partition, and the watch would then get a change, and miss a
+   * later one of the same log. That cannot be if there is only one bucket, or if a watch of the same buckets is at the
+   * feed's position. Partitions cannot be told from revisions: two may have merged since the read.
    */
   #beginning(scope: Scope, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
@@ -218,7 +230,10 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     this.#catchUps.overhear(span)
   }
 
-  /** Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and catches up later. */
+  /**
+   * Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and
+   * catches up later.
+   */
   #relieve(): void {
     const { queued } = this.#list
     const isOver = queued.total > this.#queuesBytesMax

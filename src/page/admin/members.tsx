@@ -23,7 +23,8 @@ function State({ member: { health, leaving, revoked } }: { readonly member: Memb
 export function Members(): JSX.Element {
   const { overview } = useStore(live)
   const [chosen, setAsked] = useState<Member>()
-  // What Leave does depends on the member's health when it is confirmed. Only the question, leave or stay, remains as it was asked.
+  // What Leave does depends on the member's health when it is confirmed. Only the question, leave or stay, remains as
+  // it was asked.
   const asked = chosen && {
     ...chosen,
     ...overview?.members.find(({ name }) => name === chosen.name),

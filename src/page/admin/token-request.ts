@@ -15,7 +15,10 @@ const linesOf = (text: string): string[] =>
     .map((line) => line.trim())
     .filter((line) => line !== '')
 
-/** The body of `POST /v1/tokens`. The node checks the rest. @throws {Error} for databases that are no numbers, which must not come to mean "all" */
+/**
+ * The body of `POST /v1/tokens`. The node checks the rest.
+ * @throws {Error} for databases that are no numbers, which must not come to mean "all"
+ */
 export function tokenRequest(
   { name, isAdmin, read, write, databases }: TokenForm,
   ttlSeconds: number | undefined

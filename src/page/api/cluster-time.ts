@@ -5,14 +5,18 @@ import { requestJson } from './requests.js'
 /** How far the cluster's time is ahead of the browser's. It is kept, so that the next countdown begins right. */
 let aheadMs = 0
 
-/** The time by which keys and tokens expire, in ms since 1970. The component is rendered again each second. The browser's own clock may be far off. */
+/**
+ * The time by which keys and tokens expire, in ms since 1970. The component is rendered again each second. The
+ * browser's own clock may be far off.
+ */
 export function useClusterTime(): number {
   const [nowMs, setNowMs] = useState(Date.now() + aheadMs)
   const tick = (): void => {
     setNowMs(Date.now() + aheadMs)
   }
   useWhileVisible(async (signal) => {
-    const status = await requestJson<{ time: { estimateMs: number } }>('/status', { signal }).catch(() => undefined) // the shell says if the node is gone
+    // The shell says if the node is gone.
+    const status = await requestJson<{ time: { estimateMs: number } }>('/status', { signal }).catch(() => undefined)
     if (status !== undefined) aheadMs = status.time.estimateMs - Date.now()
     tick()
   }, [])

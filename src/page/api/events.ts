@@ -9,7 +9,8 @@ export interface ServerEvent {
 
 /**
  * Reads server-sent events until the node ends the stream. `EventSource` is of no use, because it cannot send a token.
- * @param onEvents called for each piece that arrives, also if it has no whole event, such as a comment that keeps the connection alive
+ * @param onEvents called for each piece that arrives, also if it has no whole event, such as a comment that keeps the
+ * connection alive
  * @throws {ApiError} if the stream is refused or breaks, or `signal` aborts
  */
 export async function readEvents(

@@ -9,8 +9,9 @@ document.addEventListener('visibilitychange', () => {
 })
 
 /**
- * Runs `work`, such as a loop that reads a stream, while the tab is visible. A browser has only 6 connections to a node for all its tabs, so `signal`
- * aborts when the tab is hidden, and `work` starts again when it is shown or `inputs` change.
+ * Runs `work`, such as a loop that reads a stream, while the tab is visible. A browser has only 6 connections to a node
+ * for all its tabs, so `signal` aborts when the tab is hidden, and `work` starts again when it is shown or `inputs`
+ * change.
  */
 export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, inputs: readonly unknown[]): void {
   const isShown = useStore(isVisible)
@@ -33,7 +34,10 @@ export interface Loaded<Answer> {
   readonly reload: () => void
 }
 
-/** Gets JSON, and again `everyMs` after each answer. An undefined `path` gets nothing. A refusal for lack of rights is not repeated. */
+/**
+ * Gets JSON, and again `everyMs` after each answer. An undefined `path` gets nothing. A refusal for lack of rights is
+ * not repeated.
+ */
 export function useJson<Answer>(path: string | undefined, everyMs = Infinity): Loaded<Answer> {
   const [state, setState] = useState<{ path?: string; data?: Answer | undefined; error?: ApiError }>({})
   const [round, setRound] = useState(0)

@@ -35,7 +35,8 @@ export interface RequestOptions {
 const HEAD_WITHIN_MS = 20_000
 
 /**
- * Sends a request with the token. `path` is such as `/v1/members`, and is resolved against the page's address, which may have a proxy's prefix.
+ * Sends a request with the token. `path` is such as `/v1/members`, and is resolved against the page's address, which
+ * may have a proxy's prefix.
  * @returns the answer if its status is 2xx
  * @throws {ApiError} otherwise, also if `signal` has aborted
  */

@@ -97,17 +97,23 @@ interface Pair {
 
 const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
 const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master === null ? slaves : [master, ...slaves])
-/** Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be. */
+/**
+ * Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be.
+ */
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined =>
   listed(names.filter((name) => !others.includes(name))) || undefined
 
-/** A hand-over also leaves a partition without a master for a moment. That is a fault only if one of these members has failed, or if keys cannot be used. */
+/**
+ * A hand-over also leaves a partition without a master for a moment. That is a fault only if one of these members has
+ * failed, or if keys cannot be used.
+ */
 const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
 
 function partitionChanges(before: Seen, after: Seen): Change[] {
-  // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and adds to the other.
+  // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and
+  // adds to the other.
   let at = 0
   const pairs = after.partitions.map((is): Pair => {
     while ((before.partitions[at]?.buckets.last ?? Infinity) < is.buckets.first) at++

@@ -49,7 +49,10 @@ interface RingProps {
   readonly chosenNode: string | undefined
 }
 
-/** The key space as a ring: masters outside, slaves inside. For keyboards and screen readers it is a slider that goes from partition to partition. */
+/**
+ * The key space as a ring: masters outside, slaves inside. For keyboards and screen readers it is a slider that goes
+ * from partition to partition.
+ */
 export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
   const { partitions } = overview
   const [position, setPosition] = useState<number>()
@@ -200,7 +203,10 @@ function Labels({
   )
 }
 
-/** Arcs outside the partitions that have just changed, until they fade. They are a picture of their own, so that the ring is not drawn again. */
+/**
+ * Arcs outside the partitions that have just changed, until they fade. They are a picture of their own, so that the
+ * ring is not drawn again.
+ */
 function Marks(): JSX.Element {
   const marked = useStore(recent)
     .filter(({ places, atMs }) => places.length > 0 && Date.now() - atMs < MARK_MS)

@@ -12,7 +12,10 @@ const HEADLINES = {
 const withCommands = (text: string): Array<string | JSX.Element> =>
   text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
 
-/** Whether all is well, and if not, what is wrong and what happens next. A stale verdict does not pass for a current one. */
+/**
+ * Whether all is well, and if not, what is wrong and what happens next. A stale verdict does not pass for a current
+ * one.
+ */
 export function Verdict({
   health: { status, summary, findings },
   isStale

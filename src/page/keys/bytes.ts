@@ -1,6 +1,12 @@
-/** Keys and values have any bytes. This file converts between those bytes, the API's JSON, and the text that people read and type. */
+/**
+ * Keys and values have any bytes. This file converts between those bytes, the API's JSON, and the text that people read
+ * and type.
+ */
 
-/** A string with one character for each byte. Unlike arrays, such strings sort in the store's order, and can be keys of a `Map`. */
+/**
+ * A string with one character for each byte. Unlike arrays, such strings sort in the store's order, and can be keys of
+ * a `Map`.
+ */
 export type Bytes = string & { readonly isBytes: true }
 
 export const NO_BYTES = '' as Bytes
@@ -64,7 +70,10 @@ const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][
 const HIDDEN = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u
 const ESCAPE = /\\x([0-9a-fA-F]{2})/
 
-/** A key for people, in which each byte that is no visible character is `\xNN`. `parseKey` is the inverse, so different keys never get the same text. */
+/**
+ * A key for people, in which each byte that is no visible character is `\xNN`. `parseKey` is the inverse, so different
+ * keys never get the same text.
+ */
 export function keyText(key: Bytes): string {
   return key.replace(CHARACTER, (bytes, at: number) => {
     const character = toText(bytes as Bytes)

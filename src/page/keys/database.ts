@@ -1,4 +1,7 @@
-/** The requests of the keys view. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and `..`. */
+/**
+ * The requests of the keys view. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and
+ * `..`.
+ */
 import { readEvents, requestJson } from '../api/index.js'
 import { type Bytes, fromJson, percentEncoded } from './bytes.js'
 import type { Change, Scan } from './key-tree.js'
@@ -39,7 +42,10 @@ const listed = ({ key, keyEncoding, revision, expiresAt }: KeyJson): Omit<Change
 })
 const named = (key: Bytes): object => ({ key: btoa(key), keyEncoding: 'base64' })
 
-/** Every method throws an `ApiError`. A change that is given a revision throws `condition_failed` if the key has another; 0 stands for a missing key. */
+/**
+ * Every method throws an `ApiError`. A change that is given a revision throws `condition_failed` if the key has
+ * another; 0 stands for a missing key.
+ */
 export class Database {
   readonly number: number
 

@@ -57,7 +57,10 @@ export function parametersFor({ db, prefix, separators, key }: Place, rights: Ri
   }
 }
 
-/** The text of an input whose value is taken a moment after the last keystroke, and which follows `shown` if that changes otherwise. */
+/**
+ * The text of an input whose value is taken a moment after the last keystroke, and which follows `shown` if that
+ * changes otherwise.
+ */
 function useTyped(
   shown: string,
   means: (text: string) => string,

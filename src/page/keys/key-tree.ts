@@ -37,9 +37,15 @@ export type Row = { readonly id: string; readonly depth: number; readonly folder
 export const PAGE_ENTRY_COUNT = 100
 /** Opening one more closes the folder that was opened first, which bounds the rows. */
 export const OPEN_FOLDER_COUNT_MAX = 20
-/** A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small folders rather than to skip each. */
+/**
+ * A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small folders rather
+ * than to skip each.
+ */
 const SCAN_LIMIT = 500
-/** After a scan that lay wholly within one folder, the next folder is probably large too. Such a scan takes less than half the time. */
+/**
+ * After a scan that lay wholly within one folder, the next folder is probably large too. Such a scan takes less than
+ * half the time.
+ */
 const SKIPPING_SCAN_LIMIT = 20
 /** Scans in one call of `dropEmptyFolders`. */
 const PROBE_COUNT_MAX = 4
@@ -101,13 +107,19 @@ export class KeyTree {
   readonly #root: Folder
   /** By prefix, the oldest first. The root is not among them. */
   readonly #open = new Map<Bytes, Folder>()
-  /** For each scan under way, the changes that have come since it began. They are applied again after it, because its answer may be older. */
+  /**
+   * For each scan under way, the changes that have come since it began. They are applied again after it, because its
+   * answer may be older.
+   */
   readonly #journals = new Set<Change[]>()
   /** Folders that have lost a key, perhaps their last, and the folders that they are in. */
   readonly #doubtful = new Map<Bytes, Folder>()
   #isStopped = false
 
-  /** @param separators each of these characters ends a folder's name @param onChange is called when a scan or the user has changed the rows */
+  /**
+   * @param separators each of these characters ends a folder's name
+   * @param onChange is called when a scan or the user has changed the rows
+   */
   constructor({
     scan,
     prefix,
@@ -176,7 +188,10 @@ export class KeyTree {
     await this.#read(folder)
   }
 
-  /** Takes changes from a watch, without any request. After a `cleared`, which names no keys, the caller has to `refresh`. */
+  /**
+   * Takes changes from a watch, without any request. After a `cleared`, which names no keys, the caller has to
+   * `refresh`.
+   */
   apply(changes: readonly Change[]): void {
     for (const change of changes) {
       for (const journal of this.#journals) journal.push(change)
@@ -223,7 +238,10 @@ export class KeyTree {
     return { key, revision, expiresAt, isFolder: false }
   }
 
-  /** Fills the page. When a scan ends within a folder, the next one begins after that folder, so a folder costs at most one scan however large it is. */
+  /**
+   * Fills the page. When a scan ends within a folder, the next one begins after that folder, so a folder costs at most
+   * one scan however large it is.
+   */
   async #read(folder: Folder): Promise<void> {
     folder.reading.abort()
     const { signal } = (folder.reading = new AbortController())
@@ -273,7 +291,8 @@ export class KeyTree {
   #merge(folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
     const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
-    // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled the page.
+    // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled
+    // the page.
     if (folder.next !== undefined && from > folder.next) return undefined
     const first = folder.indexOf(from)
     folder.entries.splice(first, (end === undefined ? folder.entries.length : folder.indexOf(end)) - first, ...found)

@@ -1,4 +1,7 @@
-/** Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by reading again and again. */
+/**
+ * Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by reading again and
+ * again.
+ */
 import { pause } from '../api/pause.js'
 import type { Change } from './key-tree.js'
 import { withOwnSignal } from './tasks.js'
@@ -6,7 +9,10 @@ import { withOwnSignal } from './tasks.js'
 /** `flooded`: more changes come than the page should take. `broken`: the watch has failed, and is tried again. */
 export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
 
-/** Runs one watch until it ends. `onChanges` is first called without changes, as soon as the watch misses nothing. `sizeBytes` includes the values. */
+/**
+ * Runs one watch until it ends. `onChanges` is first called without changes, as soon as the watch misses nothing.
+ * `sizeBytes` includes the values.
+ */
 export type Watch = (
   onChanges: (changes: readonly Change[], sizeBytes: number) => void,
   signal: AbortSignal
@@ -21,7 +27,10 @@ export interface Follower {
 }
 
 export interface LiveOptions {
-  /** A watch sends every value, although the tree shows none. Beyond either of these limits in one second, reading again is cheaper for both sides. */
+  /**
+   * A watch sends every value, although the tree shows none. Beyond either of these limits in one second, reading again
+   * is cheaper for both sides.
+   */
   readonly changeCountMax: number
   readonly sizeBytesMax: number
   /** The least pause between two readings without a watch. */
@@ -31,10 +40,16 @@ export interface LiveOptions {
 }
 
 const DEFAULTS: LiveOptions = { changeCountMax: 2000, sizeBytesMax: 8 * 1024 * 1024, pauseMs: 2000, floodMs: 15_000 }
-/** The pause after a reading is this many times as long as the reading, so that an open page keeps a slow cluster busy for only a fifth of the time. */
+/**
+ * The pause after a reading is this many times as long as the reading, so that an open page keeps a slow cluster busy
+ * for only a fifth of the time.
+ */
 const PAUSE_FACTOR = 4
 
-/** Runs until `signal` is aborted. A new watch is followed by a new reading, so it needs no position, and no change is missed. */
+/**
+ * Runs until `signal` is aborted. A new watch is followed by a new reading, so it needs no position, and no change is
+ * missed.
+ */
 export async function followChanges(
   watch: Watch,
   follower: Follower,

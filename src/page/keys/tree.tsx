@@ -26,8 +26,8 @@ const LABELS = {
 const PAGE_UP_ROW_COUNT = 10
 
 /**
- * The "tree view" of the ARIA Authoring Practices. The focus stays on the tree, and `aria-activedescendant` names the row, because a row can be deleted at
- * any time, and would take the focus with it.
+ * The "tree view" of the ARIA Authoring Practices. The focus stays on the tree, and `aria-activedescendant` names the
+ * row, because a row can be deleted at any time, and would take the focus with it.
  */
 export function Tree({
   listing: { tree, rows: store },

@@ -52,8 +52,8 @@ export function* jsonTokens(json: string): Generator<string> {
 }
 
 /**
- * The tokens of valid JSON, with line breaks and indentation as tokens between them. Parsing and printing it would round large numbers, drop repeated
- * names, and reorder names that are numbers.
+ * The tokens of valid JSON, with line breaks and indentation as tokens between them. Parsing and printing it would
+ * round large numbers, drop repeated names, and reorder names that are numbers.
  */
 export function* indentedTokens(json: string): Generator<string> {
   let depth = 0

@@ -202,7 +202,10 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
   )
 }
 
-/** Moves the focus once the view has been drawn again. On a phone the key hides the tree, so there it also moves by itself. */
+/**
+ * Moves the focus once the view has been drawn again. On a phone the key hides the tree, so there it also moves by
+ * itself.
+ */
 function useFocus(
   key: Bytes | undefined,
   isNew: boolean

@@ -35,7 +35,10 @@ interface LabState {
   readonly send: LabProps['send']
 }
 
-/** Polls the lab, which also keeps its check running. The answer to a change shows at once, because it may be the last one for some seconds. */
+/**
+ * Polls the lab, which also keeps its check running. The answer to a change shows at once, because it may be the last
+ * one for some seconds.
+ */
 export function useLab(): LabState {
   const [status, setStatus] = useState<LabStatus>()
   const [pollError, setPollError] = useState<ApiError>()

@@ -11,7 +11,9 @@ interface DialogProps {
   readonly children?: ComponentChildren
 }
 
-/** A modal dialog, open for as long as it is rendered. The browser keeps the focus inside, and gives it back afterwards. */
+/**
+ * A modal dialog, open for as long as it is rendered. The browser keeps the focus inside, and gives it back afterwards.
+ */
 export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()

@@ -2,8 +2,9 @@ import type { RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 
 /**
- * If an element is removed while it has the focus, as the button of a revoked token is, the browser sends the keyboard back to the top of the page. Inside
- * the element that gets this ref, the focus goes to the heading of the card instead.
+ * If an element is removed while it has the focus, as the button of a revoked token is, the browser sends the keyboard
+ * back to the top of the page. Inside the element that gets this ref, the focus goes to the heading of the card
+ * instead.
  */
 export function useKeptFocus(): RefObject<HTMLDivElement> {
   const ref = useRef<HTMLDivElement>(null)

@@ -9,7 +9,9 @@ export function parseDuration(text: string): number | undefined {
   return seconds > 0 ? seconds : undefined
 }
 
-/** In its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown reaches 0 at its end. */
+/**
+ * In its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown reaches 0 at its end.
+ */
 export function formatDuration(ms: number): string {
   const seconds = Math.ceil(ms / 1000)
   const parts = [

@@ -19,7 +19,10 @@ function stateOf({ overview, error }: Live): { tone: Tone; word: string } {
     : { tone: overview.health.status, word: WORDS[overview.health.status] }
 }
 
-/** The cluster's health in a word: beside every view, in the tab's title and icon, and for screen readers when it changes. */
+/**
+ * The cluster's health in a word: beside every view, in the tab's title and icon, and for screen readers when it
+ * changes.
+ */
 export function HealthMark({ title }: { readonly title: string }): JSX.Element {
   const now = useStore(live)
   const { tone, word } = stateOf(now)

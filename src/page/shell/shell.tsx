@@ -21,7 +21,8 @@ export function Shell(): JSX.Element {
   const shown = useRef(key)
   useLiveOverview(secret)
   useEffect(() => {
-    // A screen reader learns in this way that the view has changed. The sign-in form keeps the focus for as long as it is shown.
+    // A screen reader learns in this way that the view has changed. The sign-in form keeps the focus for as long as it
+    // is shown.
     if (shown.current !== key && refused === undefined) heading.current?.focus()
     shown.current = key
   }, [key])

@@ -47,7 +47,10 @@ export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(
 const invalidTime = (command: string): CommandError =>
   new CommandError(`ERR invalid expire time in '${command}' command`)
 
-/** A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years away. */
+/**
+ * A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years
+ * away.
+ */
 export function anyExpiry(arg: Buffer | undefined, unit: TimeUnit, command: string): Expiry {
   const { kind, ms: factor } = TIME_UNITS[unit]
   const ms = integer(arg) * factor

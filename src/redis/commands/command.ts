@@ -12,7 +12,9 @@ export type Args = readonly Buffer[]
 export interface Context {
   readonly session: Session
   readonly server: ServerState
-  /** Whether the command is part of a transaction, which has just been committed. The connection may have gone on since. */
+  /**
+   * Whether the command is part of a transaction, which has just been committed. The connection may have gone on since.
+   */
   readonly isQueued?: true
 }
 
@@ -32,9 +34,15 @@ interface Description {
   /** The arguments, as `redis-cli` shows them while one types. */
   readonly syntax: string
   readonly summary: string
-  /** The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none, and the first for `keyed`. */
+  /**
+   * The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none, and
+   * the first for `keyed`.
+   */
   readonly keys?: readonly [first: number, last: number, step: number]
-  /** For an administrative command: what it asks for, in words for the audit log. The dispatcher logs its refusals, and the command its outcome. */
+  /**
+   * For an administrative command: what it asks for, in words for the audit log. The dispatcher logs its refusals, and
+   * the command its outcome.
+   */
   readonly act?: (args: Args, database: number) => string | undefined
 }
 
@@ -43,8 +51,8 @@ export type Command = Description &
   (
     | { readonly kind: 'keyed'; readonly isWrite: boolean; action(args: Args, database: number): Action }
     /**
-     * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and nor can one whose reply is
-     * costly: `EXEC` makes all its replies at once.
+     * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and
+     * nor can one whose reply is costly: `EXEC` makes all its replies at once.
      */
     | {
         readonly kind: 'local'

@@ -17,9 +17,10 @@ const LABEL_BYTES_MAX = 256
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled'
 
 /**
- * Takes a token as the password. A client that is admitted without one may still be configured with some password. It gets what Redis does without a
- * password: the user `default` gets in with any, and there is no other. With a client certificate, so does the user that it names.
- * Such a password does not replace a token. If this throws, the dispatcher ends the connection's rights.
+ * Takes a token as the password. A client that is admitted without one may still be configured with some password. It
+ * gets what Redis does without a password: the user `default` gets in with any, and there is no other. With a client
+ * certificate, so does the user that it names. Such a password does not replace a token. If this throws, the dispatcher
+ * ends the connection's rights.
  */
 function authenticate(
   user: Buffer | undefined,
@@ -48,7 +49,10 @@ function authenticate(
   if (problem !== undefined) throw new CommandError(failureReply(problem).text)
 }
 
-/** Whether a command tries to authenticate, however wrong its arguments are. @param args undefined if they were not kept */
+/**
+ * Whether a command tries to authenticate, however wrong its arguments are.
+ * @param args undefined if they were not kept
+ */
 export const isSignIn = (name: string, args: Args | undefined): boolean =>
   name === 'auth' || (name === 'hello' && (args?.some((arg) => word(arg) === 'auth') ?? true))
 
@@ -143,7 +147,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
     return args.length === 0 ? PONG : required(copies(args)[0])
   }),
-  local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])), // as for PING, a copy keeps no other input alive while it waits
+  // As for PING, a copy keeps no other input alive while it waits.
+  local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])),
   control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
     session.isEnding = true
     return OK
@@ -153,7 +158,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     return new Status('RESET')
   }),
   {
-    // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and never shows why its `HELLO` failed.
+    // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and
+    // never shows why its `HELLO` failed.
     ...local(
       'SELECT index',
       2,

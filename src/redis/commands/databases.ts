@@ -17,7 +17,10 @@ const SAMPLE_KEY_COUNT = 100
 const LISTED_KEY_BYTES = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
 
-/** Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's reply. */
+/**
+ * Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's
+ * reply.
+ */
 function page(
   command: Exclusive,
   request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
@@ -41,8 +44,9 @@ function page(
 }
 
 /**
- * The store's scans show a key for up to two seconds after its end. Redis' do not, and keyv's iterator throws if a listed key has no value.
- * So the keys that have ended by this node's time are read, one by one: the master decides, and a wrong clock here hides nothing.
+ * The store's scans show a key for up to two seconds after its end. Redis' do not, and keyv's iterator throws if a
+ * listed key has no value. So the keys that have ended by this node's time are read, one by one: the master decides,
+ * and a wrong clock here hides nothing.
  */
 function withoutEnded(
   command: Exclusive,
@@ -72,7 +76,10 @@ function withoutEnded(
   readNext()
 }
 
-/** Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when the slice is over. */
+/**
+ * Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when
+ * the slice is over.
+ */
 function match(
   { server, session }: Exclusive,
   keys: readonly ScannedKey[],
@@ -127,7 +134,8 @@ function allKeys(args: Args, command: Exclusive): void {
         if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0)))
           return command.done(NO_REPLY_ROOM)
         found.push(...more)
-        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found) // a client that has gone needs no more
+        // A client that has gone needs no more.
+        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found)
         else ask(next)
       })
     })
@@ -135,7 +143,10 @@ function allKeys(args: Args, command: Exclusive): void {
   ask(undefined)
 }
 
-/** In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place between the first and the last. */
+/**
+ * In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place
+ * between the first and the last.
+ */
 function randomKey(_args: Args, command: Exclusive): void {
   const pick = (keys: readonly ScannedKey[]): void => {
     command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)

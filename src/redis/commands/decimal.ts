@@ -1,6 +1,6 @@
 /**
- * The numbers of `INCRBYFLOAT`. Redis adds them as long doubles and prints 17 decimals, so that 0.1 + 0.2 is 0.3. JavaScript's doubles would give
- * 0.30000000000000004. So they are added exactly here, and rounded to as many decimals.
+ * The numbers of `INCRBYFLOAT`. Redis adds them as long doubles and prints 17 decimals, so that 0.1 + 0.2 is 0.3.
+ * JavaScript's doubles would give 0.30000000000000004. So they are added exactly here, and rounded to as many decimals.
  */
 import { latin1 } from '../resp/reply-writer.js'
 

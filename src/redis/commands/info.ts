@@ -7,7 +7,10 @@ import type { ServerState } from '../server-state.js'
 import { word } from './arguments.js'
 import type { Args, Exclusive } from './command.js'
 
-/** `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their first command. */
+/**
+ * `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their
+ * first command.
+ */
 const COUNT_MS_MAX = 250
 
 function defaultSections(

@@ -1,12 +1,14 @@
 /**
- * What a client needs for a command. Each command that is not `keyed` declares one of these, or it does not compile. A `keyed` one needs the right to
- * read all its keys, or to write them all if it writes any.
+ * What a client needs for a command. Each command that is not `keyed` declares one of these, or it does not compile. A
+ * `keyed` one needs the right to read all its keys, or to write them all if it writes any.
  */
 import type { Principal, Right } from '../../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Action } from '../execution/action.js'
 
-/** `nothing`: not even a token. A function says why a known client may not use these arguments, or returns undefined. */
+/**
+ * `nothing`: not even a token. A function says why a known client may not use these arguments, or returns undefined.
+ */
 export type Need =
   | 'nothing'
   | ((principal: Principal, args: readonly Buffer[], database: number) => KvErrorDetail | undefined)

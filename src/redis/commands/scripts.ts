@@ -1,4 +1,7 @@
-/** There is no Lua. The fixed scripts of four libraries are known by the SHA-1 of their text, and have transactions of the same effect. */
+/**
+ * There is no Lua. The fixed scripts of four libraries are known by the SHA-1 of their text, and have transactions of
+ * the same effect.
+ */
 import { createHash } from 'node:crypto'
 import { INTEGER_MAX, INTEGER_MIN, integerOf } from '../../../protocols/kv/index.js'
 import type { Expiry, Operation } from '../../../protocols/kv/index.js'
@@ -25,8 +28,9 @@ const count = (key: Buffer, by: bigint, window: Expiry, ...more: Operation[]): S
 })
 
 /**
- * Both limiters repair a counter that has no expiry. Only that rare case relies on what was read. Otherwise they simply add, so that nodes do not
- * compete for a hot counter. If it loses its expiry between the read and the write, the next call repairs it.
+ * Both limiters repair a counter that has no expiry. Only that rare case relies on what was read. Otherwise they simply
+ * add, so that nodes do not compete for a hot counter. If it loses its expiry between the read and the write, the next
+ * call repairs it.
  */
 function limiter(key: Buffer, usual: Step, repair: (value: Uint8Array) => Step): Action {
   return {
@@ -63,7 +67,8 @@ const consumePoints: Script = (keys, [points, seconds]) => {
   const usual = count(key, by, window)
   return limiter(key, usual, (value) => {
     const before = integerOf(value)
-    const canAdd = before !== undefined && before + by >= INTEGER_MIN && before + by <= INTEGER_MAX // in `EXEC`, the expiry would be set even if not
+    // In `EXEC`, the expiry would be set even if not.
+    const canAdd = before !== undefined && before + by >= INTEGER_MIN && before + by <= INTEGER_MAX
     return canAdd ? count(key, by, window, { op: 'expire', key, expiry: window }) : usual
   })
 }

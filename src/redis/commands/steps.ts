@@ -31,7 +31,10 @@ export const pttl = (entry: Entry | undefined, timeMs: number): number =>
 export const sum = (replies: readonly Reply[]): number =>
   replies.reduce<number>((total, each) => total + Number(each), 0)
 
-/** An action with one operation for each key. It is atomic if the keys fit into one transaction, and is otherwise done key by key. */
+/**
+ * An action with one operation for each key. It is atomic if the keys fit into one transaction, and is otherwise done
+ * key by key.
+ */
 export function forEachKey(
   operations: readonly Operation[],
   part: (result: OperationResult | undefined) => Reply,

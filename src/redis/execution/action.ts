@@ -38,7 +38,10 @@ export interface Action {
   /** All keys that the action may touch. At least one. */
   readonly keys: readonly Uint8Array[]
   readonly isWrite: boolean
-  /** A function if the store has no operation for the command, so that it has to be composed from the keys' values. The step then has no condition. */
+  /**
+   * A function if the store has no operation for the command, so that it has to be composed from the keys' values. The
+   * step then has no condition.
+   */
   readonly plan: Step | ((keys: KeyReader) => Step)
   /** How many bytes a composed value may have that come neither from the arguments nor from the keys. */
   readonly paddingBytes?: number
@@ -68,8 +71,8 @@ export const fetchesValues = ({ plan }: Action): boolean =>
   typeof plan !== 'function' && plan.operations.some(({ op }) => op === 'get')
 
 /**
- * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not compared, because keys that share
- * one by chance would make a transaction work in a test, and fail with the next keys.
+ * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not
+ * compared, because keys that share one by chance would make a transaction work in a test, and fail with the next keys.
  */
 export function strayKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
   const [first] = keys

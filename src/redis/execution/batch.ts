@@ -1,4 +1,7 @@
-/** Carries out jobs on keys of one bucket as one transaction, in their order (`../DESIGN.md`, "From commands to transactions"). */
+/**
+ * Carries out jobs on keys of one bucket as one transaction, in their order (`../DESIGN.md`,
+ * "From commands to transactions").
+ */
 import type { TransactionAnswer } from '../../ports/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { Check, Operation, OperationResult, Transaction } from '../../../protocols/kv/index.js'
@@ -17,7 +20,10 @@ export interface Job {
   /** That of its client. The node judges a transaction as a whole, so the jobs of a batch have the same requester. */
   readonly store: PatientStore
   readonly actions: readonly Action[]
-  /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. If there are any, the job must be alone in its batch. */
+  /**
+   * Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. If there are any, the job
+   * must be alone in its batch.
+   */
   readonly watched: readonly Check[] | undefined
   /** The place of its command among those of the connection. */
   readonly order: number
@@ -30,7 +36,10 @@ export interface Job {
 
 /** Nothing was changed, unless the outcome is `replies`, or a failure that says so. */
 export type Outcome =
-  /** One reply for each job. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
+  /**
+   * One reply for each job. `isGuarded`: the transaction wrote, and would have failed if another node had written one
+   * of its keys since the read.
+   */
   | { readonly kind: 'replies'; readonly replies: readonly Reply[]; readonly isGuarded: boolean }
   /** The first `count` jobs have to be tried without the others. */
   | { readonly kind: 'fewer'; readonly count: number }
@@ -42,7 +51,10 @@ export type Outcome =
 
 export interface Attempt {
   readonly outcome: Outcome
-  /** The bytes of the values that the store has sent, if it has sent results. Not the size of the replies: `EXISTS` and `TTL` fetch the whole value too. */
+  /**
+   * The bytes of the values that the store has sent, if it has sent results. Not the size of the replies: `EXISTS` and
+   * `TTL` fetch the whole value too.
+   */
   readonly fetchedBytes: number | undefined
 }
 
@@ -53,7 +65,10 @@ export interface BatchHost {
 
 /** Values that are composed from up to this many bytes need no room in `ComposingRoom`. */
 const SMALL_SOURCE_BYTES = 4096
-/** The most bytes of values that the jobs of a batch with a write may fetch. Unlike a batch of reads, it cannot be put off if its replies have no room. */
+/**
+ * The most bytes of values that the jobs of a batch with a write may fetch. Unlike a batch of reads, it cannot be put
+ * off if its replies have no room.
+ */
 export const WITHHELD_BYTES_MAX = 64 * 1024
 const NO_CHECKS: readonly Check[] = []
 const READ_LOST = tryAgain('the reply was lost')
@@ -61,13 +76,16 @@ const READ_LOST = tryAgain('the reply was lost')
 export const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
 
 /**
- * Whether values have to be kept out of the transaction's results. If the gateway has to send a write again, its results come from a session, which
- * keeps only 64 KiB of them. So the value of one command would cost the others their replies.
+ * Whether values have to be kept out of the transaction's results. If the gateway has to send a write again, its
+ * results come from a session, which keeps only 64 KiB of them. So the value of one command would cost the others their
+ * replies.
  */
 export const withholdsValues = (jobs: readonly Job[]): boolean =>
   jobs.length > 1 && jobs.some(({ actions }) => actions.some(fetchesValues)) && jobs.some(isWrite)
 
-/** Whether the keys have to be read before the transaction can be written down. A single condition is left to the store. */
+/**
+ * Whether the keys have to be read before the transaction can be written down. A single condition is left to the store.
+ */
 export function needsRead(jobs: readonly Job[]): boolean {
   const first = jobs[0] as Job
   if (jobs.length === 1 && first.watched === undefined) return typeof first.actions[0]?.plan === 'function'
@@ -157,7 +175,10 @@ export class Batch {
     else this.#commit(draft.checks)
   }
 
-  /** Fails as the store would, before the values are made. Not at once, or a lane with many such jobs would call itself for each. */
+  /**
+   * Fails as the store would, before the values are made. Not at once, or a lane with many such jobs would call itself
+   * for each.
+   */
   #tooLarge(what: 'operations' | 'bytes', count: number, countMax: number): void {
     this.#steps.length = 0
     setImmediate(() => {
@@ -166,7 +187,8 @@ export class Batch {
   }
 
   /**
-   * Of several values that follow each other for one key, only the last is sent. Otherwise each `APPEND` of a batch would log the whole value.
+   * Of several values that follow each other for one key, only the last is sent. Otherwise each `APPEND` of a batch
+   * would log the whole value.
    * @returns by how many bytes the values of the transaction have grown
    */
   #add(step: Step): number {

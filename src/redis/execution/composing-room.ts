@@ -1,6 +1,6 @@
 /**
- * Bounds the memory of composed values. A command of a few bytes, such as `APPEND` or `COPY`, can make a value of 1 MiB, which stays in memory until
- * the store has answered. The budget for commands knows nothing of that.
+ * Bounds the memory of composed values. A command of a few bytes, such as `APPEND` or `COPY`, can make a value of 1
+ * MiB, which stays in memory until the store has answered. The budget for commands knows nothing of that.
  */
 export class ComposingRoom {
   readonly #bytesMax: number

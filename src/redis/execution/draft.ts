@@ -23,8 +23,9 @@ interface DraftKey {
 }
 
 /**
- * A transaction that is being put together from actions that depend on their keys. It begins with the keys as they were read, and follows each step's
- * operations, so that a later action sees the earlier ones. `checks` then makes sure that nothing on which the steps rely has changed since the read.
+ * A transaction that is being put together from actions that depend on their keys. It begins with the keys as they were
+ * read, and follows each step's operations, so that a later action sees the earlier ones. `checks` then makes sure that
+ * nothing on which the steps rely has changed since the read.
  */
 export class Draft implements KeyReader {
   readonly timeMs: number
@@ -99,7 +100,10 @@ export class Draft implements KeyReader {
     })
   }
 
-  /** Such a point in time may pass before the transaction is applied. `keep` would then find no expiry, and bring the old value back for good. */
+  /**
+   * Such a point in time may pass before the transaction is applied. `keep` would then find no expiry, and bring the
+   * old value back for good.
+   */
   #withFixedEnd(operation: Operation): Operation {
     if (operation.op !== 'set' || operation.expiry !== 'keep') return operation
     const { hasFixedEnd, now } = this.#known(operation.key)

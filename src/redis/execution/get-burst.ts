@@ -8,9 +8,15 @@ import type { ReplyRoom } from './reply-room.js'
 
 /** The most keys in a burst. */
 export const BURST_COUNT_MAX = 256
-/** A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for room. */
+/**
+ * A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for
+ * room.
+ */
 export const BURST_BYTES_MAX = 128 * 1024
-/** The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not answer are left to the lanes. */
+/**
+ * The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not answer
+ * are left to the lanes.
+ */
 const BURST_MS_MAX = 100
 
 /** The connection of a burst. */
@@ -24,8 +30,9 @@ export interface BurstHost<Get> {
 }
 
 /**
- * The short way for a run of `GET`s while nothing else of their connection is under way: one call of `NodeApi.getNearby`. If that reads all keys, the
- * whole run is one command with one reply. Otherwise it is divided into its `GET`s.
+ * The short way for a run of `GET`s while nothing else of their connection is under way: one call of
+ * `NodeApi.getNearby`. If that reads all keys, the whole run is one command with one reply. Otherwise it is divided
+ * into its `GET`s.
  */
 export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
   readonly #host: BurstHost<Get>
@@ -65,8 +72,8 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
   }
 
   /**
-   * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that partition. And once a value
-   * has no room, all later keys are read again with it.
+   * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that
+   * partition. And once a value has no room, all later keys are read again with it.
    */
   #answerEach(values: readonly NearbyValue[]): void {
     let hasRoom = true

@@ -5,7 +5,10 @@ import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import type { WholeJob } from './spread.js'
 
-/** After this many guarded writes of a key in a row, the node pauses for `PAUSE_ROUNDS` times as long as one of them took. */
+/**
+ * After this many guarded writes of a key in a row, the node pauses for `PAUSE_ROUNDS` times as long as one of them
+ * took.
+ */
 const STREAK_MAX = 16
 const PAUSE_ROUNDS = 3
 const PAUSE_MS_MAX = 250
@@ -20,9 +23,9 @@ interface Streak {
 }
 
 /**
- * Commands that are composed from one key's value, such as `APPEND`, would undo each other's work if they ran side by side. So a node has one lane for
- * each such key, for all its connections. Nodes still compete, and the master would always win, as its way is the shortest. So a node that keeps
- * winning pauses now and then.
+ * Commands that are composed from one key's value, such as `APPEND`, would undo each other's work if they ran side by
+ * side. So a node has one lane for each such key, for all its connections. Nodes still compete, and the master would
+ * always win, as its way is the shortest. So a node that keeps winning pauses now and then.
  */
 export class HotKeys implements LaneHost {
   readonly composing: ComposingRoom
@@ -71,7 +74,9 @@ export class HotKeys implements LaneHost {
     else if (outcome.kind === 'replies' && outcome.isGuarded) streak.count++
   }
 
-  /** One client that does not read must not hold up the others. Each has at most one batch here for each of its lanes. */
+  /**
+   * One client that does not read must not hold up the others. Each has at most one batch here for each of its lanes.
+   */
   keeps(): boolean {
     return true
   }

@@ -16,9 +16,15 @@ const OVERDUE = tryAgain('the command has waited too long behind others that fai
 
 /** What differs between a connection's lanes and those of hot keys. */
 export interface LaneHost extends BatchHost {
-  /** Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it has done. */
+  /**
+   * Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it
+   * has done.
+   */
   intercepts(lane: Lane, jobs: readonly WholeJob[]): boolean
-  /** Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining keys are read again. */
+  /**
+   * Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining
+   * keys are read again.
+   */
   keeps(lane: Lane, order: number, replyBytes: number): boolean
   /** An attempt has ended. */
   tried(lane: Lane, attempt: Attempt): void
@@ -26,16 +32,25 @@ export interface LaneHost extends BatchHost {
   emptied(lane: Lane): void
 }
 
-/** Jobs on keys of one bucket that take effect in their order. One batch is under way at a time, and all that has gathered meanwhile forms the next. */
+/**
+ * Jobs on keys of one bucket that take effect in their order. One batch is under way at a time, and all that has
+ * gathered meanwhile forms the next.
+ */
 export class Lane {
   readonly database: number
   /** The host's name for this lane. */
   readonly id: number | string
   readonly #host: LaneHost
   #jobs: WholeJob[]
-  /** The most jobs in the next batch. It falls when a batch fails, and doubles when a full one succeeds, or one that read little. */
+  /**
+   * The most jobs in the next batch. It falls when a batch fails, and doubles when a full one succeeds, or one that
+   * read little.
+   */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
-  /** The first conflict since a batch has succeeded. The time for which a job has only waited for its turn is no reason to give up. */
+  /**
+   * The first conflict since a batch has succeeded. The time for which a job has only waited for its turn is no reason
+   * to give up.
+   */
   #contendedSinceMs = Infinity
 
   /** The lane does nothing until `resume` is called. */
@@ -107,7 +122,8 @@ export class Lane {
         this.#contendedSinceMs = Math.min(this.#contendedSinceMs, performance.now())
         if (this.#isOverdue(first.sinceMs) && this.#isOverdue(this.#contendedSinceMs))
           return this.#fail(0, CONTENDED, CONTENDED)
-        // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains nothing.
+        // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains
+        // nothing.
         if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
         return this.resume()
       case 'too-large':
@@ -117,7 +133,10 @@ export class Lane {
     }
   }
 
-  /** Each read needs room of its own. The first may have some only because it is sent next, while the others have to wait for other lanes. */
+  /**
+   * Each read needs room of its own. The first may have some only because it is sent next, while the others have to
+   * wait for other lanes.
+   */
   #answer(jobs: readonly Job[], replies: readonly Reply[]): void {
     this.#contendedSinceMs = Infinity
     const canBePutOff = !jobs.some(isWrite)
@@ -146,7 +165,10 @@ export class Lane {
     this.resume()
   }
 
-  /** Fails the first `count` jobs. Those behind them that are overdue get `overdue`: otherwise each batch would wait for its own timeout in turn. */
+  /**
+   * Fails the first `count` jobs. Those behind them that are overdue get `overdue`: otherwise each batch would wait for
+   * its own timeout in turn.
+   */
   #fail(count: number, reply: ErrorReply, overdue: ErrorReply | undefined): void {
     let doneCount = 0
     for (const job of this.#jobs) {

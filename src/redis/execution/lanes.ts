@@ -25,7 +25,10 @@ const NOT_TRIED: Attempt = {
   fetchedBytes: undefined
 }
 
-/** The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do not wait for each other. */
+/**
+ * The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do
+ * not wait for each other.
+ */
 export class Lanes implements LaneHost {
   readonly composing: ComposingRoom
   readonly #hotKeys: HotKeys
@@ -43,7 +46,10 @@ export class Lanes implements LaneHost {
     this.#room = room
   }
 
-  /** Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that commands that arrive together form one batch. */
+  /**
+   * Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that commands
+   * that arrive together form one batch.
+   */
   add(database: number, job: WholeJob): void {
     const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
     const keys = action?.keys ?? keysOf([job])
@@ -73,7 +79,10 @@ export class Lanes implements LaneHost {
     return this.#lanes.size === 0 && this.#burst === undefined
   }
 
-  /** Begins plain `SET`s in database 0 as a `SetBurst`. Only while `isIdle`. @returns false if they have to go through lanes instead */
+  /**
+   * Begins plain `SET`s in database 0 as a `SetBurst`. Only while `isIdle`.
+   * @returns false if they have to go through lanes instead
+   */
   beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly WholeJob[]): boolean {
     const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined
     if (buckets === undefined) return false

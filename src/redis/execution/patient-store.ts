@@ -26,8 +26,9 @@ interface Options {
 }
 
 /**
- * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and have no notion of "retry after".
- * So a call that the node refuses because it is starting or overloaded is repeated here, until the timeout has passed.
+ * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and
+ * have no notion of "retry after". So a call that the node refuses because it is starting or overloaded is repeated
+ * here, until the timeout has passed.
  */
 export class PatientStore {
   readonly timeoutMs: number
@@ -97,7 +98,10 @@ export class PatientStore {
     this.#node.write(operation, this.#options, answer)
   }
 
-  /** A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the key is new. */
+  /**
+   * A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the
+   * key is new.
+   */
   readonly #transact = (transaction: Transaction, answer: (answer: TransactionAnswer) => void): void => {
     const { database, checks, operations } = transaction
     const operation = operations[0]

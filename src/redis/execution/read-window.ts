@@ -10,8 +10,9 @@ interface Reader {
 }
 
 /**
- * Limits how many reads of one connection are under way. If a pipeline asked for hundreds of large values at once, they would fill the connections between
- * the nodes, and all would miss their deadline together. Sizes are guessed from the last replies, and a few small ones open the window wide.
+ * Limits how many reads of one connection are under way. If a pipeline asked for hundreds of large values at once, they
+ * would fill the connections between the nodes, and all would miss their deadline together. Sizes are guessed from the
+ * last replies, and a few small ones open the window wide.
  */
 export class ReadWindow {
   readonly #underWay = new Set<Reader>()
@@ -26,7 +27,10 @@ export class ReadWindow {
     return this.#underWay.has(reader)
   }
 
-  /** Ignores a reader that has not entered. A failure opens the window: the others must not wait for their timeouts a few at a time. */
+  /**
+   * Ignores a reader that has not entered. A failure opens the window: the others must not wait for their timeouts a
+   * few at a time.
+   */
   ended(reader: Reader, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#underWay.delete(reader)) return
     if (outcome.kind === 'failed') this.#guessBytes = 0

@@ -5,7 +5,10 @@ import type { Budget } from '../../ports/index.js'
 const ALLOWANCE_BYTES = 16 * 1024
 /** A reply of up to this size is always kept. Its command has been counted with more. */
 const SMALL_REPLY_BYTES = 256
-/** Up to this share of the limit, any read goes on. Up to the second, each connection's oldest does, if its client has read all before it. */
+/**
+ * Up to this share of the limit, any read goes on. Up to the second, each connection's oldest does, if its client has
+ * read all before it.
+ */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
 /** How often waiting reads look whether other connections have made room, in ms. */
@@ -15,7 +18,10 @@ const RECHECK_MS = 20
 export interface ReplyOrder {
   /** Whether nothing has to be sent before the reply to this command. */
   isNext(order: number): boolean
-  /** Tells the connection that `hasWaiting` has become true. It may have to read ahead now, or its client would never get to reading. */
+  /**
+   * Tells the connection that `hasWaiting` has become true. It may have to read ahead now, or its client would never
+   * get to reading.
+   */
   changed(): void
 }
 
@@ -24,9 +30,10 @@ interface Waiter {
 }
 
 /**
- * Bounds the memory of one connection's replies. The size of a reply is not known before the key is read, and replies come in any order but leave
- * in that of their commands. So a read whose reply has no room is dropped, and done again when there is room for that size. Part of the limit is
- * reserved for the replies that can be sent at once, without which no room would ever be made.
+ * Bounds the memory of one connection's replies. The size of a reply is not known before the key is read, and replies
+ * come in any order but leave in that of their commands. So a read whose reply has no room is dropped, and done again
+ * when there is room for that size. Part of the limit is reserved for the replies that can be sent at once, without
+ * which no room would ever be made.
  */
 export class ReplyRoom {
   readonly #budget: Budget
@@ -47,7 +54,10 @@ export class ReplyRoom {
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  /** @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what room is left, or an error */
+  /**
+   * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what room
+   * is left, or an error
+   */
   constructor(budget: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
     this.#slot = slot
     this.#waitMsMax = waitMsMax
@@ -66,7 +76,8 @@ export class ReplyRoom {
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
     if (this.#budget.hasReserve(this.#slot.client, bytes)) return true
-    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A few small replies are no such room.
+    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A
+    // few small replies are no such room.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)

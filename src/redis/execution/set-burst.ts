@@ -13,7 +13,10 @@ export const SET_BURST_COUNT_MAX = 128
 /** Stands for the bucket of a `SET` that has its reply. */
 const ANSWERED = -1
 
-/** The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep their order. */
+/**
+ * The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep
+ * their order.
+ */
 export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefined {
   const buckets: Bucket[] = []
   for (const key of keys) {
@@ -30,8 +33,9 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
 const shareTag = (a: Buffer, b: Buffer): boolean => Buffer.compare(tagOf(a) ?? a, tagOf(b) ?? b) === 0
 
 /**
- * The short way for a run of plain `SET`s while nothing else of their connection is under way: each is one call of `NodeApi.write`, without an action,
- * a lane or a batch. A later command waits only for the `SET`s in its bucket, as it would in their lane.
+ * The short way for a run of plain `SET`s while nothing else of their connection is under way: each is one call of
+ * `NodeApi.write`, without an action, a lane or a batch. A later command waits only for the `SET`s in its bucket, as it
+ * would in their lane.
  */
 export class SetBurst {
   readonly #buckets: number[]
@@ -43,7 +47,8 @@ export class SetBurst {
 
   /**
    * @param buckets from `independentBuckets`, at least one. The burst changes the list
-   * @param ended is called when all have their replies, with one of the errors if there were any: a transient one if possible
+   * @param ended is called when all have their replies, with one of the errors if there were any: a transient one if
+   * possible
    */
   constructor(buckets: Bucket[], ended: (failure: ErrorReply | undefined) => void) {
     this.#buckets = buckets

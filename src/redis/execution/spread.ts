@@ -14,8 +14,8 @@ export interface WholeJob extends Job {
 export const WINDOW_KEY_COUNT = 1024
 
 /**
- * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next when these are done. After
- * an error, no further window is begun.
+ * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next
+ * when these are done. After an error, no further window is begun.
  */
 export function spreadJobs(
   whole: WholeJob,
@@ -52,7 +52,10 @@ export function spreadJobs(
   beginWindow()
 }
 
-/** An error may only say that nothing was changed if that holds for all keys. @param replies for the keys that were tried; at least one is an error */
+/**
+ * An error may only say that nothing was changed if that holds for all keys.
+ * @param replies for the keys that were tried; at least one is an error
+ */
 function errorOf(replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
   const errors = replies.filter((reply) => reply instanceof ErrorReply)
   const first = errors[0] as ErrorReply

@@ -1,6 +1,7 @@
 /**
- * Limits the writes that are under way to what the cluster can finish well before their deadline. That begins only when the store is called, so a write
- * that waits here loses nothing. Writes are measured by their cost, which is about the number of their keys.
+ * Limits the writes that are under way to what the cluster can finish well before their deadline. That begins only when
+ * the store is called, so a write that waits here loses nothing. Writes are measured by their cost, which is about the
+ * number of their keys.
  */
 import { isTransient } from '../errors.js'
 import type { ErrorReply } from '../resp/reply.js'
@@ -10,7 +11,9 @@ import type { Job, Outcome } from './batch.js'
 const COST_MIN = 128
 /** This many bytes of values cost as much as a key. */
 const BYTES_PER_COST = 16 * 1024
-/** A write should take this share of the timeout. After a second, the gateway would send it again, and add to the load. */
+/**
+ * A write should take this share of the timeout. After a second, the gateway would send it again, and add to the load.
+ */
 const TIMEOUT_SHARE = 1 / 10
 
 /** A write that is under way. */
@@ -35,8 +38,8 @@ export class WriteBudget {
   }
 
   /**
-   * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit, or a deep pipeline would keep
-   * all that it has got.
+   * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit,
+   * or a deep pipeline would keep all that it has got.
    * @param ownCost what it has under way
    * @param plannedCost the part of that for which `begin` has not been called yet
    */
@@ -48,12 +51,16 @@ export class WriteBudget {
   }
 
   begin(cost: number, nowMs: number): Write {
-    if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN // the cluster may have become slower meanwhile
+    // The cluster may have become slower meanwhile.
+    if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN
     this.#cost += cost
     return { cost, totalCost: this.#cost, beganMs: nowMs }
   }
 
-  /** A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at most twice what was under way. */
+  /**
+   * A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at
+   * most twice what was under way.
+   */
   end({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
     this.#cost -= cost
     this.#lastEndMs = nowMs
@@ -67,7 +74,10 @@ interface Writer {
   resume(): void
 }
 
-/** One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake these. */
+/**
+ * One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake
+ * these.
+ */
 export class WriteWindow {
   readonly #budget: WriteBudget
   readonly #underWay = new Map<Writer, Write>()

@@ -10,13 +10,19 @@ const NOTHING = Buffer.alloc(0)
 const INLINE_BYTES_MAX = 64 * 1024
 const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
 const BULK_BYTES_MAX = 512 * 1024 * 1024
-/** A command with more arguments than this after its name is passed over: it is taken apart in one go, while the node does nothing else. */
+/**
+ * A command with more arguments than this after its name is passed over: it is taken apart in one go, while the node
+ * does nothing else.
+ */
 export const KEPT_ARGUMENT_COUNT_MAX = 100_000
 /** The longest line with a count or a length, without its line break. */
 const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
 const ARGUMENT_OVERHEAD_BYTES = 100
-/** A command may keep a chunk of this size alive, however small it is itself: that is a slab of `Incoming`. It may also keep four times its own size. */
+/**
+ * A command may keep a chunk of this size alive, however small it is itself: that is a slab of `Incoming`. It may also
+ * keep four times its own size.
+ */
 const SMALL_CHUNK_BYTES_MAX = 16 * 1024
 /** No command has a longer name. */
 const NAME_BYTES_MAX = 28
@@ -25,7 +31,10 @@ const NAME_BYTES_MAX = 28
 export type Input =
   /** `sizeBytes` is about the memory that the command takes. */
   | { readonly kind: 'command'; readonly args: readonly Buffer[]; readonly sizeBytes: number }
-  /** A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if that was passed over too. */
+  /**
+   * A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if
+   * that was passed over too.
+   */
   | { readonly kind: 'skipped'; readonly reason: SkipReason; readonly name: string }
   | { readonly kind: 'broken'; readonly reason: string }
 
@@ -43,13 +52,19 @@ export interface SetRun extends GetRun {
 /** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
 export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
 
-/** Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and asks again at the next call. */
+/**
+ * Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and
+ * asks again at the next call.
+ */
 export type CommandRoom = (sizeBytes: number) => SkipReason | 'wait' | undefined
 
 const broken = (reason: string): Input => ({ kind: 'broken', reason })
 const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 0, NAME_BYTES_MAX) ?? ''
 
-/** Parses a stream of commands: arrays of bulk strings, and inline commands. Its work is linear in the input, however that is divided. */
+/**
+ * Parses a stream of commands: arrays of bulk strings, and inline commands. Its work is linear in the input, however
+ * that is divided.
+ */
 export class CommandReader {
   readonly #room: CommandRoom
   #bytes: Buffer = NOTHING
@@ -60,7 +75,10 @@ export class CommandReader {
   #sizeBytes = 0
   #skipReason: SkipReason | undefined
   #skippedName = ''
-  /** An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing, its line break included. */
+  /**
+   * An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing,
+   * its line break included.
+   */
   #bulk: Buffer | undefined
   #missingBytes = 0
   /** The beginning of an inline command that did not arrive in one piece. */
@@ -101,13 +119,17 @@ export class CommandReader {
     return this.#sizeBytes + this.#line.length
   }
 
-  /** Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in Redis. */
+  /**
+   * Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in
+   * Redis.
+   */
   next(): Input | undefined {
     this.#awaitsRoom = false
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
-      if (found !== undefined && !this.hasUnread) this.push(NOTHING) // an idle connection does not call again, and would keep its last chunk alive
+      // An idle connection does not call again, and would keep its last chunk alive.
+      if (found !== undefined && !this.hasUnread) this.push(NOTHING)
       if (found !== undefined || this.awaitsRoom) return found
       if (this.#at === from) break
     }
@@ -116,8 +138,8 @@ export class CommandReader {
   }
 
   /**
-   * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns undefined, and consumes nothing.
-   * A run without keys means that more input is needed.
+   * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns
+   * undefined, and consumes nothing. A run without keys means that more input is needed.
    */
   nextGets(countMax: number): GetRun | undefined {
     if (this.#hasBegun) return undefined
@@ -131,7 +153,10 @@ export class CommandReader {
     return run
   }
 
-  /** Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined, and consumes nothing. */
+  /**
+   * Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined,
+   * and consumes nothing.
+   */
   nextSets(countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
     const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)
     if (sets === undefined) return undefined
@@ -175,7 +200,10 @@ export class CommandReader {
     return undefined
   }
 
-  /** Consumes a line with a type byte and a whole number. @returns undefined if the line is not complete, and NaN if it is something else */
+  /**
+   * Consumes a line with a type byte and a whole number.
+   * @returns undefined if the line is not complete, and NaN if it is something else
+   */
   #readNumber(): number | undefined {
     const bytes = this.#bytes
     const isNegative = bytes[this.#at + 1] === MINUS
@@ -232,7 +260,8 @@ export class CommandReader {
   }
 
   #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
-    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its transaction.
+    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its
+    // transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
     return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX

@@ -4,7 +4,10 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b
 /** A word: plain characters, and then perhaps one part in quotes, which must end the word. */
 const WORD = /([^ \t\r"']*)(?:"((?:[^"\\]|\\[^])*)"|'((?:\\'|\\(?!')|[^'\\])*)')?(?:[ \t\r]+|$)/y
 
-/** Splits a line into words, or returns undefined if its quotes do not match. @param line in Latin-1, without its line feed */
+/**
+ * Splits a line into words, or returns undefined if its quotes do not match.
+ * @param line in Latin-1, without its line feed
+ */
 export function splitInline(line: string): Buffer[] | undefined {
   const words: Buffer[] = []
   for (WORD.lastIndex = line.search(/[^ \t\r]|$/); WORD.lastIndex < line.length;) {
@@ -24,5 +27,8 @@ export function splitInline(line: string): Buffer[] | undefined {
 const unescaped = (_all: string, escape: string): string =>
   escape.length === 3 ? String.fromCharCode(Number.parseInt(escape.slice(1), 16)) : (ESCAPES[escape] ?? escape)
 
-/** Whether a line is the request line or a header that a browser sends. A web page can have such lines sent to any port, followed by a body of its choice. */
+/**
+ * Whether a line is the request line or a header that a browser sends. A web page can have such lines sent to any port,
+ * followed by a body of its choice.
+ */
 export const isHttpLine = (line: string): boolean => / HTTP\/\d\.\d\r?$|^(?:POST |Host:)/i.test(line)

@@ -4,7 +4,10 @@ import type { Protocol, Reply, TextReply } from './reply.js'
 /** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
 const COPIED_BYTES_MAX = 16 * 1024
 
-/** Encodes replies (https://redis.io/docs/latest/develop/reference/protocol-spec/). All strings that it returns are Latin-1: one character is one byte. */
+/**
+ * Encodes replies (https://redis.io/docs/latest/develop/reference/protocol-spec/). All strings that it returns are
+ * Latin-1: one character is one byte.
+ */
 export class ReplyWriter {
   #parts: Array<string | Uint8Array> = []
   #text = ''

@@ -1,4 +1,7 @@
-/** Runs of plain `GET`s or `SET`s are the commonest pipelines. These functions parse one, and encode the replies to `GET`s, without an object for each command. */
+/**
+ * Runs of plain `GET`s or `SET`s are the commonest pipelines. These functions parse one, and encode the replies to
+ * `GET`s, without an object for each command.
+ */
 import { viewOf } from '../../base/index.js'
 import { KEY_BYTES_MAX } from '../../ports/index.js'
 import type { NearbyValue } from '../../ports/index.js'
@@ -10,7 +13,10 @@ const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }
 const [GET_HEAD, SET_HEAD] = [Buffer.from('*2\r\n$3\r\nget\r\n'), Buffer.from('*3\r\n$3\r\nset\r\n')]
 /** The bits to set in a byte before it is compared with a head, so that letters match in either case. */
 const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))
-/** A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for room while it is read. */
+/**
+ * A `SET` with a longer value is no part of a run. Up to this size, a command never has to wait for room while it is
+ * read.
+ */
 const RUN_VALUE_BYTES_MAX = 4096
 /** What is returned instead of a position if the input has something else there, or ends too early to tell. */
 const [OTHER, INCOMPLETE] = [-1, -2]
@@ -36,7 +42,10 @@ class BulkScanner {
     this.#offset = bytes.byteOffset
   }
 
-  /** Adds a bulk string of 1 to `sizeMax` bytes to `found`. @returns where it ends. If `from` is no position, that is returned */
+  /**
+   * Adds a bulk string of 1 to `sizeMax` bytes to `found`.
+   * @returns where it ends. If `from` is no position, that is returned
+   */
   scan(from: number, sizeMax: number, found: Buffer[]): number {
     const bytes = this.#bytes
     const end = bytes.length
@@ -60,7 +69,8 @@ class BulkScanner {
 }
 
 /**
- * Adds to `keys` those of the `GET`s that begin at `from`, up to `countMax`. An incomplete command at the end is left for later.
+ * Adds to `keys` those of the `GET`s that begin at `from`, up to `countMax`. An incomplete command at the end is left
+ * for later.
  * @returns where the last of them ends, or -1 if anything else comes first, a key outside the limits included
  */
 export function scanGets(bytes: Buffer, from: number, countMax: number, keys: Buffer[]): number {
@@ -75,7 +85,10 @@ export function scanGets(bytes: Buffer, from: number, countMax: number, keys: Bu
   return start
 }
 
-/** The arguments of the input from `from` on, if all of it is 1 to `countMax` complete `SET`s of small values, without options. */
+/**
+ * The arguments of the input from `from` on, if all of it is 1 to `countMax` complete `SET`s of small values, without
+ * options.
+ */
 export function scanSets(
   bytes: Buffer,
   from: number,

@@ -3,18 +3,21 @@ import { inMicrotask } from '../microtask.js'
 import { encodeHeader, FLAG, HEADER_BYTES, TYPE, WINDOW_BYTES } from './frames.js'
 import type { Header } from './frames.js'
 
-/** Frames are written as soon as they add up to this many bytes, so that the streams learn in time that the socket is full. */
+/**
+ * Frames are written as soon as they add up to this many bytes, so that the streams learn in time that the socket is
+ * full.
+ */
 export const JOINED_BYTES_MAX = 192 * 1024
 /**
- * Window updates are held back until another frame is sent, or until they grant the peer this many bytes in total. This is a quarter of a stream's
- * window. The value must never be raised: a peer that still uses the old value may stop after sending that many bytes (`WireLimit`), and wait for an
- * update that this node is still holding back.
+ * Window updates are held back until another frame is sent, or until they grant the peer this many bytes in total. This
+ * is a quarter of a stream's window. The value must never be raised: a peer that still uses the old value may stop
+ * after sending that many bytes (`WireLimit`), and wait for an update that this node is still holding back.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 /**
- * A connection is closed if this many frames are sent while the socket is full. The data of streams wait until the socket has room, but each ping and
- * each request to open a stream is answered immediately. Without this limit, a peer that keeps sending pings or such requests and never reads would
- * make this node buffer all the answers.
+ * A connection is closed if this many frames are sent while the socket is full. The data of streams wait until the
+ * socket has room, but each ping and each request to open a stream is answered immediately. Without this limit, a peer
+ * that keeps sending pings or such requests and never reads would make this node buffer all the answers.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 
@@ -26,8 +29,9 @@ export interface FrameSink {
 }
 
 /**
- * Collects the frames of one connection, and writes those of one microtask together. Window updates wait for other frames: on its own, an update
- * costs both sides as much as a small frame does, namely a system call, the cipher and a wake-up.
+ * Collects the frames of one connection, and writes those of one microtask together. Window updates wait for other
+ * frames: on its own, an update costs both sides as much as a small frame does, namely a system call, the cipher and a
+ * wake-up.
  */
 export class FrameJoiner {
   readonly #sink: FrameSink
@@ -60,8 +64,8 @@ export class FrameJoiner {
   }
 
   /**
-   * Allows the peer to send `bytes` more on a stream. All that is read in one pass of the event loop shares one update. If that update would exceed
-   * the window, the peer has not waited for it, and the connection is reset.
+   * Allows the peer to send `bytes` more on a stream. All that is read in one pass of the event loop shares one update.
+   * If that update would exceed the window, the peer has not waited for it, and the connection is reset.
    */
   grant(streamId: number, bytes: number): void {
     const heldBytes = (this.#grants.get(streamId) ?? 0) + bytes

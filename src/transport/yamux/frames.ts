@@ -1,17 +1,21 @@
 /** The wire format of yamux: https://github.com/libp2p/specs/blob/master/yamux/README.md. */
 
-/** A header has a version (1 byte, always 0), a type (1), flags (2), a stream id (4) and a length (4), all big-endian. */
+/**
+ * A header has a version (1 byte, always 0), a type (1), flags (2), a stream id (4) and a length (4), all big-endian.
+ */
 export const HEADER_BYTES = 12
 export const TYPE = { data: 0, windowUpdate: 1, ping: 2, goAway: 3 } as const
 export const FLAG = { none: 0, syn: 1, ack: 2, fin: 4, reset: 8 } as const
 
 /**
- * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM probes are not delayed for
- * long. A probe cannot overtake bytes that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until a
- * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With
- * windows of up to 1 MiB, we measured 430 ms. With 512 KiB, masters changed when a fast link suddenly fell to 4 Mb/s (`docs/measured.md`,
- * "A wider window"). Raising the window speeds up single streams over long distances, which transfer one window per round trip (5 MB/s at 50 ms). The
- * window cannot be lowered, because the other side assumes 256 KiB. On slow links, the sender uses only a part of it (`wire-limit.ts`).
+ * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM
+ * probes are not delayed for long. A probe cannot overtake bytes that are already in the kernel's buffers, and the
+ * kernel accepts megabytes. So a probe may have to wait until a full window of every bulk stream on its connection is
+ * sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With windows of up to 1 MiB,
+ * we measured 430 ms. With 512 KiB, masters changed when a fast link suddenly fell to 4 Mb/s (`docs/measured.md`,
+ * "A wider window"). Raising the window speeds up single streams over long distances, which transfer one window per
+ * round trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB. On slow links,
+ * the sender uses only a part of it (`wire-limit.ts`).
  */
 export const WINDOW_BYTES = 256 * 1024
 
@@ -39,7 +43,10 @@ export interface FrameListener {
   end(header: Header): void
 }
 
-/** Splits the bytes of a connection into frames. Their content is passed on as it arrives, so nothing but a header is ever buffered. */
+/**
+ * Splits the bytes of a connection into frames. Their content is passed on as it arrives, so nothing but a header is
+ * ever buffered.
+ */
 export class FrameParser {
   readonly #listener: FrameListener
   readonly #headerBuffer = Buffer.alloc(HEADER_BYTES)

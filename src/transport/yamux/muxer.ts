@@ -10,17 +10,26 @@ import { YamuxStream } from './stream.js'
 import type { StreamHost } from './stream.js'
 
 const PROTOCOL = '/yamux/1.0.0'
-/** Maximum streams per connection and direction. It leaves room for our 6 protocols, snapshots, the DHT's 32 streams, identify and ping. */
+/**
+ * Maximum streams per connection and direction. It leaves room for our 6 protocols, snapshots, the DHT's 32 streams,
+ * identify and ping.
+ */
 export const STREAMS_MAX = 128
-/** Pings measure the round trip, and keep an idle connection open: libp2p closes a socket after two minutes of silence. */
+/**
+ * Pings measure the round trip, and keep an idle connection open: libp2p closes a socket after two minutes of silence.
+ */
 const PING_INTERVAL_MS = 30_000
 /** The code of a `goAway` frame that reports no error. */
 const NORMAL_END = 0
-/** After such a frame, the peer has this many ms to close the socket. Until then it counts as connected, although no stream can be opened. */
+/**
+ * After such a frame, the peer has this many ms to close the socket. Until then it counts as connected, although no
+ * stream can be opened.
+ */
 const GOODBYE_MS = 500
 /**
- * How many of a peer's streams may end before their protocol is agreed, per `PING_INTERVAL_MS`. `STREAMS_MAX` does not limit streams that are reset
- * at once, yet libp2p starts a negotiation and a timer for each. Our channels retry with a backoff, and together reach a quarter of this number.
+ * How many of a peer's streams may end before their protocol is agreed, per `PING_INTERVAL_MS`. `STREAMS_MAX` does not
+ * limit streams that are reset at once, yet libp2p starts a negotiation and a timer for each. Our channels retry with a
+ * backoff, and together reach a quarter of this number.
  */
 const UNUSED_STREAMS_MAX = 512
 

@@ -10,13 +10,19 @@ import { FLAG, TYPE, WINDOW_BYTES } from './frames.js'
 import { WireLimit } from './wire-limit.js'
 
 /**
- * The read buffer must be larger than the window. Otherwise a full window that arrives while the reader is paused would overflow it, and the stream
- * would be reset (`docs/measured.md`, "A paused reader").
+ * The read buffer must be larger than the window. Otherwise a full window that arrives while the reader is paused would
+ * overflow it, and the stream would be reset (`docs/measured.md`, "A paused reader").
  */
 const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES
-/** Unread pieces are joined when there are this many. Each costs some 200 bytes, and a peer could fill the window with pieces of one byte. */
+/**
+ * Unread pieces are joined when there are this many. Each costs some 200 bytes, and a peer could fill the window with
+ * pieces of one byte.
+ */
 const UNREAD_PIECES_MAX = 256
-/** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
+/**
+ * This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a
+ * bug.
+ */
 const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 
 /** What a stream needs from its connection. */
@@ -29,7 +35,10 @@ export interface StreamHost {
   enlargeReads(): void
 }
 
-/** A libp2p stream with yamux's flow control. Our channels use `sendParts` and `readWith`, which bypass libp2p's lists of buffers and its events. */
+/**
+ * A libp2p stream with yamux's flow control. Our channels use `sendParts` and `readWith`, which bypass libp2p's lists
+ * of buffers and its events.
+ */
 export class YamuxStream extends AbstractStream {
   readonly #streamId: number
   readonly #host: StreamHost
@@ -74,7 +83,8 @@ export class YamuxStream extends AbstractStream {
   }
 
   /**
-   * Passes all bytes to `reader` instead of `message` events, beginning with those that are waiting. The stream must never be paused.
+   * Passes all bytes to `reader` instead of `message` events, beginning with those that are waiting. The stream must
+   * never be paused.
    * @param reader has to copy the bytes that it needs after the call
    */
   readWith(reader: (bytes: Uint8Array) => void): void {

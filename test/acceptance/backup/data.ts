@@ -81,7 +81,10 @@ export async function hashOf(client: Client, isIncluded = (_line: string): boole
   return hash.text
 }
 
-/** Runs each step again and again, until the returned function is called. That gives the number of rounds, or throws the first failure. */
+/**
+ * Runs each step again and again, until the returned function is called. That gives the number of rounds, or throws the
+ * first failure.
+ */
 export function keepRunning(steps: ReadonlyArray<(round: number) => Promise<unknown>>): {
   readonly roundCount: () => number
   readonly stop: () => Promise<number>

@@ -1,4 +1,7 @@
-/** Backups and restores on three real nodes. Faults are tied to the command's requests, so they always fall in the middle of a partition. */
+/**
+ * Backups and restores on three real nodes. Faults are tied to the command's requests, so they always fall in the
+ * middle of a partition.
+ */
 import { open } from 'node:fs/promises'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -31,7 +34,10 @@ const ROWS = [0, 1, 2, 3].map((quarter) =>
   })
 )
 
-/** Transfers keep the sum of the accounts. Each row is raised key by key, so at any moment no key is ahead of one before it. */
+/**
+ * Transfers keep the sum of the accounts. Each row is raised key by key, so at any moment no key is ahead of one before
+ * it.
+ */
 const writersOf = (client: Client): Array<(round: number) => Promise<unknown>> => [
   (round) =>
     client.transact({

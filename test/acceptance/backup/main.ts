@@ -1,4 +1,7 @@
-/** `npm run test:backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last line is `N passed, N failed`. */
+/**
+ * `npm run test:backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last line
+ * is `N passed, N failed`.
+ */
 import { Options, UsageError } from '../../bench/options.js'
 import { followThePage } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'

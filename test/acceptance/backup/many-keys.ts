@@ -8,12 +8,20 @@ import { expectedHash, fill, hashOf, keepRunning, setItems } from './data.js'
 
 const MIB = 1024 * 1024
 const SAMPLE_EVERY_MS = 50
-/** The most that a process may have at any time, and the most by which its peak in the last third of a command may exceed its peak before, in MiB. */
+/**
+ * The most that a process may have at any time, and the most by which its peak in the last third of a command may
+ * exceed its peak before, in MiB.
+ */
 const LIMITS = { commandMib: 200, nodeMib: 500, growthMib: 48 }
-/** With fewer keys, a command is over before the heap and the caches have reached their sizes, so growth says nothing. */
+/**
+ * With fewer keys, a command is over before the heap and the caches have reached their sizes, so growth says nothing.
+ */
 const GROWTH_KEYS_MIN = 500_000
 
-/** The memory that a process has for itself, in MiB. LevelDB's mapped files are left out: they are the kernel's cache. 0 if it has ended. */
+/**
+ * The memory that a process has for itself, in MiB. LevelDB's mapped files are left out: they are the kernel's cache. 0
+ * if it has ended.
+ */
 function memoryOf(pid: number): number {
   try {
     return (Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024) / MIB

@@ -4,7 +4,10 @@ import { promisify } from 'node:util'
 import { expect } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
-/** Runs the first block of docs/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow, and one that ends early. */
+/**
+ * Runs the first block of docs/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow, and
+ * one that ends early.
+ */
 export async function followThePage(): Promise<string> {
   const cwd = temporaryDirectory()
   const env: Record<string, string> = { PATH: process.env['PATH'] ?? '' }

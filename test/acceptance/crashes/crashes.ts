@@ -1,4 +1,7 @@
-/** Kills all nodes under load, again and again. The page cache survives that: what a power failure does is tested in the simulator. */
+/**
+ * Kills all nodes under load, again and again. The page cache survives that: what a power failure does is tested in the
+ * simulator.
+ */
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findLost, writeKeys } from '../../bench/all-keys.js'
@@ -11,7 +14,10 @@ import { median } from '../../bench/statistics.js'
 import { nameOf } from '../../bench/steady-load.js'
 import { getKey, setKey } from '../../process/processes.js'
 
-/** The first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small and large values replace each other. */
+/**
+ * The first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small and large values replace
+ * each other.
+ */
 export const HOT_KEYS = 1000
 const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
 const WRITERS = 48
@@ -35,7 +41,10 @@ class MixedLedger extends Ledger {
   }
 }
 
-/** After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys. @returns the problems */
+/**
+ * After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys.
+ * @returns the problems
+ */
 export async function crash({ times, keyCount, readyMsMax }: CrashPlan, say: Say): Promise<string[]> {
   const nodes = await ThreeNodes.start(4)
   const ledger = new MixedLedger(keyCount)
@@ -84,7 +93,10 @@ export async function crash({ times, keyCount, readyMsMax }: CrashPlan, say: Say
   return problems
 }
 
-/** Writes through all nodes, and calls `kill` at `end`, with writes in flight. @returns the keys to check, and the number of acknowledged writes */
+/**
+ * Writes through all nodes, and calls `kill` at `end`, with writes in flight.
+ * @returns the keys to check, and the number of acknowledged writes
+ */
 async function writeUntil(
   end: Promise<void>,
   kill: () => Promise<void>,

@@ -1,6 +1,7 @@
 /**
- * `npm run test:level`: abstract-level's own test suite, unchanged, on `gokeydb/level` and three real nodes, and then what that suite cannot know of.
- * Each database that the suite makes is a new database of the cluster. The last line is `N passed, N failed`, and counts tests.
+ * `npm run test:level`: abstract-level's own test suite, unchanged, on `gokeydb/level` and three real nodes, and then
+ * what that suite cannot know of. Each database that the suite makes is a new database of the cluster. The last line is
+ * `N passed, N failed`, and counts tests.
  */
 import { createRequire } from 'node:module'
 import type { Readable } from 'node:stream'
@@ -58,7 +59,8 @@ const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
   failed.add(row.test)
   console.log(`FAILED  ${names.get(row.test)}: ${row.name}`, { expected: row.expected, actual: row.actual })
 })
-// The tests "iterate sublevel keys with bytes above 196" write 256 keys in one batch. No other batch is large enough to be split.
+// The tests "iterate sublevel keys with bytes above 196" write 256 keys in one batch. No other batch is large enough to
+// be split.
 const suite = require('abstract-level/test') as Suite
 suite({ test, factory: (options) => factory({ ...options, largeBatches: 'split' }) })
 ownTests(test, factory, cluster)

@@ -1,4 +1,7 @@
-/** For each alert, series with which it fires, and similar ones with which no alert does. Values are in promtool's notation, one for each minute. */
+/**
+ * For each alert, series with which it fires, and similar ones with which no alert does. Values are in promtool's
+ * notation, one for each minute.
+ */
 
 export type Series = Readonly<Record<string, string>>
 
@@ -19,7 +22,9 @@ const on = (series: string, firing: number, quiet: number, others: Series = {}):
   quiet: { ...others, [series]: steady(quiet) }
 })
 
-/** A histogram in which all values are up to 0.05 s but the given number of a thousand, which are between 1 and 2.5 s. */
+/**
+ * A histogram in which all values are up to 0.05 s but the given number of a thousand, which are between 1 and 2.5 s.
+ */
 const slowOfThousand = (name: string, labels: string, slowCount: number): Series =>
   Object.fromEntries(
     [

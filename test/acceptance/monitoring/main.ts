@@ -1,6 +1,6 @@
 /**
- * `npm run test:monitoring`: /metrics, the alert rules and the dashboard, with the real promtool and Prometheus (Debian's package `prometheus`).
- * The last line is `N passed, N failed`.
+ * `npm run test:monitoring`: /metrics, the alert rules and the dashboard, with the real promtool and Prometheus
+ * (Debian's package `prometheus`). The last line is `N passed, N failed`.
  */
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -28,7 +28,10 @@ async function check(claim: string, run: () => string | Promise<string>): Promis
   }
 }
 
-/** Sets over HTTP and reads over the Redis protocol, through all nodes, until `isDone`. @returns how many succeeded, which on a busy machine is not all */
+/**
+ * Sets over HTTP and reads over the Redis protocol, through all nodes, until `isDone`.
+ * @returns how many succeeded, which on a busy machine is not all
+ */
 async function lightLoad(
   urls: readonly string[],
   isDone: () => Promise<boolean>
@@ -82,7 +85,10 @@ async function checkDashboard(prometheus: Prometheus): Promise<string> {
   return `${queries.length - 1} queries, and the one on certificates is valid`
 }
 
-/** An alert that is only pending counts too, since few would fire within a minute. Those about slowness may be right on a busy machine. */
+/**
+ * An alert that is only pending counts too, since few would fire within a minute. Those about slowness may be right on
+ * a busy machine.
+ */
 async function alertsOf(prometheus: Prometheus): Promise<string[]> {
   const { groups } = await prometheus.api<{
     groups: Array<{ rules: Array<{ name: string; state: string; health: string }> }>

@@ -1,7 +1,7 @@
 /**
- * A client on the same machine as its node, so that network faults do not affect its requests. It sets each key again and again, whether or not the
- * earlier set was answered, and requests the node's status. It writes its results to stdout, one JSON `Sight` on each line.
- * usage: client.js HTTP-ADDRESS KEY…
+ * A client on the same machine as its node, so that network faults do not affect its requests. It sets each key again
+ * and again, whether or not the earlier set was answered, and requests the node's status. It writes its results to
+ * stdout, one JSON `Sight` on each line. usage: client.js HTTP-ADDRESS KEY…
  */
 import { ask, setKey } from '../../process/processes.js'
 

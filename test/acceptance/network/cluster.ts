@@ -8,7 +8,10 @@ const HTTP_PORT = 8080
 /** The URL at which a program reaches the node on its own machine. */
 export const HTTP = `http://127.0.0.1:${HTTP_PORT}`
 
-/** A cluster with a node on each of the five machines of a test network (`Lab`). Each node has all data, so any two nodes can be lost. */
+/**
+ * A cluster with a node on each of the five machines of a test network (`Lab`). Each node has all data, so any two
+ * nodes can be lost.
+ */
 export class Cluster {
   readonly #lab: Lab
   readonly #directory = temporaryDirectory()

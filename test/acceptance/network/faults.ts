@@ -3,7 +3,9 @@ import { NETWORKS, plugOf, TRANSLATED } from './lab.js'
 import type { Lab } from './lab.js'
 import { pause } from '../../waiting.js'
 
-/** The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins. */
+/**
+ * The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins.
+ */
 export interface Scene {
   readonly lab: Lab
   readonly cluster: Cluster
@@ -23,14 +25,20 @@ const NOBODY: readonly number[] = []
 
 const plugs = (machines: readonly number[]): string =>
   `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${plugOf(machine, network)}"`)).join(', ')} }`
-/** The beginning of an nftables rule for packets that these machines send (`from`) or receive (`to`). A rule must be on one line. */
+/**
+ * The beginning of an nftables rule for packets that these machines send (`from`) or receive (`to`). A rule must be on
+ * one line.
+ */
 const from = (...machines: readonly number[]): string => `iifname ${plugs(machines)}`
 const to = (...machines: readonly number[]): string => `oifname ${plugs(machines)}`
 
 /** Rules that silently drop all packets from and to these machines. */
 const silenced = (...machines: readonly number[]): string[] => [`${from(...machines)} drop`, `${to(...machines)} drop`]
 
-/** Rules that imitate a firewall that has lost its state: a matching TCP packet is dropped unless the firewall has seen its connection's SYN. */
+/**
+ * Rules that imitate a firewall that has lost its state: a matching TCP packet is dropped unless the firewall has seen
+ * its connection's SYN.
+ */
 const forgetful = (...matches: readonly string[]): string[] =>
   matches.flatMap((match) => [
     `${match} tcp flags & (syn | ack) == syn add @known { ip saddr . tcp sport . ip daddr . tcp dport } accept`,
@@ -44,7 +52,9 @@ function isolate(lab: Lab, ...machines: readonly number[]): readonly number[] {
   return machines
 }
 
-/** Adds firewall rules and reports no machine as cut off. Only for rules that still let each machine reach most others. */
+/**
+ * Adds firewall rules and reports no machine as cut off. Only for rules that still let each machine reach most others.
+ */
 function filter(lab: Lab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)
   return NOBODY

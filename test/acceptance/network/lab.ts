@@ -11,11 +11,17 @@ export type Network = (typeof NETWORKS)[number]
 export const PEER_PORT = 9080
 const INNER_ADDRESS = '192.168.5.2'
 
-/** The switch's network interface for a machine's cable. Firewall rules on the switch identify the machine by this interface. */
+/**
+ * The switch's network interface for a machine's cable. Firewall rules on the switch identify the machine by this
+ * interface.
+ */
 export const plugOf = (machine: number, network: Network): string => `${network}${machine}`
 export const addressOf = (machine: number, network: Network): string => `10.77.${network === 'red' ? 1 : 2}.${machine}`
 
-/** nftables rules for the router of the machine behind NAT. @param zone the conntrack zone; a new zone makes the router forget all connections */
+/**
+ * nftables rules for the router of the machine behind NAT.
+ * @param zone the conntrack zone; a new zone makes the router forget all connections
+ */
 const translation = (zone: number): string => `flush ruleset
 table ip router {
   chain first { type filter hook prerouting priority -300; ct zone set ${zone}; }
@@ -24,8 +30,9 @@ table ip router {
 }`
 
 /**
- * Five simulated machines in two networks, made of Linux network namespaces. This process runs in the namespace of both switches, through which every
- * packet between two machines passes. Firewall rules there break connections without notice to the machines. `mend` removes all faults.
+ * Five simulated machines in two networks, made of Linux network namespaces. This process runs in the namespace of both
+ * switches, through which every packet between two machines passes. Firewall rules there break connections without
+ * notice to the machines. `mend` removes all faults.
  */
 export class Lab {
   /** The namespace in which each machine's programs run. */
@@ -74,7 +81,10 @@ export class Lab {
     return of(this.#inner, machine).prefix
   }
 
-  /** Adds nftables rules for every packet between two machines; the rules can record connections in the nftables set `@known`. */
+  /**
+   * Adds nftables rules for every packet between two machines; the rules can record connections in the nftables set
+   * `@known`.
+   */
   filter(...rules: readonly string[]): void {
     run(
       'nft',
@@ -108,7 +118,10 @@ ${rules.join('\n')}
     })
   }
 
-  /** Limits the rate of packets from and to a machine. Packets beyond the rate wait in a queue for up to a second, or are dropped. */
+  /**
+   * Limits the rate of packets from and to a machine. Packets beyond the rate wait in a queue for up to a second, or
+   * are dropped.
+   */
   slowDown(machine: number, kilobitsPerSecond: number): void {
     const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', '1000ms']
     for (const network of NETWORKS) {

@@ -17,11 +17,17 @@ const USAGE = `npm run test:network -- [PART-OF-A-FAULT'S-NAME …] [--logs DIR]
   --logs DIR    keeps what all nodes logged until the end of a fault that failed
   needs Linux, nftables, iproute2 and the right to make network namespaces; says so and ends with 0 where something lacks`
 
-/** A gap is a time in which no `set` succeeds through a node that is not cut off. This is the longest allowed on an idle machine, in ms. */
+/**
+ * A gap is a time in which no `set` succeeds through a node that is not cut off. This is the longest allowed on an idle
+ * machine, in ms.
+ */
 const GAP_MS_MAX = 5000
 /** How long a fault lasts at least, in ms: long enough for a gap to exceed `GAP_MS_MAX`. */
 const FAULT_MS = 7000
-/** A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing) gap. */
+/**
+ * A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing)
+ * gap.
+ */
 const OPEN_MS_MIN = 1000
 const HEALED_MS_MAX = 60_000
 

@@ -4,8 +4,9 @@ import { readFileSync } from 'node:fs'
 const FACTOR_MAX = 4
 
 /**
- * Measures how much other programs have slowed down the given processes since this object was created. A factor of 2 means that the processes spent
- * half of the time waiting for a processor. Tests multiply their time limits by the factor, so that they also pass on a busy machine.
+ * Measures how much other programs have slowed down the given processes since this object was created. A factor of 2
+ * means that the processes spent half of the time waiting for a processor. Tests multiply their time limits by the
+ * factor, so that they also pass on a busy machine.
  */
 export class Waiting {
   readonly #before: ReadonlyMap<number, Times>

@@ -87,7 +87,9 @@ export class Watch {
     return gaps.reduce((longest, gap) => (gap.ms > longest.ms ? gap : longest))
   }
 
-  /** Why the cluster is not healthy yet, or undefined if it is healthy. Only the clients' results since `begin` count. */
+  /**
+   * Why the cluster is not healthy yet, or undefined if it is healthy. Only the clients' results since `begin` count.
+   */
   get trouble(): string | undefined {
     for (const machine of MACHINES) {
       const status = this.#statuses.get(machine)

@@ -15,10 +15,15 @@ const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as
   readonly exports: object
 }
 const NODE_NAMES = ['node1', 'node2', 'node3']
-/** This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time. */
+/**
+ * This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time.
+ */
 const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
 
-/** A program that embeds a node. Unlike the `gokeydb` command, it loads the dependencies from `node_modules` and not from `dist/bundle`. */
+/**
+ * A program that embeds a node. Unlike the `gokeydb` command, it loads the dependencies from `node_modules` and not
+ * from `dist/bundle`.
+ */
 const EMBEDDING = `
   const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
   const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
@@ -38,10 +43,14 @@ async function checkVersions(stranger: Stranger): Promise<void> {
   )
   const found = differences(tested, installedVersions(stranger.directory))
   expect.is(found.length, 0, found.join('\n'))
-  await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a dependency's installed version is not the required one.
+  // This fails if a dependency's installed version is not the required one.
+  await stranger.run('npm', 'ls', '--all', ...stranger.scope)
 }
 
-/** Only this platform's native addon can run here, so check that our npm tarball has the same addon files as `classic-level` from the registry. */
+/**
+ * Only this platform's native addon can run here, so check that our npm tarball has the same addon files as
+ * `classic-level` from the registry.
+ */
 function checkAddons(stranger: Stranger): void {
   const filesBelow = (root: string): string[] =>
     ['prebuilds', 'deps']
@@ -104,7 +113,9 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
   expect.is(warnings.length, 0, warnings.join('\n'))
 }
 
-/** `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory. */
+/**
+ * `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory.
+ */
 async function checkNpx(stranger: Stranger): Promise<void> {
   const node = stranger.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
   try {
@@ -137,7 +148,10 @@ async function checkExports(stranger: Stranger): Promise<void> {
   expect.is(await evaluate(EMBEDDING), 'stopped')
 }
 
-/** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. A check that fails throws an error. */
+/**
+ * The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. A check that
+ * fails throws an error.
+ */
 export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>> = {
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,

@@ -1,6 +1,7 @@
 /**
- * `npm run test:package`: packs the last build, then installs and uses the archive as a new user would, on several versions of Node.js and npm. The
- * test builds nothing and writes nothing into the checkout, so it is safe to run while other programs use `dist`, but not during a build.
+ * `npm run test:package`: packs the last build, then installs and uses the archive as a new user would, on several
+ * versions of Node.js and npm. The test builds nothing and writes nothing into the checkout, so it is safe to run while
+ * other programs use `dist`, but not during a build.
  *
  * `npm run test:package -- ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
  */
@@ -11,7 +12,10 @@ import { CHECKS, ROOT } from './checks.js'
 import { outputOf, start, Stranger } from './stranger.js'
 import type { Setup } from './stranger.js'
 
-/** The first is the oldest Node.js that `engines` allows. The versions of npm differ in how they treat bundled packages and install scripts. */
+/**
+ * The first is the oldest Node.js that `engines` allows. The versions of npm differ in how they treat bundled packages
+ * and install scripts.
+ */
 const SETUPS: readonly Setup[] = [
   { node: '20.19.0', npm: '10', isGlobal: false },
   { node: '22', npm: '11', isGlobal: true },

@@ -11,7 +11,10 @@ const COMMAND_MS_MAX = 180_000
 export interface Command {
   out: string
   err: string
-  /** Resolves with the exit code, the name of the signal that ended the command, or the reason why it could not be started. */
+  /**
+   * Resolves with the exit code, the name of the signal that ended the command, or the reason why it could not be
+   * started.
+   */
   readonly ended: Promise<number | string>
   stop(): void
 }
@@ -61,7 +64,9 @@ export async function outputOf(command: Command): Promise<string> {
   return command.out.trim()
 }
 
-/** The tool versions of a simulated new user (a `Stranger`), and how this user installs the archive, our npm tarball. */
+/**
+ * The tool versions of a simulated new user (a `Stranger`), and how this user installs the archive, our npm tarball.
+ */
 export interface Setup {
   /** A full version, or only the major version. */
   readonly node: string
@@ -71,11 +76,15 @@ export interface Setup {
 }
 
 /**
- * A clean environment with only Node.js, npm and the archive. The home directory is empty, so npm has no settings and no cache from this machine,
- * and every warning is about our package. npm is offline, so a dependency that is missing in the archive cannot come from a registry.
+ * A clean environment with only Node.js, npm and the archive. The home directory is empty, so npm has no settings and
+ * no cache from this machine, and every warning is about our package. npm is offline, so a dependency that is missing
+ * in the archive cannot come from a registry.
  */
 export class Stranger {
-  /** The working directory of all commands. Its `node_modules` gets the package, even with `--global`, so that programs can import the package here. */
+  /**
+   * The working directory of all commands. Its `node_modules` gets the package, even with `--global`, so that programs
+   * can import the package here.
+   */
   readonly directory: string
   /** The flags that tell npm where the package is installed. */
   readonly scope: readonly string[]
@@ -100,7 +109,8 @@ export class Stranger {
 
   /** Gets Node.js and npm from the registry, or from the cache of `npx`. */
   static async equip(setup: Setup): Promise<Stranger> {
-    const firstOfPath = 'process.env.PATH.split(path.delimiter)[0]' // This is where `npx` puts the commands of its packages.
+    // This is where `npx` puts the commands of its packages.
+    const firstOfPath = 'process.env.PATH.split(path.delimiter)[0]'
     const tools = await outputOf(
       start(
         ['npx', '-y', '-p', `node@${setup.node}`, '-p', `npm@${setup.npm}`, 'node', '-p', firstOfPath],

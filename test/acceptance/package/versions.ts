@@ -12,8 +12,8 @@ interface LockedPackage {
 }
 
 /**
- * Returns the program's runtime dependencies, as listed in a lock file. Optional packages are not among them: npm chooses those for one platform,
- * so they must not be in an archive for all platforms.
+ * Returns the program's runtime dependencies, as listed in a lock file. Optional packages are not among them: npm
+ * chooses those for one platform, so they must not be in an archive for all platforms.
  */
 export function lockedVersions(lockText: string): Versions {
   const { packages } = JSON.parse(lockText) as { readonly packages: Readonly<Record<string, LockedPackage>> }
@@ -23,7 +23,10 @@ export function lockedVersions(lockText: string): Versions {
   return new Map(needed.map(([path, { version }]) => [path, version]))
 }
 
-/** Returns all packages that are installed below a directory. It reads their own manifests, not what npm has recorded about them. */
+/**
+ * Returns all packages that are installed below a directory. It reads their own manifests, not what npm has recorded
+ * about them.
+ */
 export function installedVersions(root: string): Versions {
   const versions = new Map<string, string>()
   const visit = (folder: string): void => {

@@ -162,7 +162,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'The plan is done.')
     await sees(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
-    // A plan can be over before the page has heard of it. So its progress is looked at in `cluster.browser.ts`, where a dead node holds it up.
+    // A plan can be over before the page has heard of it. So its progress is looked at in `cluster.browser.ts`, where a
+    // dead node holds it up.
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
     await button(tab, 'Scale to 4 partitions').click()

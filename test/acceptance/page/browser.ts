@@ -15,7 +15,10 @@ const LOOKS = {
 } as const
 export type Look = keyof typeof LOOKS
 
-/** The page in a browser of its own. Its test fails on an exception, an error in the console, a breach of the security policy, or a request elsewhere. */
+/**
+ * The page in a browser of its own. Its test fails on an exception, an error in the console, a breach of the security
+ * policy, or a request elsewhere.
+ */
 export class Tab {
   readonly page: Page
   readonly #problems: string[] = []
@@ -39,7 +42,10 @@ export class Tab {
     return this.#problems.filter((problem) => !this.#allowed.some((pattern) => pattern.test(problem)))
   }
 
-  /** Chromium logs every failed request as an error, followed here by its URL. A test that provokes one says so: `allow(/status of 403/)`. */
+  /**
+   * Chromium logs every failed request as an error, followed here by its URL. A test that provokes one says so:
+   * `allow(/status of 403/)`.
+   */
   allow(pattern: RegExp): void {
     this.#allowed.push(pattern)
   }

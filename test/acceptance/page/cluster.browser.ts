@@ -20,7 +20,10 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   })
   after(() => cluster.stop())
 
-  /** Opens the page of another node than a master. On a busy machine, that master is not the preferred one, and may hand over at any time. */
+  /**
+   * Opens the page of another node than a master. On a busy machine, that master is not the preferred one, and may hand
+   * over at any time.
+   */
   async function openBesideMaster(): Promise<{ tab: Tab; master: number; name: string }> {
     for (;;) {
       const master = await cluster.masterOf(0)
@@ -116,7 +119,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     'shows what a plan waits for, and cancels it by keyboard',
     async () => {
       await cluster.kill(2)
-      // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the console.
+      // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the
+      // console.
       await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
       const tab = await open(`${url}/#/admin`)
       const { page } = tab

@@ -343,7 +343,8 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
 
   test('a flood of changes ends the watch, and the tree stays current and bounded', async () => {
     const tab = await openKeys('db=11')
-    // While the page's clock stands still, the changes come within one second on any machine, and the time without a watch does not end.
+    // While the page's clock stands still, the changes come within one second on any machine, and the time without a
+    // watch does not end.
     await tab.page.evaluate('{ const nowMs = performance.now(); performance.now = () => nowMs }')
     await eventually(
       'the page has noticed the flood',

@@ -99,7 +99,8 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
 
   test('comes back by itself when the node that serves it is frozen or killed', async () => {
     const tab = await open(labUrl())
-    tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/) // a node listens before it has started
+    // A node listens before it has started.
+    tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/)
     for (const [fault, state] of [
       ['Freeze', 'frozen'],
       ['Kill', 'killed']

@@ -14,7 +14,8 @@ export interface LocalCluster {
 /**
  * Runs `gokeydb local` on free ports, and returns when every node is ready and a cluster of three or more may lose one.
  * For nodes that a test kills itself there is `test/acceptance/store/cluster.ts`.
- * @param replicas if given, the coordinator places so many replicas of each partition; otherwise every node has one, and node1 is the master
+ * @param replicas if given, the coordinator places so many replicas of each partition; otherwise every node has one,
+ * and node1 is the master
  */
 export async function startLocal(
   nodeCount: number,

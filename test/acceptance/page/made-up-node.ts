@@ -2,8 +2,8 @@ import { createServer, request, type Server, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 
 /**
- * A proxy that has a real node under the path `/db/`, and answers the reports itself. It shows the real page what no test machine can run: 50 nodes,
- * or a plan that stands still.
+ * A proxy that has a real node under the path `/db/`, and answers the reports itself. It shows the real page what no
+ * test machine can run: 50 nodes, or a plan that stands still.
  */
 export class MadeUpNode {
   /** Answers by path, such as `/v1/activity`. */

@@ -190,7 +190,8 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     const { page } = tab
     await page.getByText('50 of 50 alive').waitFor()
     const session = await page.context().newCDPSession(page)
-    await session.send('Performance.enable', { timeDomain: 'threadTicks' }) // processor time, which a busy machine does not stretch
+    // Processor time, which a busy machine does not stretch.
+    await session.send('Performance.enable', { timeDomain: 'threadTicks' })
     const workedMs = async (): Promise<number> =>
       1000 * (await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')!.value
     const frames = await page.evaluateHandle(() => {

@@ -139,7 +139,10 @@ function hasPackages(directory: string): boolean {
   return installed
 }
 
-/** Runs a client, which sends its requests through each proxy in `ways` (URLs by name). @returns for each proxy, `ok` or the error */
+/**
+ * Runs a client, which sends its requests through each proxy in `ways` (URLs by name).
+ * @returns for each proxy, `ok` or the error
+ */
 export async function runClient(
   { command: [program, ...args] }: Client,
   values: string,

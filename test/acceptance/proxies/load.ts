@@ -1,7 +1,10 @@
 import { ask } from '../../process/processes.js'
 
 const CLIENT_COUNT = 8
-/** How long a client pauses between requests, in ms. Short enough that requests hit every phase of a node's restart, yet the load stays low. */
+/**
+ * How long a client pauses between requests, in ms. Short enough that requests hit every phase of a node's restart, yet
+ * the load stays low.
+ */
 const PAUSE_MS = 20
 
 /** Concurrent clients. Each one sets its own key and reads it back, again and again, until `stop` is called. */

@@ -13,7 +13,10 @@ const USAGE = `npm run test:proxies -- [NAME …]    three nodes behind each pro
 const REQUESTS_MIN = 1000
 const FAILURES_SHOWN_MAX = 10
 
-/** The nodes trust their own machine here, so only the proxy's header keeps a stranger out. @returns the number of requests that were not refused */
+/**
+ * The nodes trust their own machine here, so only the proxy's header keeps a stranger out.
+ * @returns the number of requests that were not refused
+ */
 async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
   let count = 0
   for (const headers of [{}, { 'x-forwarded-for': '127.0.0.1' }, { 'x-forwarded-for': '' }]) {

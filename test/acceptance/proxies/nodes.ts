@@ -4,7 +4,10 @@ import { ask, eventually, freePorts, NodeProcess, setKey, temporaryDirectory } f
 
 const READY_MS_MAX = 60_000
 
-/** Nodes of one configuration file on the loopback address, each with a copy of all data. They start and stop as under a service manager. */
+/**
+ * Nodes of one configuration file on the loopback address, each with a copy of all data. They start and stop as under a
+ * service manager.
+ */
 export class Nodes {
   readonly ports: readonly number[]
   readonly #config: string
@@ -66,7 +69,8 @@ network:
   }
 
   #start(port: number): void {
-    // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file applies.
+    // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file
+    // applies.
     this.#running.set(
       port,
       new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn', ...this.#flags], {

@@ -6,7 +6,10 @@ const PAGE = 'docs/behind-a-proxy.md'
 const PROXY_PORT = '8000'
 const NODE_PORTS = ['8081', '8082', '8083']
 
-/** Returns the proxy configuration in the page's `language` code block, with its ports replaced by ones that are free on this machine. */
+/**
+ * Returns the proxy configuration in the page's `language` code block, with its ports replaced by ones that are free on
+ * this machine.
+ */
 export function configurationOnPage(language: string, port: number, nodePorts: readonly number[]): string {
   const [, text] = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(readFileSync(PAGE, 'utf8')) ?? []
   if (text === undefined) throw new Error(`${PAGE} has no configuration for ${language}`)

@@ -17,8 +17,9 @@ export const QUIET_NPM = {
 }
 
 /**
- * A shell in a copy of this checkout, including its build output. Recipes (the step-by-step guides in the docs) run there, so that they cannot
- * disturb other tests. npm does not rebuild in the copy: `npm run test:recipes` has just built, and each build would take CPU time from other tests.
+ * A shell in a copy of this checkout, including its build output. Recipes (the step-by-step guides in the docs) run
+ * there, so that they cannot disturb other tests. npm does not rebuild in the copy: `npm run test:recipes` has just
+ * built, and each build would take CPU time from other tests.
  */
 export function copyOfCheckout(): Shell {
   const directory = temporaryDirectory()
@@ -57,7 +58,9 @@ export interface Installed {
 
 let installing: Promise<Installed> | undefined
 
-/** Packs and installs as the page "Three machines" says, once for all recipes. Only this step needs the npm registry. */
+/**
+ * Packs and installs as the page "Three machines" says, once for all recipes. Only this step needs the npm registry.
+ */
 export const installed = (): Promise<Installed> => (installing ??= packAndInstall())
 
 /** Gives a shell the archive of version 0.1.0, and the directory `deploy` from it. */

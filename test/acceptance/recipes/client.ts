@@ -1,13 +1,16 @@
 /**
- * Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one fails, but not if one refuses it.
- * Usage: `GOKEYDB_TOKEN=… node client.js HOST …`
+ * Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one
+ * fails, but not if one refuses it. Usage: `GOKEYDB_TOKEN=… node client.js HOST …`
  */
 import { setTimeout as pause } from 'node:timers/promises'
 
 const SET_EVERY_MS = 100
 /** A dead machine never answers, so each attempt needs a timeout. */
 const ATTEMPT_MS_MAX = 1500
-/** A request fails if no node has served it for this long. An election after the loss of a master takes about two seconds on an idle machine. */
+/**
+ * A request fails if no node has served it for this long. An election after the loss of a master takes about two
+ * seconds on an idle machine.
+ */
 const REQUEST_MS_MAX = 15_000
 
 const hosts = process.argv.slice(2)

@@ -15,7 +15,10 @@ import {
   whileWriting
 } from './three.js'
 
-/** For recipes with many restarts. Without this setting, a node waits three seconds at every stop, so that load balancers can notice. */
+/**
+ * For recipes with many restarts. Without this setting, a node waits three seconds at every stop, so that load
+ * balancers can notice.
+ */
 const WITHOUT_DRAIN = { GOKEYDB_NETWORK_DRAIN: '0' }
 
 const [isNoticed, declareLost, startGamma, isReplaced] = stepsOf('replace-a-machine', 'With the same name') as [
@@ -43,7 +46,10 @@ async function growAndShrink(site: Site): Promise<string> {
   })
 }
 
-/** Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address, started before `leave`. */
+/**
+ * Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address,
+ * started before `leave`.
+ */
 async function replaceWithSameName(site: Site): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
   return await whileWriting(site, alpha, async () => {
@@ -88,7 +94,9 @@ async function replaceWithAnotherName(site: Site, hasGroups: boolean): Promise<s
   })
 }
 
-/** Reads one row of the table in `docs/the-secret.md`, and returns the `config.yaml` lines for each of its three rounds. */
+/**
+ * Reads one row of the table in `docs/the-secret.md`, and returns the `config.yaml` lines for each of its three rounds.
+ */
 function roundsOf(row: string): ReadonlyArray<readonly string[]> {
   const cells =
     readFileSync('docs/the-secret.md', 'utf8')

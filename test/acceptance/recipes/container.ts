@@ -14,7 +14,10 @@ const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = s
 ) as [Step, Step, Step, Step, Step, Step, Step]
 const BASE_IMAGE = /^FROM (\S+)/m.exec(readFileSync('docs/deploy/Containerfile', 'utf8'))?.[1] ?? ''
 
-/** Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need no cgroups or systemd. */
+/**
+ * Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need
+ * no cgroups or systemd.
+ */
 const ownPodman = (scratch: string): string => `
 mkdir ${scratch}/{etc,work}
 mount -t overlay none -o lowerdir=/etc,upperdir=${scratch}/etc,workdir=${scratch}/work /etc
@@ -37,7 +40,10 @@ docker () { podman "$@"; }
 sudo () { "$@"; }
 `
 
-/** Shell commands that make a stand-in for the base image, with what the Containerfile expects of it: Node.js, npm, a shell, and the user "node". */
+/**
+ * Shell commands that make a stand-in for the base image, with what the Containerfile expects of it: Node.js, npm, a
+ * shell, and the user "node".
+ */
 const baseImage = (scratch: string, image: string, { cache, offline }: Installed): string => `
 root=${scratch}/root; mkdir -p $root/{bin,etc,root,usr/bin,usr/local/bin,usr/local/lib/node_modules}; mkdir -m 1777 $root/tmp
 cp -L /bin/{sh,mkdir,chown} $root/bin; cp -L /usr/bin/env $root/usr/bin; cp "${process.execPath}" $root/usr/local/bin/node

@@ -43,8 +43,8 @@ const IMAGE_ENVIRONMENT = Object.fromEntries(
 const SYNC_EVERY_MS = 250
 
 /**
- * Stands in for the kubelet and for DNS, which need a container runtime and a registry. Each pod gets a machine with a new address, and a directory
- * in place of its volumes, which the next pod of that name inherits.
+ * Stands in for the kubelet and for DNS, which need a container runtime and a registry. Each pod gets a machine with a
+ * new address, and a directory in place of its volumes, which the next pod of that name inherits.
  */
 export class Kubelet {
   /** What has happened to the pods, such as `ready gokeydb-0`. */

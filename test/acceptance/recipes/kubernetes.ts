@@ -10,7 +10,10 @@ import { stepsOf, whileWriting } from './three.js'
 
 const [apply, makeToken, restart] = stepsOf('run-it-for-good', 'In Kubernetes') as [Step, Step, Step]
 
-/** Shell commands that start etcd, the API server and the controllers for StatefulSets and disruption budgets, and write `$KUBECONFIG`. */
+/**
+ * Shell commands that start etcd, the API server and the controllers for StatefulSets and disruption budgets, and write
+ * `$KUBECONFIG`.
+ */
 const CONTROL_PLANE = `
 openssl genrsa -out accounts.key 2048; echo 'test,admin,admin,system:masters' > tokens.csv
 etcd --data-dir etcd > etcd.log 2>&1 &

@@ -1,6 +1,7 @@
 /**
- * `npm run test:recipes -- [PART-OF-A-NAME …]` runs the recipes (step-by-step instructions) in `docs` with real processes. Linux namespaces stand
- * in for machines. The last line of output has the totals. If a recipe needs a tool that is missing here, it is skipped and the reason is printed.
+ * `npm run test:recipes -- [PART-OF-A-NAME …]` runs the recipes (step-by-step instructions) in `docs` with real
+ * processes. Linux namespaces stand in for machines. The last line of output has the totals. If a recipe needs a tool
+ * that is missing here, it is skipped and the reason is printed.
  */
 import { spawn } from 'node:child_process'
 import { each, endWithTests, temporaryDirectory } from '../../process/processes.js'
@@ -16,7 +17,10 @@ import { Site } from './site.js'
 import { pages } from './three.js'
 import { TOUR_RECIPE } from './tour.js'
 
-/** Recipes mostly wait, so several run at the same time. More would finish sooner, but would disturb other tests on the machine. */
+/**
+ * Recipes mostly wait, so several run at the same time. More would finish sooner, but would disturb other tests on the
+ * machine.
+ */
 const CONCURRENCY = 4
 const INSIDE = 'GOKEYDB_TEST_RECIPES'
 
@@ -63,8 +67,9 @@ async function followAndTell({ name, lacking, follow }: Recipe): Promise<void> {
 }
 
 /**
- * Runs this program again, with its temporary files in memory and with a PID namespace of its own, and returns its exit code. That way the recipes'
- * installations (tens of thousands of files) do not slow down the disk for other tests, and neither a file nor a process can be left behind.
+ * Runs this program again, with its temporary files in memory and with a PID namespace of its own, and returns its exit
+ * code. That way the recipes' installations (tens of thousands of files) do not slow down the disk for other tests, and
+ * neither a file nor a process can be left behind.
  */
 function runInMemory(): Promise<number> {
   const command = [

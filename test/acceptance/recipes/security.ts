@@ -50,7 +50,10 @@ async function expectRefused(outsider: Machine): Promise<void> {
   await eventually('a node without the secret is refused', () => outsider.log.includes('refused the handshake'))
 }
 
-/** A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is revoked. */
+/**
+ * A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is
+ * revoked.
+ */
 async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
   const delta = await site.machine('delta', 4, { GOKEYDB_NETWORK_DRAIN: '0' })
   const isListed = (line: RegExp): Promise<unknown> =>

@@ -14,8 +14,9 @@ const [setUp, isReady, restart] = stepsOf('run-it-for-good', 'As a service') as 
 const SYSTEMD = '/lib/systemd/systemd'
 
 /**
- * Shell commands that give a simulated machine its own system directories. There, systemd finds only journald's units and empty targets, so it
- * starts nothing else. It also cannot change the kernel's settings or the real machine's devices.
+ * Shell commands that give a simulated machine its own system directories. There, systemd finds only journald's units
+ * and empty targets, so it starts nothing else. It also cannot change the kernel's settings or the real machine's
+ * devices.
  */
 const ownSystem = (prefix: string, scratch: string): string => `
 cd ${scratch}; mkdir etc work dev units
@@ -33,8 +34,9 @@ cd "$home"
 `
 
 /**
- * Shell commands that start systemd in the background, as PID 1 of a new PID namespace. It runs in a new control group and cannot see outside it.
- * The simulated machine's shell stays outside the PID namespace, so `sudo` is redefined to run its command inside.
+ * Shell commands that start systemd in the background, as PID 1 of a new PID namespace. It runs in a new control group
+ * and cannot see outside it. The simulated machine's shell stays outside the PID namespace, so `sudo` is redefined to
+ * run its command inside.
  */
 const bootSystemd = (scratch: string, group: string): string => `
 cat > ${scratch}/boot <<'EOF'

@@ -13,8 +13,8 @@ const END = /\nend of the block, status (\d+)\n$/
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * A shell into which whole code blocks from the docs are pasted, so that variables, loops and here-documents work as they do for a reader. It is the
- * first process of a PID namespace, so everything that it has started ends with it.
+ * A shell into which whole code blocks from the docs are pasted, so that variables, loops and here-documents work as
+ * they do for a reader. It is the first process of a PID namespace, so everything that it has started ends with it.
  */
 export class Shell {
   /** The directory in which the shell starts. */

@@ -58,7 +58,9 @@ export async function startThree(three: Three): Promise<Three> {
   return three
 }
 
-/** Each client gets an address of its own, because the nodes' machines remember the hardware address of an earlier one. */
+/**
+ * Each client gets an address of its own, because the nodes' machines remember the hardware address of an earlier one.
+ */
 let clientCount = 0
 
 /**

@@ -28,7 +28,10 @@ export async function startedLaptop(site: Site): Promise<Machine> {
   return laptop
 }
 
-/** Pastes the commands of the README's tour one at a time. Each must succeed, and each get must return the value that was set last. */
+/**
+ * Pastes the commands of the README's tour one at a time. Each must succeed, and each get must return the value that
+ * was set last.
+ */
 async function followTour(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
   const lines = new Page('README.md')

@@ -2,7 +2,9 @@ import type { Cluster } from '../store/cluster.js'
 
 /** Where the clients connect. */
 export interface Target {
-  /** `HOST:PORT` of three nodes, of which the second is the master of everything; or three times that of another server. */
+  /**
+   * `HOST:PORT` of three nodes, of which the second is the master of everything; or three times that of another server.
+   */
   readonly addresses: readonly [string, string, string]
   /** Undefined if the server is not ours. */
   readonly cluster: Cluster | undefined

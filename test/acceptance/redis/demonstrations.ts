@@ -55,8 +55,8 @@ async function masterOfCounter(url: string): Promise<{ master: string | undefine
 }
 
 /**
- * The counter's master is node2, which gets its masterships back after each start. If an acknowledged increment were lost, its sum would be
- * answered a second time; if one were applied twice, the counter would end too high.
+ * The counter's master is node2, which gets its masterships back after each start. If an acknowledged increment were
+ * lost, its sum would be answered a second time; if one were applied twice, the counter would end too high.
  */
 async function countThroughKills(target: Target, killCount: number): Promise<string> {
   const cluster = clusterOf(target)
@@ -115,7 +115,9 @@ async function countThroughKills(target: Target, killCount: number): Promise<str
   })
 }
 
-/** One user of a shop, who checks every answer: a session, a counter, a cart with a tag, and an account in database 1. */
+/**
+ * One user of a shop, who checks every answer: a session, a counter, a cart with a tag, and an account in database 1.
+ */
 function shopper(name: string, client: IoRedis, accounts: IoRedis): () => Promise<void> {
   let round = 0
   return async () => {

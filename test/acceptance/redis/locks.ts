@@ -24,7 +24,9 @@ async function release(lock: Lock): Promise<void> {
   await (lock.release ?? (lock.unlock as () => Promise<unknown>)).call(lock)
 }
 
-/** Contenders on all nodes raise a counter by reading and then writing it, which loses updates unless the lock excludes. */
+/**
+ * Contenders on all nodes raise a counter by reading and then writing it, which loses updates unless the lock excludes.
+ */
 async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<void> {
   let holderCount = 0
   await Promise.all(

@@ -1,6 +1,6 @@
 /**
- * `npm run test:redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP ports of three real nodes.
- * All parts share one cluster. The last line is `N passed, N failed`.
+ * `npm run test:redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP
+ * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
 import { Cluster } from '../store/cluster.js'

@@ -4,7 +4,10 @@ import { join, resolve } from 'node:path'
 import { run } from './programs.js'
 
 const SOURCE = resolve('test/acceptance/redis/packages')
-/** What is fetched is kept here for the next run. Below `test`, the compiler, the linter and the architecture tests would meet it. */
+/**
+ * What is fetched is kept here for the next run. Below `test`, the compiler, the linter and the architecture tests
+ * would meet it.
+ */
 export const CACHE = resolve('node_modules/.cache/gokeydb-redis')
 const INSTALLED = join(CACHE, 'packages')
 

@@ -9,7 +9,10 @@ import { Program, requireProgram } from './programs.js'
 
 const FOLDER = resolve('test/acceptance/redis/redis-tests')
 
-/** Redis' own tests, from Debian's source package. Those that pass must be exactly the listed ones, so that none is skipped unnoticed. */
+/**
+ * Redis' own tests, from Debian's source package. Those that pass must be exactly the listed ones, so that none is
+ * skipped unnoticed.
+ */
 function stage(number: number, testCount: number, nodeIndex: number, via: string): Check {
   return {
     claim: `Redis 7.0.15's own tests, stage ${number}, through ${via}`,

@@ -12,7 +12,10 @@ function addressFlags(target: Target, nodeIndex: number): string[] {
   return ['-h', host, '-p', port]
 }
 
-/** What redis-cli prints. It only warns about a refused `HELLO` or `SELECT`, so a warning is a failure here, as an error reply is. */
+/**
+ * What redis-cli prints. It only warns about a refused `HELLO` or `SELECT`, so a warning is a failure here, as an error
+ * reply is.
+ */
 async function cli(target: Target, nodeIndex: number, args: readonly string[], input = ''): Promise<string> {
   const { out, output } = await run('redis-cli', [...addressFlags(target, nodeIndex), '-e', ...args], { input })
   expect.is(output, out, `redis-cli ${args.join(' ')} warns`)

@@ -12,7 +12,10 @@ export interface Figures {
   readonly mapBytes: number
 }
 
-/** From the first half of a run to the second, a value is allowed to rise to `before * (1 + share) + more`. That is noise, not a leak. */
+/**
+ * From the first half of a run to the second, a value is allowed to rise to `before * (1 + share) + more`. That is
+ * noise, not a leak.
+ */
 const MARGINS: Readonly<Record<keyof Figures, { readonly share: number; readonly more: number }>> = {
   heapMib: { share: 0.1, more: 4 },
   timers: { share: 0.25, more: 8 },
@@ -28,7 +31,10 @@ const SAMPLES_MIN = 4
 const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? NaN
 
-/** Describes the values that rose during a run. @param samples figures of one surviving node, taken each time another node was replaced */
+/**
+ * Describes the values that rose during a run.
+ * @param samples figures of one surviving node, taken each time another node was replaced
+ */
 export function risingFigures(samples: readonly Figures[]): string[] {
   if (samples.length < SAMPLES_MIN) return []
   const half = Math.floor(samples.length / 2)

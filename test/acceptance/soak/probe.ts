@@ -1,6 +1,6 @@
 /**
- * The soak test loads this module into each node with `--import`. On SIGUSR2 it forces a garbage collection, so that garbage is not mistaken for a
- * leak, and then writes the memory use of the process to stderr.
+ * The soak test loads this module into each node with `--import`. On SIGUSR2 it forces a garbage collection, so that
+ * garbage is not mistaken for a leak, and then writes the memory use of the process to stderr.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'

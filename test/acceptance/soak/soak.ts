@@ -15,19 +15,31 @@ const PARTITIONS = 4
 const KEYS = 2000
 /** Requests that are sent each second, even if earlier ones have no answer yet. */
 const PER_SECOND = 50
-/** Time between two machine losses, in ms. A short run shortens it, so as to lose `LOSSES_MIN` machines, enough to show a trend. */
+/**
+ * Time between two machine losses, in ms. A short run shortens it, so as to lose `LOSSES_MIN` machines, enough to show
+ * a trend.
+ */
 const LOSS_EVERY_MS = 180_000
 const LOSSES_MIN = 6
 /** After a machine is replaced, the cluster must have all copies again within this time in ms. */
 const WHOLE_MS = 120_000
-/** The limit instead of `WHOLE_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before it replaces the copies. */
+/**
+ * The limit instead of `WHOLE_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before
+ * it replaces the copies.
+ */
 const REPLACED_MS = 300_000 + WHOLE_MS
 /** Runs shorter than this many minutes skip the last of `WAYS`, which takes too long. */
 const REPLACED_MINUTES_MIN = 30
-/** The environment of the nodes' processes. It makes Node.js preload `probe.ts`, which reports a process's memory use on request. */
+/**
+ * The environment of the nodes' processes. It makes Node.js preload `probe.ts`, which reports a process's memory use on
+ * request.
+ */
 export const PROBED = { NODE_OPTIONS: `--import ${new URL('probe.js', import.meta.url).href}` }
 
-/** How an operator handles a lost machine: declares it gone and starts a replacement, in either order, or declares it gone only much later. */
+/**
+ * How an operator handles a lost machine: declares it gone and starts a replacement, in either order, or declares it
+ * gone only much later.
+ */
 const WAYS = [
   'declared gone, then replaced',
   'replaced, then declared gone',
@@ -35,8 +47,9 @@ const WAYS = [
 ] as const
 
 /**
- * Runs real nodes under a steady load. One node after another is lost for good and replaced, and each time the cluster has to restore all copies by
- * itself. The targets: no request fails after one retry, no acknowledged write is lost, and a surviving node's memory and data do not grow.
+ * Runs real nodes under a steady load. One node after another is lost for good and replaced, and each time the cluster
+ * has to restore all copies by itself. The targets: no request fails after one retry, no acknowledged write is lost,
+ * and a surviving node's memory and data do not grow.
  * @param say gets the output for the user, line by line
  * @returns the targets that were missed
  */
@@ -68,7 +81,8 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
     while (performance.now() < endMs) {
       const begunMs = performance.now()
       const way = ways[losses % ways.length] as (typeof WAYS)[number]
-      // The first node is never lost: it shows whether lost nodes leave memory or data behind. All others are lost in turn.
+      // The first node is never lost: it shows whether lost nodes leave memory or data behind. All others are lost in
+      // turn.
       const lost = nodes.names[1] as string
       const phase = load.begin(`${lost} is lost, ${way}`)
       await nodes.lose(lost)
@@ -123,7 +137,10 @@ async function declareGone(nodes: JoinedNodes, name: string): Promise<void> {
   )
 }
 
-/** Waits until every partition has three copies on the running nodes, and each node reports a failure tolerance of at least 1. */
+/**
+ * Waits until every partition has three copies on the running nodes, and each node reports a failure tolerance of at
+ * least 1.
+ */
 async function isWhole(nodes: JoinedNodes, limitMs: number): Promise<void> {
   await nodes.settle(PARTITIONS, limitMs)
   await eventually(
@@ -156,7 +173,10 @@ async function isForgotten(nodes: JoinedNodes, name: string): Promise<void> {
   )
 }
 
-/** @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from its count of peers */
+/**
+ * @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from
+ * its count of peers
+ */
 export async function measure(nodes: JoinedNodes, name: string, lostCount: number): Promise<Figures> {
   const { child } = nodes.processOf(name)
   const base = nodes.at(name)

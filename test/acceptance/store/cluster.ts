@@ -5,7 +5,10 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 
 const CHECK_EVERY_MS = 200
 
-/** Real nodes of one file, each with a copy of every partition from the start. A node keeps its address when it is started again. */
+/**
+ * Real nodes of one file, each with a copy of every partition from the start. A node keeps its address when it is
+ * started again.
+ */
 export class Cluster {
   readonly urls: readonly string[]
   readonly #config: string

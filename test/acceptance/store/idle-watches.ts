@@ -15,7 +15,9 @@ export interface IdleSizes {
 }
 
 const MEMORY_MIB_MAX = 100
-/** What counts as no CPU, in percent of one core. It cannot be 0, since each connection gets a mark every eight seconds. */
+/**
+ * What counts as no CPU, in percent of one core. It cannot be 0, since each connection gets a mark every eight seconds.
+ */
 const CPU_PERCENT_MAX = 2
 /** Before each measurement, the nodes get this many ms to finish compiling and collecting garbage. */
 const SETTLE_MS = 10_000
@@ -103,7 +105,8 @@ export function costOfIdleWatches({ watches, connections, partitions, seconds }:
         200
       )
 
-      // Young processes still compile and have garbage, which would hide the cost of the watches. So the lower of two costs without them counts.
+      // Young processes still compile and have garbage, which would hide the cost of the watches. So the lower of two
+      // costs without them counts.
       for (const stop of stops) stop.abort()
       const again = await idleCosts(cluster.pids, seconds)
       const pairs = before.map((cost, index) => [lower(cost, again[index] as Cost), after[index] as Cost] as const)

@@ -45,7 +45,10 @@ async function startRelays(
   }
 }
 
-/** Sets and deletes keys in all partitions until it is stopped. @returns a function that stops it, and gives all changes that it has made */
+/**
+ * Sets and deletes keys in all partitions until it is stopped.
+ * @returns a function that stops it, and gives all changes that it has made
+ */
 function startWriters(cluster: Cluster): () => Promise<string[]> {
   const made: string[] = []
   let isStopped = false
@@ -76,7 +79,9 @@ function startWriters(cluster: Cluster): () => Promise<string[]> {
 const byKey = (changes: readonly string[]): string[] =>
   changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
 
-/** `gokeydb watch` loses its connection again and again while keys change: in turn it is cut, and its node is killed. */
+/**
+ * `gokeydb watch` loses its connection again and again while keys change: in turn it is cut, and its node is killed.
+ */
 export function watchThroughInterruptions(interruptions: number): Promise<string> {
   return withCluster(4, async (cluster) => {
     const relays = await startRelays(cluster.urls)
@@ -110,7 +115,8 @@ export function watchThroughInterruptions(interruptions: number): Promise<string
         .client()
         .transact({ database: 0, operations: [{ op: 'set', key: 'feed:end', value: 'end' }] })
         .then(({ revision }) => made.push(`feed:end ${revision} end`))
-      await eventually('the watcher has all changes', () => seen().length >= made.length, 60_000, 200).catch(() => {}) // the comparison says more
+      // The comparison says more.
+      await eventually('the watcher has all changes', () => seen().length >= made.length, 60_000, 200).catch(() => {})
       expect.equal(lines().filter(({ kind }) => kind === 'reset').length, 0, 'the watcher was told "reset"')
       expect.equal(byKey(seen()), byKey(made), watcher.err)
       const toldCount = watcher.err.split('\n').filter((line) => line.includes('the watch goes on')).length

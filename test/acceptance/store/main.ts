@@ -1,6 +1,6 @@
 /**
- * `npm run test:store`: what transactions, locks, scans and watches promise, on three real nodes that are killed and scaled meanwhile. Each check has
- * a cluster of its own. The last line is `N passed, N failed`.
+ * `npm run test:store`: what transactions, locks, scans and watches promise, on three real nodes that are killed and
+ * scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
 import { fenceFrozenHolder } from './frozen-holder.js'

@@ -43,8 +43,8 @@ function startScaling(url: string): NodeProcess {
 }
 
 /**
- * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it. They are slowed down if the
- * plan takes longer than they would.
+ * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it.
+ * They are slowed down if the plan takes longer than they would.
  */
 export function scanWhileScaling(keyCount: number): Promise<string> {
   return withCluster(PARTITIONS_BEFORE, async (cluster) => {
@@ -68,7 +68,8 @@ export function scanWhileScaling(keyCount: number): Promise<string> {
         scale ??= startScaling(url)
         if (scale.exit !== undefined) continue
         pagesWhileScaling++
-        // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for afterwards.
+        // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for
+        // afterwards.
         await Promise.race([
           scale.exited,
           ...(seenCount > 0.9 * keyCount ? [] : [pause((10_000 * page.length) / keyCount)])

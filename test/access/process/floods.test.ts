@@ -1,4 +1,7 @@
-/** Floods and path tricks against a real node. Clients use different loopback addresses, which only Linux has without setup. */
+/**
+ * Floods and path tricks against a real node. Clients use different loopback addresses, which only Linux has without
+ * setup.
+ */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -90,7 +93,9 @@ async function answerTo(to: number | Socket, bytes: string): Promise<RawAnswer> 
     })
 }
 
-/** New connections with a token are served, with each protocol, and the data and tokens are as `start` has left them. */
+/**
+ * New connections with a token are served, with each protocol, and the data and tokens are as `start` has left them.
+ */
 async function expectServed({ port, tokens }: Target): Promise<void> {
   for (const open of [
     () => connect(port, '127.0.0.1'),
@@ -142,7 +147,10 @@ class Flood {
 }
 
 const TOO_MANY = /HTTP\/1.1 429 [^]*Retry-After: 1\r\n[^]*too many connections/
-/** What each connection sends, and what those get that have to make room. In a TLS handshake there is no way to say anything. */
+/**
+ * What each connection sends, and what those get that have to make room. In a TLS handshake there is no way to say
+ * anything.
+ */
 const HALF_OPEN: Readonly<Record<string, readonly [bytes: string, error: RegExp]>> = {
   nothing: ['', /^$/],
   'half a TLS handshake': ['\x16\x03\x01\x02\x00\x01', /^$/],

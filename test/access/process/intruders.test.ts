@@ -112,7 +112,10 @@ async function expectUnchanged({ urls, tokens }: Cluster): Promise<void> {
   })
 }
 
-/** Requests that would succeed for an administrator, and that the token `web` may not make. Those with a star are allowed for `reader`. */
+/**
+ * Requests that would succeed for an administrator, and that the token `web` may not make. Those with a star are
+ * allowed for `reader`.
+ */
 const batchOf = (batch: object): string => `POST /v1/batch ${JSON.stringify(batch)}`
 const BEYOND_WEB = [
   '* GET /get?key=x',

@@ -19,13 +19,17 @@ export interface ClosedLoopResult {
   readonly refused: number
 }
 
-/** The load fails after this many unsuccessful answers to one request. A few are normal, since an overloaded server refuses some requests. */
+/**
+ * The load fails after this many unsuccessful answers to one request. A few are normal, since an overloaded server
+ * refuses some requests.
+ */
 const TRIES_MAX = 50
 const RETRY_AFTER_MS_DEFAULT = 100
 
 /**
- * Sends requests over several connections, until there are no more. Each connection sends the next request after an answer, and repeats a request
- * that fails. This uses raw sockets, because an HTTP client of Node.js would use more CPU than the measured nodes.
+ * Sends requests over several connections, until there are no more. Each connection sends the next request after an
+ * answer, and repeats a request that fails. This uses raw sockets, because an HTTP client of Node.js would use more CPU
+ * than the measured nodes.
  */
 export async function closedLoop(options: ClosedLoopOptions): Promise<ClosedLoopResult> {
   const begunMs = performance.now()

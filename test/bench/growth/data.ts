@@ -3,7 +3,10 @@ import { getKey } from '../../process/processes.js'
 
 /** Random text. Every value is a substring of this text, so that no value can be compressed. */
 const POOL = randomBytes(768 * 1024).toString('base64url')
-/** The distance in `POOL` between the values of successive keys. It is prime, so that no value repeats before every position was used. */
+/**
+ * The distance in `POOL` between the values of successive keys. It is prime, so that no value repeats before every
+ * position was used.
+ */
 const STRIDE = 611_953
 const SAMPLES = 1000
 

@@ -14,13 +14,21 @@ export interface Law {
   readonly error: number
 }
 
-/** A law with at most this relative error counts as a perfect fit, since two runs on a shared machine differ by that much anyway. */
+/**
+ * A law with at most this relative error counts as a perfect fit, since two runs on a shared machine differ by that
+ * much anyway.
+ */
 const NOISE = 0.1
 /** A more complex law is preferred only if its error is smaller by more than this factor. */
 const NEARER = 1.5
-/** The minimum number of points. Any law with two parameters fits two points exactly, and comes close even with three. */
+/**
+ * The minimum number of points. Any law with two parameters fits two points exactly, and comes close even with three.
+ */
 const POINTS_MIN = 3
-/** Each error is divided by the measured value, but by no less than this fraction of the largest value. This avoids a division by 0. */
+/**
+ * Each error is divided by the measured value, but by no less than this fraction of the largest value. This avoids a
+ * division by 0.
+ */
 const FLOOR = 0.01
 
 /** The simplest law that fits the points about as well as any other; undefined if there are too few points. */

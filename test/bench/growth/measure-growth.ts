@@ -13,9 +13,10 @@ const SECONDS_DEFAULT = 5
 const SETTLE_SECONDS_DEFAULT = 75
 
 /**
- * `npm run bench -- growth [partitions] [nodes] [members] [keys] [values] [--max N] [--seconds N] [--settle N]`: measures how costs grow with the
- * number of partitions, nodes, members or keys, or with the size of values. It prints tables and the formulas that fit them best, and writes files to
- * `test/bench/results`. If no part (such as `keys`) is named, it measures all five, which takes most of an hour.
+ * `npm run bench -- growth [partitions] [nodes] [members] [keys] [values] [--max N] [--seconds N] [--settle N]`:
+ * measures how costs grow with the number of partitions, nodes, members or keys, or with the size of values. It prints
+ * tables and the formulas that fit them best, and writes files to `test/bench/results`. If no part (such as `keys`) is
+ * named, it measures all five, which takes most of an hour.
  * @param say gets the output for the user, line by line
  */
 export async function measureGrowth(options: Options, say: (line: string) => void): Promise<void> {

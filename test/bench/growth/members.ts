@@ -5,13 +5,16 @@ import type { MembershipWorld } from '../../../sim/membership/world.js'
 import type { Part } from './part.js'
 
 /**
- * How long each simulated cluster runs idle, in member-seconds: a cluster of n members runs for this value / n seconds. The value is large so that
- * garbage collection of earlier clusters hardly affects the measured CPU time.
+ * How long each simulated cluster runs idle, in member-seconds: a cluster of n members runs for this value / n seconds.
+ * The value is large so that garbage collection of earlier clusters hardly affects the measured CPU time.
  */
 const IDLE_MEMBER_S = 120_000
 const REMOVED_LIMIT_MS = 300_000
 
-/** The number of members in the warm-up cluster, which runs only so that V8 compiles the code before CPU time is measured. */
+/**
+ * The number of members in the warm-up cluster, which runs only so that V8 compiles the code before CPU time is
+ * measured.
+ */
 const WARM_UP_SIZE = 100
 
 const worldOf = (size: number): MembershipWorld =>

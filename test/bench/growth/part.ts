@@ -4,7 +4,10 @@ import type { Axis } from '../plot.js'
 export interface Measure {
   /** The heading of its column, with the unit. */
   readonly label: string
-  /** The name of the plot that shows this measure, along with other measures of the same unit. If undefined, the measure is not plotted. */
+  /**
+   * The name of the plot that shows this measure, along with other measures of the same unit. If undefined, the measure
+   * is not plotted.
+   */
   readonly plot?: string
 }
 
@@ -17,11 +20,17 @@ export interface Row<Name extends string = string> {
 export interface GrowthOptions {
   /** How long each load or idle period is measured, in seconds. */
   readonly seconds: number
-  /** How long to wait before measuring an idle period, in seconds. V8 collects the garbage from startup about a minute after a process goes idle. */
+  /**
+   * How long to wait before measuring an idle period, in seconds. V8 collects the garbage from startup about a minute
+   * after a process goes idle.
+   */
   readonly settleSeconds: number
 }
 
-/** One part of the growth benchmark: it increases one quantity (the size), such as the number of nodes, and measures the cost at each size. */
+/**
+ * One part of the growth benchmark: it increases one quantity (the size), such as the number of nodes, and measures the
+ * cost at each size.
+ */
 export interface Part<Name extends string = string> {
   /** Describes the cluster and the load that are measured. */
   readonly title: string

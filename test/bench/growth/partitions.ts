@@ -50,7 +50,8 @@ export const partitions: Part<'setPerSecond' | 'getPerSecond' | 'idlePercent' | 
         })
         const { residentMib } = nodes
         await pause(settleSeconds)
-        // At least 10 s, because the kernel reports CPU time in ticks of 10 ms, and an idle process uses only a few ticks.
+        // At least 10 s, because the kernel reports CPU time in ticks of 10 ms, and an idle process uses only a few
+        // ticks.
         const idlePercent = await nodes.cpuPercent(Math.max(10, seconds))
         await nodes.kill()
         const electedSeconds = (await nodes.start()) / 1000

@@ -16,7 +16,10 @@ export function tableLine(part: Part, row?: Row): string {
   return `${(row === undefined ? part.axis : row.size.toLocaleString('en')).padEnd(Math.max(part.axis.length, 10))}${cells.join('')}`
 }
 
-/** Writes the values, fitted curves (laws) and plots of one part of the growth benchmark to files. Returns the lines to print. */
+/**
+ * Writes the values, fitted curves (laws) and plots of one part of the growth benchmark to files. Returns the lines to
+ * print.
+ */
 export function report(name: string, part: Part, rows: readonly Row[]): string[] {
   const laws: Record<string, Law | undefined> = {}
   for (const measure of Object.keys(part.measures)) laws[measure] = fitLaw(pointsOf(rows, measure))

@@ -4,11 +4,17 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 import { directoryMib, residentMib, usageOf, usedSince } from '../usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
-/** How often to check for masters (Raft leaders), in ms. More frequent checks would take CPU time that the nodes need for elections. */
+/**
+ * How often to check for masters (Raft leaders), in ms. More frequent checks would take CPU time that the nodes need
+ * for elections.
+ */
 const ASK_EVERY_MS = 50
 const LIMIT_MS = 600_000
 
-/** Three nodes on this machine, each with a replica of every partition. node1 is the preferred master: leadership returns to it. */
+/**
+ * Three nodes on this machine, each with a replica of every partition. node1 is the preferred master: leadership
+ * returns to it.
+ */
 export class ThreeNodes {
   readonly #directory = temporaryDirectory()
   readonly #partitions: number

@@ -6,7 +6,10 @@ import { ThreeNodes } from './three-nodes.js'
 const PARTITIONS = 4
 const CONNECTIONS = 64
 const KEY_COUNT_MAX = 10_000
-/** The maximum size of all values together. With large values there are fewer keys, so that writing them does not take too long. */
+/**
+ * The maximum size of all values together. With large values there are fewer keys, so that writing them does not take
+ * too long.
+ */
 const DATA_BYTES_MAX = 64 * 1024 ** 2
 
 /** `growth values`: how throughput depends on the size of the values. */

@@ -3,7 +3,9 @@ import { startEtcd } from '../peers/etcd.js'
 import { GrpcConnection } from './grpc-connection.js'
 import type { Store, StoreClient } from './store.js'
 
-/** The fields of etcd's protobuf schema that are used here. Keys and events stay bytes, because they are only counted. */
+/**
+ * The fields of etcd's protobuf schema that are used here. Keys and events stay bytes, because they are only counted.
+ */
 const { root } = protobuf.parse(`
   syntax = "proto3";
   message Header { uint32 revision = 3; }

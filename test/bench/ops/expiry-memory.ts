@@ -11,11 +11,17 @@ const BATCH_KEY_COUNT = 100
 /** Each key has a time of its own, between one and two days ahead, so none ends during the measurement. */
 const TTL_SECONDS_MIN = 86_400
 
-/** What the kernel cannot take back. `VmRSS` also has the database's mapped files, as far as they happen to have been read. */
+/**
+ * What the kernel cannot take back. `VmRSS` also has the database's mapped files, as far as they happen to have been
+ * read.
+ */
 export const anonymousMib = (pid: number): number =>
   Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
 
-/** Fills three new nodes. @returns the MiB of the largest one: the median of a sample each second, for `settleSeconds` after the last write */
+/**
+ * Fills three new nodes.
+ * @returns the MiB of the largest one: the median of a sample each second, for `settleSeconds` after the last write
+ */
 export async function memoryWithKeys(keyCount: number, expire: boolean, settleSeconds: number): Promise<number> {
   const {
     pids,

@@ -30,9 +30,9 @@ const frame = (type: number, flags: number, stream: number, payload: Buffer = Bu
   Buffer.concat([uint32(payload.length).subarray(1), Buffer.of(type, flags), uint32(stream), payload])
 
 /**
- * gRPC on a bare socket, so that the client of etcd costs as little as that of GoKeyDB; node:http2 would take processor time from etcd.
- * It is only good for this benchmark: it reads no headers, so a call has failed if it ends without a message, and it does not wait for the
- * server's window, so less than 48 KiB of requests may be under way.
+ * gRPC on a bare socket, so that the client of etcd costs as little as that of GoKeyDB; node:http2 would take processor
+ * time from etcd. It is only good for this benchmark: it reads no headers, so a call has failed if it ends without a
+ * message, and it does not wait for the server's window, so less than 48 KiB of requests may be under way.
  */
 export class GrpcConnection {
   readonly socket: Socket
@@ -110,7 +110,10 @@ export class GrpcConnection {
     this.socket.write(Buffer.concat(frames))
   }
 
-  /** HPACK (RFC 7541): POST and http from the static table, and four headers that are spelt out once, and then named by their indexes from 62 on. */
+  /**
+   * HPACK (RFC 7541): POST and http from the static table, and four headers that are spelt out once, and then named by
+   * their indexes from 62 on.
+   */
   #headersOf(path: string): Buffer {
     if (this.#known?.path === path) return this.#known.block
     const fixed = [0x83, 0x86]

@@ -61,7 +61,8 @@ async function fill(base: string, name: string, keyCount: number, expiresAt: num
 
 /**
  * Sets at a fixed rate, just before and just after the moment at which all keys end.
- * @param endAfterSeconds when the keys end, from the first write on @throws {Error} if that leaves no time for the first measurement
+ * @param endAfterSeconds when the keys end, from the first write on @throws {Error} if that leaves no time for the
+ * first measurement
  */
 export async function measureMassExpiry(keyCount: number, endAfterSeconds: number): Promise<MassExpiry> {
   const directory = temporaryDirectory()

@@ -31,7 +31,10 @@ interface Verdict {
   readonly isReached: boolean
 }
 
-/** `npm run bench -- ops`: conditional sets, listings and watches beside etcd, and what expiry costs. Returns whether all targets were reached. */
+/**
+ * `npm run bench -- ops`: conditional sets, listings and watches beside etcd, and what expiry costs. Returns whether
+ * all targets were reached.
+ */
 export async function measureOps(options: Options, say: Say): Promise<boolean> {
   const effort = effortOf(options, 5, 3, 10)
   const listerCount = options.number('--listers', 1)

@@ -6,11 +6,15 @@ export interface StoreClient {
   setAll(keys: readonly string[], value: string): Promise<void>
   /**
    * Reads all keys with a prefix and their values, linearizably.
-   * @param from a lower bound with the prefix. A new one makes a new request of the same keys, which no cache of pages has seen
+   * @param from a lower bound with the prefix. A new one makes a new request of the same keys, which no cache of pages
+   * has seen
    * @returns a function that decodes the answer and counts its keys
    */
   list(prefix: string, from?: string): Promise<() => number>
-  /** Resolves when the watch has begun. `onEvents` is told how many more changes have come. The value of each must have one `EVENT_MARK`. */
+  /**
+   * Resolves when the watch has begun. `onEvents` is told how many more changes have come. The value of each must have
+   * one `EVENT_MARK`.
+   */
   watch(prefix: string, onEvents: (count: number) => void): Promise<void>
 }
 
@@ -21,7 +25,10 @@ export const EVENT_MARK = '^'
 export interface Store {
   readonly name: string
   readonly pids: readonly number[]
-  /** @param sharing `may-share`: the clients may use one connection if the protocol can, as the threads of one program would */
+  /**
+   * @param sharing `may-share`: the clients may use one connection if the protocol can, as the threads of one program
+   * would
+   */
   connect(count: number, sharing: 'may-share' | 'apart'): { readonly clients: readonly StoreClient[]; close(): void }
   stop(): Promise<void>
 }

@@ -13,7 +13,10 @@ const LISTED_PREFIX = 'list-'
 /** Listed keys keep changing, as they do in use. Otherwise a store could just repeat its last answer. */
 const LISTED_CHANGE_EVERY_MS = 20
 const BATCH_KEY_COUNT = 100
-/** The writer waits while the watchers are this many writes behind on average. Otherwise it would take the processors from them, and pile up a backlog. */
+/**
+ * The writer waits while the watchers are this many writes behind on average. Otherwise it would take the processors
+ * from them, and pile up a backlog.
+ */
 const WRITES_AHEAD_MAX = 100
 const CONNECT_WIDTH = 50
 
@@ -51,7 +54,10 @@ function setter(client: StoreClient, key: string): () => Promise<void> {
   }
 }
 
-/** Each lister lists all keys, while a writer changes some. A lister only receives them while it is measured; the last answer is decoded afterwards. */
+/**
+ * Each lister lists all keys, while a writer changes some. A lister only receives them while it is measured; the last
+ * answer is decoded afterwards.
+ */
 async function list(
   [writer, ...clients]: readonly StoreClient[],
   keyCount: number,
@@ -76,7 +82,10 @@ async function list(
   return result
 }
 
-/** One writer, and watchers that all get each of its changes. It counts events, and times a write until the watchers have it, on average. */
+/**
+ * One writer, and watchers that all get each of its changes. It counts events, and times a write until the watchers
+ * have it, on average.
+ */
 async function watch([writer, ...watchers]: readonly StoreClient[], seconds: number): Promise<Result> {
   const prefix = newPrefix()
   const sentMs: number[] = []
@@ -121,7 +130,10 @@ async function watch([writer, ...watchers]: readonly StoreClient[], seconds: num
   return resultOf(eventCount, startMs, latenciesMs)
 }
 
-/** A store as a contender for the loads `set-if`, `list`, `list-first` and `watch`. For `watch`, `connections` is the number of watchers. */
+/**
+ * A store as a contender for the loads `set-if`, `list`, `list-first` and `watch`. For `watch`, `connections` is the
+ * number of watchers.
+ */
 export function contenderOf(store: Store, listedKeyCount: number): Contender {
   async function using<Value>(
     count: number,

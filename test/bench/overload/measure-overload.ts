@@ -14,7 +14,10 @@ import type { Counts } from './pipelines.js'
 const OWED = { succeededShare: 0.99, recoverySeconds: 5 }
 /** What the nodes can carry is their throughput with this many requests in flight. */
 const IN_FLIGHT_COUNT = 1024
-/** A second counts as full throughput from this share of the rate before, if it has no error. Single seconds differ by a tenth without any overload. */
+/**
+ * A second counts as full throughput from this share of the rate before, if it has no error. Single seconds differ by a
+ * tenth without any overload.
+ */
 const FULL_SHARE = 0.9
 /** The rate before is the mean of many seconds, because it drifts by a fifth from one to the next. */
 const SECONDS = { warmUp: 8, slowed: 2, before: 15, afterMax: 20 }
@@ -28,7 +31,9 @@ interface Plan {
   readonly layout: Layout
 }
 
-/** The counts of one second, and at its end the anonymous memory of the largest node and the requests without an answer. */
+/**
+ * The counts of one second, and at its end the anonymous memory of the largest node and the requests without an answer.
+ */
 type Second = Counts & { readonly mib: number; readonly inFlightCount: number }
 
 interface Run {

@@ -8,7 +8,10 @@ import { ResponseReader } from '../response-reader.js'
 
 /** `refused`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
 type Outcome = 'succeeded' | 'refused' | 'failed'
-/** `unsent`: due while every connection had `DEPTH_MAX` requests without an answer, so the node's back-pressure kept it out. */
+/**
+ * `unsent`: due while every connection had `DEPTH_MAX` requests without an answer, so the node's back-pressure kept it
+ * out.
+ */
 export type Counts = Record<Outcome | 'unsent', number>
 
 export interface Protocol {
@@ -62,7 +65,10 @@ interface Line {
   depth: number
 }
 
-/** Pipelined connections to one node. They stay the same when the load changes, so what an overload has left behind delays the requests after it. */
+/**
+ * Pipelined connections to one node. They stay the same when the load changes, so what an overload has left behind
+ * delays the requests after it.
+ */
 export class Pipelines {
   /** Since the start. */
   readonly counts: Counts = { succeeded: 0, refused: 0, failed: 0, unsent: 0 }

@@ -1,4 +1,6 @@
-/** The least that an HTTP request can cost in Node.js: a fixed answer to whatever arrives. Tells its parent the port. */
+/**
+ * The least that an HTTP request can cost in Node.js: a fixed answer to whatever arrives. Tells its parent the port.
+ */
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 

@@ -4,7 +4,10 @@ import { startByScript } from './scripts.js'
 
 const URLS = [1, 2, 3].map((member) => `http://127.0.0.1:1237${member}`)
 
-/** Three etcd members with fsync. The v2 API is used, because its form-encoded PUT and quorum GET do the same work as GoKeyDB's set and get. */
+/**
+ * Three etcd members with fsync. The v2 API is used, because its form-encoded PUT and quorum GET do the same work as
+ * GoKeyDB's set and get.
+ */
 export async function startEtcd(directory: string, via: 'master' | 'other'): Promise<System> {
   const { pids, stop } = startByScript('etcd.sh', directory)
   const states = await Promise.all(

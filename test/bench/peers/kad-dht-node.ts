@@ -1,6 +1,6 @@
 /**
- * One DHT node for the benchmark in `kad-dht.ts`, run as a child process: `kad-dht-node.js [MULTIADDR]`. It connects to the node at that address,
- * sends its own address to the parent process, and then runs each load that the parent sends.
+ * One DHT node for the benchmark in `kad-dht.ts`, run as a child process: `kad-dht-node.js [MULTIADDR]`. It connects to
+ * the node at that address, sends its own address to the parent process, and then runs each load that the parent sends.
  */
 import '../../../src/runtime/polyfill.js'
 import { noise } from '@chainsafe/libp2p-noise'

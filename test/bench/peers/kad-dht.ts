@@ -8,15 +8,22 @@ import type { Result } from '../load.js'
 import type { DhtLoad } from './kad-dht-node.js'
 
 const NODE = fileURLToPath(new URL('./kad-dht-node.js', import.meta.url))
-/** How long it takes until every node in a small cluster knows all others, in ms. Each node makes its first query a second after its start. */
+/**
+ * How long it takes until every node in a small cluster knows all others, in ms. Each node makes its first query a
+ * second after its start.
+ */
 const SETTLE_MS = 3000
-/** Fewer keys than for other systems: kad-dht handles only about 150 puts a second, and its work for a key does not depend on the other keys. */
+/**
+ * Fewer keys than for other systems: kad-dht handles only about 150 puts a second, and its work for a key does not
+ * depend on the other keys.
+ */
 const KEY_COUNT = 500
 
 /**
- * Starts `@libp2p/kad-dht`, the store that js-libp2p users currently choose, with every node in a process of its own, and values in memory. A put
- * goes to all nodes, which do not check whether it is the newest. The load is generated inside the first node, so that node's CPU time includes the
- * client's. There are no client connections: a load's `connections` field gives the number of requests in flight.
+ * Starts `@libp2p/kad-dht`, the store that js-libp2p users currently choose, with every node in a process of its own,
+ * and values in memory. A put goes to all nodes, which do not check whether it is the newest. The load is generated
+ * inside the first node, so that node's CPU time includes the client's. There are no client connections: a load's
+ * `connections` field gives the number of requests in flight.
  */
 export async function startKadDht(nodeCount: number, valueBytes: number): Promise<Contender> {
   const children: ChildProcess[] = []

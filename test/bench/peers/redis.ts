@@ -7,16 +7,22 @@ import { startByScript } from './scripts.js'
 const PORT = 17001
 /** redis-benchmark uses separate keys for each master. Its option `-r` is the number of keys per master. */
 const MASTERS = 3
-/** How many requests a calibration run sends. redis-benchmark takes a count, not a duration, so the measured rate is used to size the next run. */
+/**
+ * How many requests a calibration run sends. redis-benchmark takes a count, not a duration, so the measured rate is
+ * used to size the next run.
+ */
 const REQUESTS_FIRST = 20_000
-/** The average number of writes per key before the measurement. Keys are picked at random, so about one key in 150 is never written. */
+/**
+ * The average number of writes per key before the measurement. Keys are picked at random, so about one key in 150 is
+ * never written.
+ */
 const PRELOAD_FACTOR = 5
 const PRELOAD_CONNECTIONS = 64
 
 /**
- * Starts three Redis masters with a replica each, and fsync for every write. redis-benchmark generates the load. The work is not the same as for the
- * other systems: redis-benchmark uses another protocol, and connects to every master. A Redis write waits for one disk instead of a majority, and
- * can be lost in a failover.
+ * Starts three Redis masters with a replica each, and fsync for every write. redis-benchmark generates the load. The
+ * work is not the same as for the other systems: redis-benchmark uses another protocol, and connects to every master. A
+ * Redis write waits for one disk instead of a majority, and can be lost in a failover.
  */
 export function startRedisCluster(directory: string, valueBytes: number): Contender {
   const { pids, stop } = startByScript('redis-cluster.sh', directory)

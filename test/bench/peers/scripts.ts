@@ -4,8 +4,9 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /**
- * The directory of the scripts that start and stop the systems that GoKeyDB is compared with (etcd, Redis): `$GOKEYDB_PEERS`, or `../shared/peers`
- * relative to the project's directory. The URL below is relative to the compiled file in `dist/test/bench/peers`.
+ * The directory of the scripts that start and stop the systems that GoKeyDB is compared with (etcd, Redis):
+ * `$GOKEYDB_PEERS`, or `../shared/peers` relative to the project's directory. The URL below is relative to the compiled
+ * file in `dist/test/bench/peers`.
  */
 const SCRIPTS =
   process.env['GOKEYDB_PEERS'] ??
@@ -18,7 +19,10 @@ export interface ScriptedPeer {
   stop(): Promise<void>
 }
 
-/** Starts another system with its data and process ids in `directory`. Throws an error if the system or its script is missing. */
+/**
+ * Starts another system with its data and process ids in `directory`. Throws an error if the system or its script is
+ * missing.
+ */
 export function startByScript(name: string, directory: string): ScriptedPeer {
   const script = join(SCRIPTS, name)
   if (!existsSync(script)) throw new Error(`${script} is missing; GOKEYDB_PEERS can name another folder`)
@@ -34,7 +38,8 @@ export function startByScript(name: string, directory: string): ScriptedPeer {
     stopNow()
     throw new Error(`${name} did not start: ${stderr.trim()}`)
   }
-  process.prependListener('exit', stopNow) // must run before the listener that deletes the directory, as the script needs its pid files
+  // Must run before the listener that deletes the directory, as the script needs its pid files.
+  process.prependListener('exit', stopNow)
   const pids = readdirSync(directory)
     .filter((file) => file.endsWith('.pid'))
     .map((file) => Number(readFileSync(join(directory, file), 'utf8')))

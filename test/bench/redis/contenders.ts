@@ -13,14 +13,23 @@ import { redisBenchmark, redisCli } from './tools.js'
 /** The ports that redis-cluster.sh gives the masters and their replicas. */
 const MASTER_PORTS = [17001, 17002, 17003] as const
 const REPLICA_PORTS = [17004, 17005, 17006] as const
-/** redis-benchmark writes one random value to all keys. The preload and HTTP do so too, since equal values are cheaper for a disk that compresses. */
+/**
+ * redis-benchmark writes one random value to all keys. The preload and HTTP do so too, since equal values are cheaper
+ * for a disk that compresses.
+ */
 const VALUE = randomBytes(VALUE_BYTES).toString('base64url').slice(0, VALUE_BYTES)
 /** redis-benchmark's keys are a prefix and a number of this many digits. */
 const KEY_DIGITS = 12
 const KEY_PREFIX = 'key:'
-/** wrk cycles through keys that were drawn in advance, this many for each key. Then all but one key in 20,000 are among them. */
+/**
+ * wrk cycles through keys that were drawn in advance, this many for each key. Then all but one key in 20,000 are among
+ * them.
+ */
 const DRAWS_PER_KEY = 10
-/** Servers are at rest if together they use at most `cpuShareMax` of a core for `sampleMs`. After `limitMs` the next round begins anyway. */
+/**
+ * Servers are at rest if together they use at most `cpuShareMax` of a core for `sampleMs`. After `limitMs` the next
+ * round begins anyway.
+ */
 const REST = { sampleMs: 250, cpuShareMax: 0.15, limitMs: 10_000 } as const
 
 const keyOf = (prefix: string, index: number): string => prefix + String(index).padStart(KEY_DIGITS, '0')
@@ -49,8 +58,8 @@ export async function preloadGoKeyDb({ name, pids, set }: GoKeyDb, keyCount: num
 }
 
 /**
- * Starts and preloads Redis Cluster. redis-benchmark gives each master keys of its own, and `-r` counts those of one master. So `-r` is a third of
- * `keyCount` here, rounded up.
+ * Starts and preloads Redis Cluster. redis-benchmark gives each master keys of its own, and `-r` counts those of one
+ * master. So `-r` is a third of `keyCount` here, rounded up.
  */
 export async function startPreloadedRedis(
   directory: string,
@@ -145,7 +154,10 @@ function contenderOf(name: string, pids: readonly number[], run: Contender['run'
   }
 }
 
-/** Waits for work that a round left behind (LevelDB's compactions, Redis' rewrite of its log), which would slow down the other system's round. */
+/**
+ * Waits for work that a round left behind (LevelDB's compactions, Redis' rewrite of its log), which would slow down the
+ * other system's round.
+ */
 async function comeToRest(pids: readonly number[]): Promise<void> {
   for (let waitedMs = 0; waitedMs < REST.limitMs; waitedMs += REST.sampleMs) {
     const before = usageOf(pids).cpuSeconds

@@ -17,7 +17,10 @@ import type { RedisServer } from './contenders.js'
 const CONNECTIONS = 64
 const PIPELINE = 16
 const WORKLOADS = ['set', 'get'] as const
-/** The targets. `owed` is the rate that GoKeyDB must reach through the Redis protocol, as a multiple of the other side's. */
+/**
+ * The targets. `owed` is the rate that GoKeyDB must reach through the Redis protocol, as a multiple of the other
+ * side's.
+ */
 const PARTS = {
   cluster: { title: `${PIPELINE} commands at a time, beside Redis Cluster`, owed: 0.5 },
   http: { title: "one command at a time, beside GoKeyDB's HTTP", owed: 1.2 }
@@ -29,7 +32,10 @@ interface Verdict {
   readonly measurements: readonly Measurement[]
 }
 
-/** `npm run bench -- redis`: SET and GET through the Redis protocol, beside Redis Cluster and beside HTTP. Returns whether all targets were met. */
+/**
+ * `npm run bench -- redis`: SET and GET through the Redis protocol, beside Redis Cluster and beside HTTP. Returns
+ * whether all targets were met.
+ */
 export async function measureRedis(options: Options, say: Say): Promise<boolean> {
   const effort = effortOf(options, 5, 3, 10)
   const keyCount = options.number('--keys', 100_000, { max: 1_000_000 })
@@ -89,7 +95,9 @@ function chosenBy(words: readonly string[]): {
   return { parts: among(Object.keys(PARTS)), workloads: among(WORKLOADS) }
 }
 
-/** Measures one workload in alternating rounds. A failed request on either side means that the target is not reached. */
+/**
+ * Measures one workload in alternating rounds. A failed request on either side means that the target is not reached.
+ */
 async function judge(
   workload: string,
   part: keyof typeof PARTS,
@@ -120,7 +128,10 @@ async function judge(
   }
 }
 
-/** If sets have added keys, the load used other keys than the preload, and its gets found nothing. Redis may have two more, from rounding. */
+/**
+ * If sets have added keys, the load used other keys than the preload, and its gets found nothing. Redis may have two
+ * more, from rounding.
+ */
 async function checkKeys(server: RedisServer, keyCount: number): Promise<void> {
   const count = await server.countKeys()
   if (!(count >= keyCount && count <= keyCount + 2))

@@ -9,9 +9,9 @@ const PATIENCE_MS = 30_000
 const PROGRESS = /^(?:SET|GET): rps=\S+ \(overall: (\S+)\) avg_msec=.*\)\s*$/
 
 /**
- * Runs redis-benchmark for `seconds`, and takes the rate from its progress line. Its final report would be unfair: it needs a count of requests,
- * so the systems would run for different times, and with `--cluster` the run ends only at the next progress line, which lowers Redis' rate.
- * The price is that there are no percentiles: they are NaN.
+ * Runs redis-benchmark for `seconds`, and takes the rate from its progress line. Its final report would be unfair: it
+ * needs a count of requests, so the systems would run for different times, and with `--cluster` the run ends only at
+ * the next progress line, which lowers Redis' rate. The price is that there are no percentiles: they are NaN.
  * @param words the arguments that describe the server and the load
  * @throws {Error} if redis-benchmark got an error reply or lost a connection
  */

@@ -9,7 +9,10 @@ import { until } from '../../waiting.js'
 
 const CLI = new URL('../../../src/cli/index.js', import.meta.url).href
 
-/** A stand-in for main.js. The node's name selects its behaviour: `dying` exits with an error, and `stubborn` ignores SIGTERM. */
+/**
+ * A stand-in for main.js. The node's name selects its behaviour: `dying` exits with an error, and `stubborn` ignores
+ * SIGTERM.
+ */
 const FAKE = `
 import { onSupervisorGone } from ${JSON.stringify(CLI)}
 const name = process.argv.find((arg) => arg.startsWith('-node=')).slice(6)
@@ -84,7 +87,8 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
 
   test('runs all nodes, writes their logs, and on SIGINT stops them with exit code 0', async () => {
     const run = local('b')
-    await until(run.output, () => run.output().includes('/get?key=mykey')) // the last line of the output after the start
+    // The last line of the output after the start.
+    await until(run.output, () => run.output().includes('/get?key=mykey'))
     expect.match(run.output(), /^2 of 2 nodes are running/m)
     expect.match(run.output(), /^ready a http:\/\/127\.0\.0\.1:1 \/ip4\/127\.0\.0\.1\/tcp\/1\/p2p\/ID$/m)
     expect.match(run.output(), /^try: curl -X POST http:\/\/127\.0\.0\.1:1\/set/m)

@@ -61,7 +61,10 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   let urls: string[] = []
   let readers: StreamReader[] = []
   let top: Top | undefined
-  /** The master of partition 0, which is killed, and the other two of its group. On a busy machine, the master is not the preferred one. */
+  /**
+   * The master of partition 0, which is killed, and the other two of its group. On a busy machine, the master is not
+   * the preferred one.
+   */
   let [victim, second, third] = [1, 2, 3]
   const urlOf = (number: number): string => urls[number - 1] as string
   const mastersIn = ({ partitions }: Seen): string => partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')

@@ -1,4 +1,7 @@
-/** The project's own clients present a certificate to a real node. Each runs in a process of its own, since Node.js reads `NODE_EXTRA_CA_CERTS` only at its start. */
+/**
+ * The project's own clients present a certificate to a real node. Each runs in a process of its own, since Node.js
+ * reads `NODE_EXTRA_CA_CERTS` only at its start.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readClientCertificate } from '../../../src/cli/index.js'
@@ -20,7 +23,8 @@ await db.put('a', 'one')
 console.log(await db.get('a'), await db.put('b', 'two').catch((error) => error.code))
 await db.close()`
 
-// Without the certificate, a client on this machine would be an administrator. So each refusal shows that the node has seen it.
+// Without the certificate, a client on this machine would be an administrator. So each refusal shows that the node has
+// seen it.
 suite('a client with a certificate', ({ test, before, after }) => {
   let node: RunningNode
   before(async () => {

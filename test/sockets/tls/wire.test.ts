@@ -43,7 +43,10 @@ async function recordingProxy(
   return { port: (proxy.address() as AddressInfo).port, sent, answered }
 }
 
-/** Whether the bytes are TLS records from the first to the last: a type from 20 to 23, a version 3.x, a length, and that many bytes. */
+/**
+ * Whether the bytes are TLS records from the first to the last: a type from 20 to 23, a version 3.x, a length, and that
+ * many bytes.
+ */
 function isOnlyRecords(bytes: Buffer): boolean {
   let at = 0
   while (at + 5 <= bytes.length && bytes.readUInt8(at) >> 2 === 5 && bytes[at + 1] === 3)

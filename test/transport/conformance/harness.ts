@@ -3,7 +3,10 @@ import type { ChannelName, Transport, TransportInput } from '../../../src/ports/
 
 export type Input<Kind extends TransportInput['kind']> = Extract<TransportInput, { kind: Kind }>
 
-/** The transport of one process, and the inputs (events such as a received frame or a new connection) that the transport has delivered. */
+/**
+ * The transport of one process, and the inputs (events such as a received frame or a new connection) that the transport
+ * has delivered.
+ */
 export class Endpoint {
   readonly inputs: TransportInput[] = []
   /** Called for each input, before it is added to `inputs`. */
@@ -11,10 +14,16 @@ export class Endpoint {
   #transport: Transport | undefined
   #address = ''
   #isCalled = false
-  /** Violations of the `Transport` contract, checked after each test. `take` records them here because the transport could swallow a thrown error. */
+  /**
+   * Violations of the `Transport` contract, checked after each test. `take` records them here because the transport
+   * could swallow a thrown error.
+   */
   readonly faults: string[] = []
 
-  /** The transport, wrapped to check that it never delivers an input synchronously, from inside a call to one of its methods. */
+  /**
+   * The transport, wrapped to check that it never delivers an input synchronously, from inside a call to one of its
+   * methods.
+   */
   get transport(): Transport {
     if (this.#transport === undefined) throw new Error('the transport does not exist yet')
     return this.#transport

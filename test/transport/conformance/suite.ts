@@ -22,7 +22,10 @@ export async function connect(world: TransportWorld, from: Endpoint, to: Endpoin
   to.transport.trust(from.peer)
 }
 
-/** Tests the whole contract that a node's main loop relies on (`src/ports/transport.ts`), for both the real and the simulated transport. */
+/**
+ * Tests the whole contract that a node's main loop relies on (`src/ports/transport.ts`), for both the real and the
+ * simulated transport.
+ */
 export function conformance(name: string, makeWorld: () => TransportWorld): void {
   suite(`port Transport: ${name}`, ({ test, beforeEach, afterEach }) => {
     let world = makeWorld()

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url'
 
-// connect-redis's tests come in its package and run unchanged. They were written for Bun, whose test functions are those of Vitest.
+// connect-redis's tests come in its package and run unchanged. They were written for Bun, whose test functions are
+// those of Vitest.
 export default {
   resolve: {
     alias: { 'bun:test': 'vitest', './testdata/server': fileURLToPath(new URL('running-server.js', import.meta.url)) }
