@@ -95,9 +95,8 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'A replica that missed a merge carries it out later with its own outdated copies of the partitions.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/split-and-merge.ts',
-    find: 'machine === undefined || !replica.catchUpWith(command) || machine.sealed !== command.seal',
-    replace:
-      'machine === undefined || (!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
+    find: lines('!replica.catchUpWith(command) ||', '      machine.sealed !== command.seal'),
+    replace: '(!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
     more: [
       {
         file: 'src/kv/state.ts',
@@ -116,8 +115,8 @@ export const attendanceMutants: readonly Mutant[] = [
       'With an even number of replicas all of them vote: if the second of two nodes is lost, nothing works any more.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/cluster-map/group-roles.ts',
-    find: 'replicas.length % 2 === 1 ? {',
-    replace: 'replicas.length > 0 ? {',
+    find: 'replicas.length % 2 === 1',
+    replace: 'replicas.length > 0',
     scenario: 'second-node-lost',
     liveness: true,
     scenarioKind: 'moving',
@@ -156,8 +155,8 @@ export const attendanceMutants: readonly Mutant[] = [
       "A write that a third node forwards counts as that node's own, but with the number that the original node gave it.",
     breaks: 'a write is applied once, and answered with its own result',
     file: 'src/node/requests/received-requests.ts',
-    find: 'bucket, peer: origin, generation',
-    replace: 'bucket, peer: origin.length > 0 ? from : origin, generation',
+    find: 'peer: origin,',
+    replace: 'peer: origin.length > 0 ? from : origin,',
     scenario: 'pair-cut',
     seedsMax: 20
   }

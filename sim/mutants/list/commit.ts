@@ -56,20 +56,26 @@ export const commitMutants: readonly Mutant[] = [
       "A request that waits for an entry is answered with the result of the entry at the same index, even if that is a later master's.",
     breaks: 'an acknowledged write takes effect',
     file: 'src/node/replicas/awaited-results.ts',
-    find: lines(
-      'const work = this.#byPeer.get(peer)?.get(sequence)',
-      '    if (work?.generation === generation) this.#settle(work,'
-    ),
+    find: lines('const work = this.#byPeer.get(peer)?.get(sequence)', '    if (work?.generation === generation)'),
     replace: lines(
       'const waiting = [...this.#byPeer.values()].flatMap((works) => [...works.values()])',
       '    const work = this.#byPeer.get(peer)?.get(sequence) ?? waiting.find((each) => each.operation.op === result.kind)',
-      '    if (work !== undefined) this.#settle(work,'
+      '    if (work !== undefined)'
     ),
     more: [
       {
         file: 'src/node/replicas/request-queue.ts',
-        find: "this.#writes.settleProposed(failed('mastership_lost'",
-        replace: "if (this.#replica?.failure !== undefined) this.#writes.settleProposed(failed('mastership_lost'"
+        find: lines(
+          'this.#writes.settleProposed(',
+          "      failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)",
+          '    )'
+        ),
+        replace: lines(
+          'if (this.#replica?.failure !== undefined)',
+          '      this.#writes.settleProposed(',
+          "        failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)",
+          '      )'
+        )
       }
     ],
     seedsMax: 300
@@ -81,9 +87,8 @@ export const commitMutants: readonly Mutant[] = [
       'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
     breaks: 'replicas converge, and slaves answer reads',
     file: 'src/replication/append-sender.ts',
-    find: "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
-    replace:
-      "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex: toLogIndex(0), round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
+    find: lines('prevTerm,', '      commitIndex,'),
+    replace: lines('prevTerm,', '      commitIndex: toLogIndex(0),'),
     seedsMax: 20,
     liveness: true
   }

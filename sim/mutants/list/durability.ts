@@ -34,9 +34,8 @@ export const durabilityMutants: readonly Mutant[] = [
     about: 'After a restart, the last three entries that were not known to be committed are missing.',
     breaks: 'an acknowledged write survives',
     file: 'src/node/persistence/boot.ts',
-    find: 'logStart: { index, term }, entries, appliedIndex',
-    replace:
-      'logStart: { index, term }, entries: entries.slice(0, Math.max(0, this.hardState.commitIndex - index, entries.length - 3)), appliedIndex',
+    find: 'entries,',
+    replace: 'entries: entries.slice(0, Math.max(0, this.hardState.commitIndex - index, entries.length - 3)),',
     seedsMax: 100
   },
   {

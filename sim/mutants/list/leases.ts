@@ -1,3 +1,4 @@
+import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
@@ -13,8 +14,14 @@ export const leaseMutants: readonly Mutant[] = [
       'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
     breaks: 'linearizable reads',
     file: 'src/replication/leadership.ts',
-    find: 'options.clockDriftPercentMax > 0 && !this.handover.hasSentTimeoutNow && nowMs',
-    replace: 'options.clockDriftPercentMax > 0 && nowMs',
+    find: lines(
+      'return (',
+      '      options.clockDriftPercentMax > 0 &&',
+      '      !this.handover.hasSentTimeoutNow &&',
+      '      nowMs < voters.quorumValue(this.#promiseOf)',
+      '    )'
+    ),
+    replace: 'return options.clockDriftPercentMax > 0 && nowMs < voters.quorumValue(this.#promiseOf)',
     scenario: 'lease-after-handover',
     scenarioKind: 'leases',
     seedsMax: 2000
@@ -62,8 +69,8 @@ export const leaseMutants: readonly Mutant[] = [
       "A lease lasts as long as the promises, although the master's clock may be slower than those of the other nodes.",
     breaks: 'linearizable reads',
     file: 'src/replication/leases.ts',
-    find: 'return promiseMs * (100 - clockDriftPercentMax) / 100',
-    replace: 'return promiseMs * (100 - Math.min(0, clockDriftPercentMax)) / 100',
+    find: 'return (promiseMs * (100 - clockDriftPercentMax)) / 100',
+    replace: 'return (promiseMs * (100 - Math.min(0, clockDriftPercentMax))) / 100',
     scenario: 'lease-clocks-within-bound',
     scenarioKind: 'leases',
     seedsMax: 2000

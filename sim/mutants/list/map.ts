@@ -1,3 +1,4 @@
+import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
@@ -11,8 +12,8 @@ export const mapMutants: readonly Mutant[] = [
     about: 'Every node that the configuration names founds a cluster of its own.',
     breaks: 'one configuration is one cluster',
     file: 'src/cluster-map/founding.ts',
-    find: "case 'named': return at({ kind: 'waiting' })",
-    replace: "case 'named': return foundAlone(setup, record)",
+    find: "return at({ kind: 'waiting' })",
+    replace: 'return foundAlone(setup, record)',
     seedsMax: 5,
     liveness: true
   },
@@ -89,8 +90,11 @@ export const mapMutants: readonly Mutant[] = [
     about: 'A node that is missing in the map does not ask the coordinator to admit it.',
     breaks: 'a node that starts late becomes a member',
     file: 'src/node/cluster/own-admission.ts',
-    find: 'for (const peer of this.admitters()) if (this.#cluster.isAccepted(peer))',
-    replace: 'for (const peer of this.admitters()) if (this.#cluster.isAccepted(peer) && nowMs < 0)',
+    find: "if (this.#cluster.isAccepted(peer)) this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })",
+    replace: lines(
+      'if (this.#cluster.isAccepted(peer) && nowMs < 0)',
+      "        this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#name })"
+    ),
     seedsMax: 200,
     liveness: true
   }

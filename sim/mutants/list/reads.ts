@@ -99,7 +99,10 @@ export const readMutants: readonly Mutant[] = [
     breaks: 'linearizable reads',
     file: 'src/node/replicas/replica.ts',
     find: lines(
-      'if (effects.committed.length > 0) this.#parts.pace.measure(this, effects.committed, () => { this.#apply(effects.committed) })',
+      'if (effects.committed.length > 0)',
+      '      this.#parts.pace.measure(this, effects.committed, () => {',
+      '        this.#apply(effects.committed)',
+      '      })',
       '    for (const id of effects.readsReady) {'
     ),
     replace: lines(

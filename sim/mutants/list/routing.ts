@@ -44,8 +44,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write that is forwarded again gets a new number, so that both attempts are applied.',
     breaks: 'a write is applied at most once',
     file: 'src/node/requests/gateway.ts',
-    find: 'command: { sequence, write }, origin',
-    replace: 'command: { sequence: sequence + (id - firstId) * 2 ** 20, write }, origin',
+    find: 'command: { sequence, write },',
+    replace: 'command: { sequence: sequence + (id - firstId) * 2 ** 20, write },',
     more: [
       {
         file: 'src/node/requests/client-request.ts',

@@ -102,7 +102,12 @@ export const scalingMutants: readonly Mutant[] = [
     about: 'A merge that takes too long is cancelled although it was already decided.',
     breaks: 'a bucket is in one partition',
     file: 'src/cluster-map/slice-commands.ts',
-    find: "if (merge.sealedAt !== undefined) return sealedAt === undefined ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`) : unchanged(map)",
+    find: lines(
+      'if (merge.sealedAt !== undefined)',
+      '    return sealedAt === undefined',
+      "      ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)",
+      '      : unchanged(map)'
+    ),
     replace: 'if (merge.sealedAt !== undefined && sealedAt !== undefined) return unchanged(map)',
     more: [
       {
@@ -153,9 +158,14 @@ export const scalingMutants: readonly Mutant[] = [
     more: [
       {
         file: 'src/node/replicas/retired-replicas.ts',
-        find: 'hardState, voteFloor: index }, isRetired: true })',
-        replace:
-          'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: undefined } })'
+        find: 'isRetired: true',
+        replace: lines(
+          'isRetired: true,',
+          '      slice:',
+          '        buckets === undefined',
+          '          ? undefined',
+          '          : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: undefined }'
+        )
       }
     ],
     scenario: 'halves-come-back',

@@ -68,7 +68,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'The log is cut at a damaged record although later ones follow.',
     HONEST,
     'replay',
-    'hasRecordAfter(salt, file, end) || ',
+    'hasRecordAfter(salt, file, end) ||',
     ''
   ),
   mutant(
@@ -92,8 +92,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A record that a killed process left in the page cache is not made durable.',
     DURABLE,
     'writer',
-    'files.write(record.at.segment, record.at.offset, record.parts, done) }',
-    'files.readLater([], done) }'
+    'files.write(record.at.segment, record.at.offset, record.parts, done)',
+    'files.readLater([], done)'
   ),
   mutant(
     'checkpoint-before-first-file',
@@ -148,8 +148,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'After a start, a segment is emptied without the keys that only the log has.',
     DURABLE,
     'writer',
-    'this.#preparations.push((done) => { this.#writeCheckpoint',
-    'if (isNew) this.#preparations.push((done) => { this.#writeCheckpoint'
+    'this.#preparations.push((done) => {\n      this.#writeCheckpoint',
+    'if (isNew) this.#preparations.push((done) => {\n      this.#writeCheckpoint'
   ),
   mutant(
     'segment-ends-without-successor',

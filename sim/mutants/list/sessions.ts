@@ -50,13 +50,27 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'A command below the floor, whose result has been dropped, is applied again.',
     breaks: 'a write is applied at most once',
     file: 'src/kv/session.ts',
-    find: '(generation === this.#generation && sequence < this.#floor) || ',
-    replace: '',
+    find: lines(
+      'return (',
+      '      generation < this.#generation ||',
+      '      (generation === this.#generation && sequence < this.#floor) ||',
+      '      sequence > SEQUENCE_MAX',
+      '    )'
+    ),
+    replace: 'return generation < this.#generation || sequence > SEQUENCE_MAX',
     more: [
       {
         file: 'src/kv/session.ts',
-        find: 'assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, ',
-        replace: lines('if (sequence < this.#floor) return', '    assert(sequence <= SEQUENCE_MAX, ')
+        find: lines(
+          'assert(',
+          '      sequence >= this.#floor && sequence <= SEQUENCE_MAX,',
+          "      'a result is recorded only for a sequence number inside the session'",
+          '    )'
+        ),
+        replace: lines(
+          'if (sequence < this.#floor) return',
+          "    assert(sequence <= SEQUENCE_MAX, 'a result is recorded only for a sequence number inside the session')"
+        )
       }
     ],
     scenario: 'command-below-the-floor',
@@ -113,8 +127,8 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'A snapshot contains the data without the sessions.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/snapshots/snapshot-sender.ts',
-    find: 'sides === undefined ? ALL_FRONT : decodeSides(sides))) {',
-    replace: 'sides === undefined ? ALL_FRONT : decodeSides(sides)).slice(0, -1)) {',
+    find: lines('sides === undefined ? ALL_FRONT : decodeSides(sides)', '    )) {'),
+    replace: lines('sides === undefined ? ALL_FRONT : decodeSides(sides)', '    ).slice(0, -1)) {'),
     scenario: 'snapshot-slow-slave',
     seedsMax: 100
   },

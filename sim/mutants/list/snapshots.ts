@@ -28,8 +28,8 @@ export const snapshotMutants: readonly Mutant[] = [
       'A snapshot is written over the leftovers of an interrupted installation, so keys that were deleted meanwhile remain.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/snapshots/snapshot-receiver.ts',
-    find: 'commit.afterUrgentFlush(() => { this.#clear(install, 0) })',
-    replace: 'commit.afterUrgentFlush(() => { this.#clear(install, Infinity) })',
+    find: 'this.#clear(install, 0)',
+    replace: 'this.#clear(install, Infinity)',
     scenario: 'newcomer-crashes',
     seedsMax: 200
   },
@@ -39,8 +39,8 @@ export const snapshotMutants: readonly Mutant[] = [
     about: 'An old copy is deleted before a snapshot replaces it: if the master is lost meanwhile, nothing is left.',
     breaks: 'an old copy stays until the new one is complete',
     file: 'src/node/snapshots/snapshot-receiver.ts',
-    find: 'const keepsState = hasOldState && ',
-    replace: 'const keepsState = hasOldState && slice.sizeBytes < 0 && ',
+    find: 'hasOldState &&',
+    replace: lines('hasOldState &&', '      slice.sizeBytes < 0 &&'),
     scenario: 'old-copy-stays',
     seedsMax: 20
   },
@@ -84,8 +84,8 @@ export const snapshotMutants: readonly Mutant[] = [
     about: 'A replica that crashed while it was installing a snapshot treats the incomplete data as its state.',
     breaks: 'an acknowledged write survives',
     file: 'src/node/persistence/boot.ts',
-    find: "case 'installing': into.installing = decodeInstalling(meta.partition, value); return",
-    replace: "case 'installing': decodeInstalling(meta.partition, value); return",
+    find: 'into.installing = decodeInstalling(meta.partition, value)',
+    replace: 'decodeInstalling(meta.partition, value)',
     scenario: 'half-a-state-restarts',
     seedsMax: 500
   },
@@ -95,9 +95,27 @@ export const snapshotMutants: readonly Mutant[] = [
     about: 'The installation of a snapshot is not marked on the disk before the old state is cleared.',
     breaks: 'an acknowledged write survives',
     file: 'src/node/snapshots/snapshot-receiver.ts',
-    find: 'commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))',
-    replace:
-      'if (header.lastIndex < 0) commit.put(installingKey(header.partition), encodeInstalling(header.partition, { index: header.lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }))',
+    find: lines(
+      'commit.put(',
+      '      installingKey(header.partition),',
+      '      encodeInstalling(header.partition, {',
+      '        index: header.lastIndex,',
+      '        term: header.lastTerm,',
+      '        range: replica.machine.slice?.range',
+      '      })',
+      '    )'
+    ),
+    replace: lines(
+      'if (header.lastIndex < 0)',
+      '      commit.put(',
+      '        installingKey(header.partition),',
+      '        encodeInstalling(header.partition, {',
+      '          index: header.lastIndex,',
+      '          term: header.lastTerm,',
+      '          range: replica.machine.slice?.range',
+      '        })',
+      '      )'
+    ),
     scenario: 'newcomer-crashes',
     seedsMax: 500
   },

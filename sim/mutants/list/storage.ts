@@ -23,15 +23,28 @@ export const storageMutants: readonly Mutant[] = [
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/state-machines/kv-machine.ts',
     find: lines(
-      'commit.put(replicaStateKey(this.partition), encodeReplicaState(this.partition, {',
-      '      appliedIndex: applied.index, appliedTerm: applied.term, revision: this.#state.revision, keyCount: this.#state.keyCount, slice: this.#state.slice',
-      '    }))'
+      'commit.put(',
+      '      replicaStateKey(this.partition),',
+      '      encodeReplicaState(this.partition, {',
+      '        appliedIndex: applied.index,',
+      '        appliedTerm: applied.term,',
+      '        revision: this.#state.revision,',
+      '        keyCount: this.#state.keyCount,',
+      '        slice: this.#state.slice',
+      '      })',
+      '    )'
     ),
     replace: lines(
       'const record = encodeReplicaState(this.partition, {',
-      '      appliedIndex: applied.index, appliedTerm: applied.term, revision: this.#state.revision, keyCount: this.#state.keyCount, slice: this.#state.slice',
+      '      appliedIndex: applied.index,',
+      '      appliedTerm: applied.term,',
+      '      revision: this.#state.revision,',
+      '      keyCount: this.#state.keyCount,',
+      '      slice: this.#state.slice',
       '    })',
-      '    commit.afterNextFlush(() => { commit.put(replicaStateKey(this.partition), record) })'
+      '    commit.afterNextFlush(() => {',
+      '      commit.put(replicaStateKey(this.partition), record)',
+      '    })'
     ),
     seedsMax: 50
   },
@@ -207,8 +220,12 @@ export const storageMutants: readonly Mutant[] = [
       'A node that runs on a copied disk and is refused still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/persistence/boot.ts',
-    find: 'lineage: before?.unrecognisedSince === undefined ?',
-    replace: 'lineage: before === undefined || (before.unrecognisedSince ?? 0) >= 0 ?',
+    find: 'before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,',
+    replace: lines(
+      'before === undefined || (before.unrecognisedSince ?? 0) >= 0',
+      '        ? extendLineage(before?.lineage ?? noLineage, mark)',
+      '        : before.lineage,'
+    ),
     more: [
       {
         file: 'src/node/cluster/identity.ts',
@@ -280,7 +297,7 @@ export const storageMutants: readonly Mutant[] = [
       'The data of a replica that is moved away is deleted before the retirement is stored: after a crash, the replica starts with half of its data.',
     breaks: 'committed entries are never overwritten',
     file: 'src/node/replicas/retired-replicas.ts',
-    find: 'commit.afterUrgentFlush(() => { this.#clear(partition, buckets) })',
+    find: lines('commit.afterUrgentFlush(() => {', '      this.#clear(partition, buckets)', '    })'),
     replace: 'this.#clear(partition, buckets)',
     scenarioKind: 'moving',
     seedsMax: 20

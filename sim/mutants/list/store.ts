@@ -1,3 +1,4 @@
+import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
@@ -11,8 +12,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'A transaction that only reads is answered by a replica without a read index.',
     breaks: 'store-answers: a read sees every write that was acknowledged before',
     file: 'src/node/store/transact.ts',
-    find: "gateway.query(bucket, { kind: 'transaction', transaction }, options,",
-    replace: "gateway.query(bucket, { kind: 'transaction', transaction }, { ...options, consistency: 'local' },",
+    find: lines("{ kind: 'transaction', transaction },", '      options,'),
+    replace: lines("{ kind: 'transaction', transaction },", "      { ...options, consistency: 'local' },"),
     scenario: 'store-expiry',
     scenarioKind: 'store=transactions',
     seedsMax: 20
@@ -145,8 +146,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'The pages of a backup are read from the disk as it is now, not from the snapshot.',
     breaks: 'backup: a snapshot has exactly the keys of one point of its log',
     file: 'src/node/persistence/range-reader.ts',
-    find: '}, frozen?.snapshot)',
-    replace: '})',
+    find: lines('},', '      frozen?.snapshot'),
+    replace: '}',
     scenario: 'store-backups',
     scenarioKind: 'store=backups',
     seedsMax: 20
