@@ -10,7 +10,7 @@ function isDefined(source: string, name: string): boolean {
   if (member === undefined) return new RegExp(`^export (?:function|const) ${holder}\\b`, 'm').test(source)
   return (
     new RegExp(`^export (?:abstract )?class ${holder}\\b`, 'm').test(source) &&
-    new RegExp(`^  (?:readonly |get )?${member} (?:\\(|=)`, 'm').test(source)
+    new RegExp(`^  (?:readonly |get )?${member}(?:\\(| =)`, 'm').test(source)
   )
 }
 

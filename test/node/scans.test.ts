@@ -16,7 +16,7 @@ import type {
   StoreOptions
 } from '../../src/ports/index.js'
 import type { CountQuery, Expiry, LoggedWrite, Operation, QueryResult, StoreResult } from '../../protocols/kv/index.js'
-import { World } from '../../sim/world/world.js'
+import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
 import { called, transact } from './store-world.js'

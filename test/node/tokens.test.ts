@@ -9,7 +9,7 @@ import {
   TOKEN_COUNT_MAX
 } from '../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../protocols/cluster/index.js'
-import { World } from '../../sim/world/world.js'
+import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown, isReady, mapOn } from './scaling-world.js'
 

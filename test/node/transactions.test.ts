@@ -1,5 +1,5 @@
 import type { Operation } from '../../protocols/kv/index.js'
-import { World } from '../../sim/world/world.js'
+import type { World } from '../../sim/world/world.js'
 import { dataRange, ALL_BUCKETS } from '../../src/disk-format/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import { PartitionClock } from '../../src/node/replicas/partition-clock.js'

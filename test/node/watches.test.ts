@@ -1,5 +1,5 @@
 import { historyChangesRange } from '../../src/disk-format/index.js'
-import { World } from '../../sim/world/world.js'
+import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, filled, grown, isReady, placedOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, text, transact, WatchClient } from './watch-client.js'
