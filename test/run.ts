@@ -22,8 +22,8 @@ const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 600_000)
 const PROCESS_FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
 /**
- * Files that compute for long, in virtual time and without processes of their own. `npm run test:long` runs them, and
- * CI does so at a low priority beside the soak. So their cases get more time.
+ * Files that compute for long, in virtual time and without processes of their own. `npm run suite -- long` runs them,
+ * and CI does so at a low priority beside the soak. So their cases get more time.
  */
 const LONG_FILES = [
   /^test\/sim\/(scenarios-\d|kept-seeds|lying-membership|membership-interval|membership-threshold)\.test/,

@@ -1,6 +1,6 @@
 /**
- * The options of `npm run sim:mutants`, which plants bugs (mutants) in the program, and tests whether the simulator
- * finds them.
+ * The options of `npm run suite -- mutants`, which plants bugs (mutants) in the program, and tests whether the
+ * simulator finds them.
  */
 export interface MutantArguments {
   /** Mutants to try, or undefined for all of them. */
@@ -17,7 +17,7 @@ export interface MutantArguments {
   readonly isDry: boolean
 }
 
-export const USAGE = `usage: npm run sim:mutants -- [options]
+export const USAGE = `usage: npm run suite -- mutants [options]
 
 Plants one fault after the other into a copy of the compiled program and runs the simulator on it until it fails.
 Writes the table in sim/README.md. Fails if a mutant survives, or the unmodified program raises an alarm.

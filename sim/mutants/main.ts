@@ -25,7 +25,7 @@ const checkout: Checkout = { root: process.cwd(), compiled: fileURLToPath(new UR
 const README = join(checkout.root, 'sim', 'README.md')
 
 /**
- * `npm run sim:mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it.
+ * `npm run suite -- mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it.
  * @returns the exit code
  */
 async function main(args: readonly string[]): Promise<number> {

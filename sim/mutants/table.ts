@@ -1,7 +1,7 @@
 import type { Outcome } from './hunt.js'
 import type { Mutant } from './mutant.js'
 
-const BEGIN = '<!-- mutants: written by npm run sim:mutants -->'
+const BEGIN = '<!-- mutants: written by npm run suite -- mutants -->'
 const END = '<!-- /mutants -->'
 const HEAD = '| mutant | area | first run that shows it | what fired | seconds |\n| --- | --- | ---: | --- | ---: |'
 

@@ -1,6 +1,6 @@
 /**
- * `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in
- * which nodes are killed.
+ * `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run suite -- backup` has the cases
+ * in which nodes are killed.
  */
 import {
   copyFileSync,

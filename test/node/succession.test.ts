@@ -114,7 +114,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     }
   }
 
-  // `npm run test:recipes` covers a third order of events, with real processes: c is declared lost before d starts.
+  // `npm run suite -- recipes` covers a third order of events, with real processes: c is declared lost before d starts.
   for (const placement of ['the coordinator', 'the file'] as const) {
     for (const [victim, names, isDeclaredFirst] of [
       ['a', 'dbc', true],

@@ -191,7 +191,7 @@ suite('the table', ({ test }) => {
     result: { kind: 'killed', by, invariant: 'log-matching', text: '' },
     seconds: 1.6
   })
-  const document = 'before\n<!-- mutants: written by npm run sim:mutants -->\n<!-- /mutants -->\nafter\n'
+  const document = 'before\n<!-- mutants: written by npm run suite -- mutants -->\n<!-- /mutants -->\nafter\n'
 
   test('replaces the rows of the tested mutants and keeps the others, in the order of the list', () => {
     const first =

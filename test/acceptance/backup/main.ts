@@ -1,13 +1,13 @@
 /**
- * `npm run test:backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last line
- * is `N passed, N failed`.
+ * `npm run suite -- backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last
+ * line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
 import { followThePage } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'
 import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 
-const USAGE = 'npm run test:backup -- [page] [moment] [restore] [many] [--keys 1000000]    without a name: all'
+const USAGE = 'npm run suite -- backup [page] [moment] [restore] [many] [--keys 1000000]    without a name: all'
 
 function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
   const keyCount = options.number('--keys', 1_000_000)

@@ -1,7 +1,7 @@
 import { Options, UsageError } from '../../bench/options.js'
 import { crash, HOT_KEYS } from './crashes.js'
 
-const USAGE = `npm run test:crashes -- [--times 200] [--keys 20000] [--ready-ms 2000]    kill -9 of three real nodes at once, under load
+const USAGE = `npm run suite -- crashes [--times 200] [--keys 20000] [--ready-ms 2000]    kill -9 of three real nodes at once, under load
   ends with 1 if an acknowledged write was lost, a node logged an error, or a start took longer than --ready-ms`
 
 try {

@@ -1,5 +1,5 @@
 /**
- * `npm run test:monitoring`: /metrics, the alert rules and the dashboard, with the real promtool and Prometheus
+ * `npm run suite -- monitoring`: /metrics, the alert rules and the dashboard, with the real promtool and Prometheus
  * (Debian's package `prometheus`). The last line is `N passed, N failed`.
  */
 import { deepEqual, equal, ok } from 'node:assert/strict'

@@ -12,7 +12,7 @@ import { Waiting } from './waiting.js'
 import { Watch } from './watch.js'
 import type { Gap } from './watch.js'
 
-const USAGE = `npm run test:network -- [PART-OF-A-FAULT'S-NAME …] [--logs DIR]    five nodes in two networks, and what breaks between them
+const USAGE = `npm run suite -- network [PART-OF-A-FAULT'S-NAME …] [--logs DIR]    five nodes in two networks, and what breaks between them
   shows the longest time without a successful set through any node that is not cut off; ends with the totals, and with 1 where that was too long
   --logs DIR    keeps what all nodes logged until the end of a fault that failed
   needs Linux, nftables, iproute2 and the right to make network namespaces; says so and ends with 0 where something lacks`

@@ -1,9 +1,8 @@
 /**
- * `npm run test:package`: packs the last build, then installs and uses the archive as a new user would, on several
- * versions of Node.js and npm. The test builds nothing and writes nothing into the checkout, so it is safe to run while
- * other programs use `dist`, but not during a build.
+ * `npm run suite -- package`: packs the checkout, then installs and uses the archive as a new user would, on several
+ * versions of Node.js and npm.
  *
- * `npm run test:package -- ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
+ * `npm run suite -- package ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
  */
 import { lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -49,10 +48,7 @@ async function pack(): Promise<string> {
   if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
     throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
   const directory = temporaryDirectory()
-  return join(
-    directory,
-    await outputOf(start(['npm', 'pack', '--ignore-scripts', '--loglevel=warn', '--pack-destination', directory], ROOT))
-  )
+  return join(directory, await outputOf(start(['npm', 'pack', '--silent', '--pack-destination', directory], ROOT)))
 }
 
 async function install(setup: Setup, archive: string): Promise<Stranger> {

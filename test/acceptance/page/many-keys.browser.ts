@@ -1,4 +1,4 @@
-/** `PAGE_KEY_COUNT=1000000 npm run test:page -- many-keys` prints the times for a million keys. */
+/** `PAGE_KEY_COUNT=1000000 npm run suite -- page many-keys` prints the times for a million keys. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '../../harness.js'
 import { browserSuite } from './browser.js'

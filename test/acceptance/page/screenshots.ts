@@ -1,6 +1,6 @@
 /**
- * `npm run screenshots`: takes the README's two pictures of the page again, from a real cluster under load. It takes a
- * minute or two.
+ * `npm run suite -- screenshots`: takes the README's two pictures of the page again, from a real cluster under load. It
+ * takes a minute or two.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ask, getKey, setKey } from '../../process/processes.js'

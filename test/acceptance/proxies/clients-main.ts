@@ -10,7 +10,7 @@ import { ALL_PROXIES } from './other-proxies.js'
 import { isInstalled, startProxy } from './proxies.js'
 import type { Proxy } from './proxies.js'
 
-const USAGE = `npm run test:clients -- [--all] [--install] [PART-OF-A-CLIENT'S-NAME …]    real HTTP clients set and get, directly and through real proxies
+const USAGE = `npm run suite -- clients [--all] [--install] [PART-OF-A-CLIENT'S-NAME …]    real HTTP clients set and get, directly and through real proxies
   --all        a client or proxy that is not installed is a failure
   --install    first installs the missing Debian packages, as root; npm packages are only installed in a temporary folder`
 

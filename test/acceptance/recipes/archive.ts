@@ -18,7 +18,7 @@ export const QUIET_NPM = {
 
 /**
  * A shell in a copy of this checkout, including its build output. Recipes (the step-by-step guides in the docs) run
- * there, so that they cannot disturb other tests. npm does not rebuild in the copy: `npm run test:recipes` has just
+ * there, so that they cannot disturb other tests. npm does not rebuild in the copy: `npm run suite -- recipes` has just
  * built, and each build would take CPU time from other tests.
  */
 export function copyOfCheckout(): Shell {

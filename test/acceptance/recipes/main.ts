@@ -1,5 +1,5 @@
 /**
- * `npm run test:recipes -- [PART-OF-A-NAME …]` runs the recipes (step-by-step instructions) in `docs` with real
+ * `npm run suite -- recipes [PART-OF-A-NAME …]` runs the recipes (step-by-step instructions) in `docs` with real
  * processes. Linux namespaces stand in for machines. The last line of output has the totals. If a recipe needs a tool
  * that is missing here, it is skipped and the reason is printed.
  */

@@ -1,7 +1,7 @@
 /**
  * Sends the same random commands to a node and to Redis 7.0, in RESP2 and RESP3, and compares the bytes of the replies.
- * It needs `redis-server`. Usage: `npm run test:against-redis [-- ROUNDS [FIRST_ROUND]]`. A round's number is its seed.
- * The exit code is 1 if a reply differs.
+ * It needs `redis-server`. Usage: `npm run suite -- against-redis [ROUNDS [FIRST_ROUND]]`. A round's number is its
+ * seed. The exit code is 1 if a reply differs.
  *
  * What `docs/redis.md` lists as different is not sent (`random-commands.ts`). Times may differ by as much as has passed
  * between the two servers.

@@ -1,5 +1,5 @@
 /**
- * `npm run test:redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP
+ * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP
  * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
@@ -14,7 +14,7 @@ import { REDIS_TESTS } from './redis-tests.js'
 import { KEYV_CHECK, SESSION_CHECK } from './suites.js'
 import { BENCHMARK_DEFAULT_REQUEST_COUNT, benchmarkCheck, CLI_CHECKS } from './tools.js'
 
-const USAGE = `npm run test:redis -- [redis-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
+const USAGE = `npm run suite -- redis [redis-tests] [keyv] [sessions] [clients] [cli] [benchmark] [limiters] [locks] [guide] [scaling] [failover]
   Without a name: all. It needs Debian's redis-tools and tcl, and fetches the npm clients and Redis' source into node_modules/.cache.
   --requests 10000      of each command in redis-benchmark; its own default is ${BENCHMARK_DEFAULT_REQUEST_COUNT}
   --kills 3             of masters, in the part "failover"

@@ -1,6 +1,6 @@
 /**
- * `npm run test:store`: what transactions, locks, scans and watches promise, on three real nodes that are killed and
- * scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
+ * `npm run suite -- store`: what transactions, locks, scans and watches promise, on three real nodes that are killed
+ * and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
 import { fenceFrozenHolder } from './frozen-holder.js'
@@ -9,7 +9,7 @@ import { countThroughKills } from './increments.js'
 import { watchThroughInterruptions } from './interrupted-watcher.js'
 import { scanWhileScaling } from './scan-while-scaling.js'
 
-const USAGE = `npm run test:store -- [increments] [lock] [scan] [watch] [idle-watches]    without a name: all
+const USAGE = `npm run suite -- store [increments] [lock] [scan] [watch] [idle-watches]    without a name: all
   --increments 1000  --clients 20  --kills 5  --ttl 3  --keys 1000000  --interruptions 10
   idle-watches (Linux): --watches 10000  --connections 500  --partitions 16  --seconds 30`
 

@@ -1,0 +1,60 @@
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, suite } from '../harness.js'
+import { temporaryDirectory } from '../process/processes.js'
+import { SUITES } from '../suites.js'
+
+const COMMANDS = {
+  counts: 'echo 3 passed, 0 failed',
+  quiet: 'true',
+  echoes: 'printf "<%s>\\n"',
+  some: 'echo FAIL this; echo 2 passed, 4 failed; false',
+  dies: 'echo 5 passed, 0 failed; exit 3',
+  hangs: 'sleep 600 & sleep 600'
+}
+
+/** Runs `suite.js` with a table of `COMMANDS`. */
+function run(...words: string[]): { readonly code: number | null; readonly lines: string[] } {
+  const root = temporaryDirectory()
+  const rows = Object.entries(COMMANDS).map(([name, command]) => [
+    name,
+    { command, tier: name === 'counts' || name === 'quiet' ? 'rest' : 'ci', minutesMax: name === 'hangs' ? 0.001 : 1 }
+  ])
+  writeFileSync(join(root, 'package.json'), '{"type":"module"}')
+  writeFileSync(join(root, 'suites.js'), `export const SUITES = ${JSON.stringify(Object.fromEntries(rows))}`)
+  copyFileSync(new URL('../suite.js', import.meta.url), join(root, 'suite.js'))
+  const { status, stdout } = spawnSync(process.execPath, ['suite.js', ...words], { cwd: root, encoding: 'utf8' })
+  return { code: status, lines: stdout.trimEnd().split('\n') }
+}
+
+suite('the runner of suites', ({ test }) => {
+  test('adds up the totals, and counts a suite without any by its exit code', () => {
+    const { code, lines } = run('rest')
+    expect.equal([code, lines.at(-1)], [0, '4 passed, 0 failed'])
+  })
+
+  test('goes on after every kind of failure, and repeats them at the end', () => {
+    const { code, lines } = run('some', 'dies', 'hangs', 'counts')
+    expect.equal([code, lines.at(-1)], [1, '10 passed, 6 failed'])
+    expect.match(
+      lines.slice(-8).join('\n'),
+      /some: FAILED.*\n +FAIL this\n.*dies: FAILED \(exit code 3\).*\n.*\n.*hangs: FAILED \(SIGTERM\)/
+    )
+  })
+
+  test('passes arguments on to one suite, and refuses a name that it does not know', () => {
+    expect.equal(run('echoes', '--keys', 'a b').lines.slice(1, 3), ['<--keys>', '<a b>'])
+    expect.is(run('nothing').code, 1)
+  })
+})
+
+suite('.ci/run', ({ test }) => {
+  test('has exactly the suites of its tier, so that each suite runs there or with the rest', () => {
+    const steps = /^steps=\(([^)]*)\)/m.exec(readFileSync('.ci/run', 'utf8'))?.[1]?.trim().split(/\s+/)
+    expect.equal(
+      steps,
+      Object.keys(SUITES).filter((name) => SUITES[name]?.tier === 'ci')
+    )
+  })
+})

@@ -1,0 +1,96 @@
+/** Everything that can be run by name: `npm run suite -- NAME` (`suite.ts`). A new suite is a row here. */
+export interface SuiteRow {
+  /** `ci` is in the list of `.ci/run`, `rest` runs with `npm run suite -- rest`, and `tool` only by its name. */
+  readonly tier: 'ci' | 'rest' | 'tool'
+  readonly about: string
+  /** A shell command. If its last line is `N passed, N failed`, that counts; otherwise its exit code does. */
+  readonly command: string
+  /** It is stopped after so many minutes, unless it was given arguments. */
+  readonly minutesMax: number
+}
+
+const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about: string): SuiteRow => ({
+  tier,
+  minutesMax,
+  command,
+  about
+})
+const acceptance = (path: string): string => `node dist/test/acceptance/${path}.js`
+
+/** Fresh seeds come half from the commit and half from the day. */
+const freshSeeds = (kinds: Readonly<Record<string, number>>, oneDiskCount: number): string =>
+  [
+    ...Object.entries(kinds).map(([kind, count]) => `${kind} --fresh ${count} --time 5s --jobs 2 --no-progress`),
+    `segment-log --from $(date +%Y%m%d)000 --seeds ${oneDiskCount}`
+  ]
+    .map((flags) => `node --max-semi-space-size=32 dist/sim/main.js ${flags}`)
+    .join(' && ')
+
+const SEED_COUNTS = {
+  '': 40,
+  '--scaling': 20,
+  '--losses': 20,
+  '--edits': 8,
+  '--store': 10,
+  '--revocations': 8,
+  '--segments': 4
+}
+const MANY_SEED_COUNTS = Object.fromEntries(Object.entries(SEED_COUNTS).map(([kind, count]) => [kind, 10 * count]))
+/** What differs between versions of Node.js: the native module, sockets, libp2p, child processes. */
+const NODE24_TESTS = 'sim/kernel process/cluster-life storage/level-disk transport/conformance http/data sockets/tls/'
+
+export const SUITES: Readonly<Record<string, SuiteRow>> = {
+  test: row('ci', 15, 'npm test --silent', 'what "npm test" runs'),
+  lint: row('ci', 10, 'npm run lint --silent', 'the formatter, the types and the linter'),
+  slow: row(
+    'ci',
+    25,
+    'node dist/test/run.js --slow',
+    'test files that take many seconds: real processes, floods, fuzzing'
+  ),
+  seeds: row('ci', 15, freshSeeds(SEED_COUNTS, 150), 'fresh seeds of each kind in the simulator'),
+  redis: row(
+    'ci',
+    15,
+    acceptance('redis/main'),
+    "Redis' own tests, its clients and tools, and our examples (needs redis-tools, tcl)"
+  ),
+  page: row('ci', 15, acceptance('page/main'), 'the web page (needs chromium)'),
+  monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
+  package: row('ci', 10, acceptance('package/main'), 'the packed archive on Node.js 20, 22 and 24'),
+  node24: row('ci', 6, `npx -y -p node@24 node dist/test/run.js ${NODE24_TESTS}`, 'some test files on Node.js 24'),
+  long: row(
+    'rest',
+    60,
+    'node dist/test/run.js --long',
+    'test files that take minutes: all scenarios, kept seeds, lost machines'
+  ),
+  'many-seeds': row('rest', 90, freshSeeds(MANY_SEED_COUNTS, 1500), 'ten times the fresh seeds'),
+  mutants: row('rest', 240, 'node dist/sim/mutants/main.js', 'planted bugs, which the simulator must find'),
+  soak: row('rest', 20, acceptance('soak/main'), 'ten minutes in which nodes are lost and replaced under load'),
+  network: row(
+    'rest',
+    10,
+    acceptance('network/main'),
+    'faults between five nodes in two networks (needs root, iproute2, nftables)'
+  ),
+  backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
+  crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
+  store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
+  level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
+  recipes: row(
+    'rest',
+    60,
+    acceptance('recipes/main'),
+    "the README's tour and the guides, as they are written (needs root)"
+  ),
+  proxies: row('rest', 30, acceptance('proxies/main'), 'restarts behind real proxies'),
+  clients: row('rest', 30, acceptance('proxies/clients-main'), 'real HTTP clients, directly and through proxies'),
+  'against-redis': row(
+    'rest',
+    15,
+    acceptance('redis/against-redis'),
+    'random commands here and in a real Redis (needs redis-server)'
+  ),
+  screenshots: row('tool', 10, acceptance('page/screenshots'), 'takes the pictures of the page again')
+}
