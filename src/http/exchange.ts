@@ -129,12 +129,10 @@ export class Exchange extends BaseExchange {
     this.#leaveBodyQueue?.()
   }
 
-  /** Runs the route in a turn of the request's client. */
-  beginInTurn(route: () => void): void {
-    this.begin(() => {
-      this.connection.slot.inTurn(() => {
-        if (!this.settled) this.run(route)
-      })
+  /** Runs a step in a turn of the request's client, unless the request has ended by then. */
+  inTurn(step: () => void): void {
+    this.connection.slot.inTurn(() => {
+      if (!this.settled) this.run(step)
     })
   }
 

@@ -45,10 +45,10 @@ function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): v
   )
   exchange.whenSettled(
     exchange.shared.overviews.subscribe((edition, isSettled) => {
-      exchange.run(() => {
+      if (edition !== undefined && !isSettled && !exchange.shared.stopping && performance.now() < dueMs) return
+      exchange.inTurn(() => {
         if (edition === undefined) exchange.fail(STARTING)
-        else if (isSettled || exchange.shared.stopping || performance.now() >= dueMs)
-          exchange.succeedJson(textOf(edition))
+        else exchange.succeedJson(textOf(edition))
       })
     })
   )

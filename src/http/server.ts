@@ -98,8 +98,10 @@ export class HttpServer {
       const connection = shared.connections.of(request.socket)
       if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
       const exchange = new Exchange(request, response, connection, shared)
-      exchange.beginInTurn(() => {
-        route(exchange)
+      exchange.begin(() => {
+        exchange.inTurn(() => {
+          route(exchange)
+        })
       })
     }
     // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when
