@@ -1,65 +1,48 @@
 /**
- * The test runner for `npm test`. It runs every `test/**\/*.test.ts` as a separate process, from the compiled file.
- * Usage: `node dist/test/run.js [part of a path …]`, or `--long` for the files in `LONG_FILES`, which run only if they
- * are asked for.
+ * The runner of `test/**\/*.test.ts`, from the compiled files: `npm test [-- PART OF A PATH …]`, or with `--slow` or
+ * `--long` another tier (`tiers.ts`).
  *
- * Two files run at the same time. Files in a directory named `process` start whole nodes, so each of them runs alone,
- * after all others. A file passes only if it exits with 0 in time and its summary shows that at least one case ran and
- * all cases passed. Using `test.skip` from uvu (the test library) makes the file fail. A case that cannot run on this
- * machine calls the harness's `skipped` with the reason instead, and passes.
+ * The files of a folder share a process (`batch.ts`), and two processes run at the same time. A file passes only if it
+ * ends in time, and its summary shows that at least one case ran and all cases passed. Using `test.skip` from uvu (the
+ * test library) makes the file fail. A case that cannot run on this machine calls the harness's `skipped` with the
+ * reason instead, and passes.
  */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { needsOwnProcess, tierOf } from './tiers.js'
 
 const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
 /** If no filter is given and fewer files are found, the directory is wrong or the checkout is empty. */
 const FILES_MIN = 10
-/** `TEST_LIMIT_MS` overrides both of the following timeouts, for the runner's own tests and for slow machines. */
-const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 600_000)
-const PROCESS_FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
+/** It only ends files that hang. `TEST_LIMIT_MS` overrides it, for the runner's own tests and for slow machines. */
+const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
-/**
- * Files that compute for long, in virtual time and without processes of their own. `npm run suite -- long` runs them,
- * and CI does so at a low priority beside the soak. So their cases get more time.
- */
-const LONG_FILES = [
-  /^test\/sim\/(scenarios-\d|kept-seeds|lying-membership|membership-interval|membership-threshold)\.test/,
-  /^test\/node\/(overlay|tolerance|full-disks|recovery|rebalancer|succession)\.test/,
-  /^test\/overview\/simulated\.test/,
-  /^test\/cluster-map\/founding-exploration\.test/
-]
-const LONG_LIMIT_MS = 1_500_000
-const isLong = (file: string): boolean => LONG_FILES.some((pattern) => pattern.test(file))
+/** Larger batches would leave a core idle at the end. */
+const BATCH_FILES_MAX = 50
+/** What `batch.ts` prints. */
+const END_OF_FILE = '\n-- end of file --\n'
 /** Only this many characters of a file's output are kept, the newest ones. */
 const OUTPUT_SIZE_MAX = 1024 * 1024
-
-interface Outcome {
-  readonly passed: number
-  /** At least 1 if there was any problem. */
-  readonly failed: number
-  readonly problems: readonly string[]
-  readonly output: string
-}
 
 interface Ended {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
   readonly timedOut: boolean
-  readonly output: string
 }
 
-/** The files that are running, as `process.kill` names them: negative for a process group. */
+const totals = { passed: 0, failed: 0 }
+/** The leaders of the process groups that are running. */
 const running = new Set<number>()
 
 async function main(filters: readonly string[]): Promise<number> {
   const all = findTests()
   const matches = (file: string, filter: string): boolean =>
-    filter === '--long' ? isLong(file) : file.includes(filter)
+    filter.startsWith('--') ? `--${tierOf(file)}` === filter : file.includes(filter)
   const files = all.filter((file) =>
-    filters.length === 0 ? !isLong(file) : filters.some((filter) => matches(file, filter))
+    (filters.length === 0 ? ['--quick'] : filters).some((filter) => matches(file, filter))
   )
   const unmatched = filters.filter((filter) => !all.some((file) => matches(file, filter)))
   if (unmatched.length > 0 || (filters.length === 0 && files.length < FILES_MIN)) {
@@ -71,21 +54,20 @@ async function main(filters: readonly string[]): Promise<number> {
     console.log('0 passed, 1 failed')
     return 1
   }
-  const alone = files.filter((file) => file.includes('/process/'))
-  const together = files.filter((file) => !alone.includes(file))
-  const outcomes: Outcome[] = []
-  const queue = [...together]
+  // Nodes start sooner from the bundle, which pays only for many files.
+  if (files.length >= FILES_MIN && existsSync('build.js'))
+    spawnSync(process.execPath, ['build.js'], { stdio: 'inherit' })
+  for (const file of files.filter((each) => !existsSync(compiledOf(each))))
+    tell(file, 0, '', [`${compiledOf(file)} is not there: run npm run build`])
+  const queue = batchesOf(files.filter((file) => existsSync(compiledOf(file))))
   await Promise.all(
     Array.from({ length: CONCURRENCY }, async () => {
-      for (let file = queue.shift(); file !== undefined; file = queue.shift())
-        outcomes.push(await runAndTell(file, isLong(file) ? LONG_LIMIT_MS : FILE_LIMIT_MS))
+      for (let batch = queue.shift(); batch !== undefined; batch = queue.shift())
+        while (batch.length > 0) await runBatch(batch)
     })
   )
-  for (const file of alone) outcomes.push(await runAndTell(file, PROCESS_FILE_LIMIT_MS))
-  const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0)
-  const failed = outcomes.reduce((sum, outcome) => sum + outcome.failed, 0)
-  console.log(`${passed} passed, ${failed} failed`)
-  return failed === 0 && passed > 0 ? 0 : 1
+  console.log(`${totals.passed} passed, ${totals.failed} failed`)
+  return totals.failed === 0 && totals.passed > 0 ? 0 : 1
 }
 
 /** Paths such as `test/kv/state.test.ts`, sorted. */
@@ -97,84 +79,62 @@ function findTests(): string[] {
     .sort()
 }
 
-async function runAndTell(file: string, limitMs: number): Promise<Outcome> {
-  const startMs = performance.now()
-  const compiled = join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
-  const outcome = existsSync(compiled)
-    ? judge(await runFile(compiled, limitMs, isLong(file)), limitMs)
-    : { passed: 0, failed: 1, problems: [`${compiled} is not there: run npm run build`], output: '' }
-  const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
-  console.log(
-    `${outcome.failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${outcome.passed}/${outcome.passed + outcome.failed}  ${seconds} s`
-  )
-  for (const [line] of outcome.output.matchAll(/^skipped: .*$/gm)) console.log(`     ${line}`)
-  if (outcome.failed > 0) {
-    for (const problem of outcome.problems) console.log(`     ${problem}`)
-    console.log(outcome.output.trimEnd().replace(/^/gm, '     | '))
-  }
-  return outcome
-}
+const compiledOf = (file: string): string =>
+  join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
 
-function judge({ code, signal, timedOut, output }: Ended, limitMs: number): Outcome {
-  let total = 0
-  let passed = 0
-  let skipped = 0
-  for (const match of output.matchAll(/^ {2}Total: {5}(\d+)\n {2}Passed: {4}(\d+)\n {2}Skipped: {3}(\d+)$/gm)) {
-    total += Number(match[1])
-    passed += Number(match[2])
-    skipped += Number(match[3])
+/** The largest come first. */
+function batchesOf(files: readonly string[]): string[][] {
+  const batches: string[][] = []
+  const open = new Map<string, string[]>()
+  for (const file of files) {
+    const group = needsOwnProcess(file) || tierOf(file) === 'long' ? file : dirname(file)
+    const batch = open.get(group) ?? []
+    if (batch.push(file) === 1) batches.push(batch)
+    open.set(group, batch.length < BATCH_FILES_MAX ? batch : [])
   }
-  const problems: string[] = []
-  if (timedOut) problems.push(`was not over after ${limitMs / 1000} s and was killed`)
-  else if (signal !== null) problems.push(`was ended by ${signal}`)
-  else if (code !== 0) problems.push(`exited with ${code ?? 'nothing'}`)
-  if (total === 0) problems.push('ran no case to its end')
-  if (skipped > 0) problems.push(`skipped ${skipped} cases`)
-  const failed = Math.max(total - passed, problems.length > 0 ? 1 : 0)
-  return { passed, failed, problems, output }
+  return batches.sort((a, b) => b.length - a.length)
 }
 
 /**
- * Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. A long file
- * stays in this session, because Linux may share the processors equally between sessions, whatever their priorities.
+ * Runs files in one process, until one fails, and takes them out of `files`. How the process ends counts for the last
+ * of them. It leads a process group, whose remaining processes are ended afterwards.
  */
-async function runFile(compiled: string, limitMs: number, isLongFile: boolean): Promise<Ended> {
-  const environment: NodeJS.ProcessEnv = {
-    ...process.env,
-    NO_COLOR: '1',
-    ...(isLongFile && { TEST_CASE_LIMIT_MS: String(limitMs) })
-  }
-  delete environment['FORCE_COLOR']
-  const child = spawn(process.execPath, [compiled], {
-    detached: !isLongFile,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: environment
-  })
-  if (child.pid === undefined) return { code: null, signal: null, timedOut: false, output: 'could not be started' }
-  const pid = isLongFile ? child.pid : -child.pid
+async function runBatch(files: string[]): Promise<void> {
+  const env: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1' }
+  delete env['FORCE_COLOR']
+  if (files.some((file) => tierOf(file) === 'long')) env['TEST_CASE_LIMIT_MS'] = String(FILE_LIMIT_MS)
+  const args = [...(files.length > 1 ? [join(COMPILED_DIRECTORY, 'batch.js')] : []), ...files.map(compiledOf)]
+  const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env })
+  const { pid } = child
+  if (pid === undefined) return tell(files.shift() as string, 0, '', ['could not be started'])
   running.add(pid)
-  let output = ''
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8')
-    stream.on('data', (chunk: string) => {
-      output = `${output}${chunk}`.slice(-OUTPUT_SIZE_MAX)
-    })
-  }
-  let timedOut = false
+  let [output, startMs, timedOut] = ['', performance.now(), false]
   const timer = setTimeout(() => {
     timedOut = true
     kill(pid)
-  }, limitMs)
-  const { code, signal } = await new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve) => {
-    child.on('exit', (exitCode, exitSignal) => {
-      if (!isLongFile) kill(pid)
-      // the rest of the output comes before `close`, unless a process outside the group keeps the pipes open
-      const patience = setTimeout(() => {
-        resolve({ code: exitCode, signal: exitSignal })
-      }, 2000)
+  }, FILE_LIMIT_MS)
+  const endFile = (problems: string[], text: string): void => {
+    tell(files.shift() as string, performance.now() - startMs, text, problems)
+    startMs = performance.now()
+  }
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (chunk: string) => {
+      output = `${output}${chunk}`.slice(-OUTPUT_SIZE_MAX)
+      for (let at = output.indexOf(END_OF_FILE); at >= 0 && files.length > 1; at = output.indexOf(END_OF_FILE)) {
+        endFile([], output.slice(0, at))
+        output = output.slice(at + END_OF_FILE.length)
+        timer.refresh()
+      }
+    })
+  }
+  const ended = await new Promise<Ended>((resolve) => {
+    child.on('exit', (code, signal) => {
+      kill(pid)
+      // The rest of the output comes before `close`, unless a process outside the group keeps the pipes open.
+      const patience = setTimeout(resolve, 2000, { code, signal, timedOut })
       child.on('close', () => {
         clearTimeout(patience)
-        resolve({ code: exitCode, signal: exitSignal })
+        resolve({ code, signal, timedOut })
       })
     })
   })
@@ -182,12 +142,38 @@ async function runFile(compiled: string, limitMs: number, isLongFile: boolean): 
   running.delete(pid)
   child.stdout.destroy()
   child.stderr.destroy()
-  return { code, signal, timedOut, output }
+  endFile(problemsOf(ended), output)
+}
+
+function problemsOf({ code, signal, timedOut }: Ended): string[] {
+  if (timedOut) return [`was not over after ${FILE_LIMIT_MS / 1000} s and was killed`]
+  if (signal !== null) return [`was ended by ${signal}`]
+  return code === 0 ? [] : [`exited with ${code ?? 'nothing'}`]
+}
+
+/** Counts and prints the result of a file. */
+function tell(file: string, ms: number, output: string, problems: string[]): void {
+  let [total, passed, skipped] = [0, 0, 0]
+  for (const match of output.matchAll(/^ {2}Total: {5}(\d+)\n {2}Passed: {4}(\d+)\n {2}Skipped: {3}(\d+)$/gm)) {
+    total += Number(match[1])
+    passed += Number(match[2])
+    skipped += Number(match[3])
+  }
+  if (total === 0) problems.push('ran no case to its end')
+  if (skipped > 0) problems.push(`skipped ${skipped} cases`)
+  const failed = Math.max(total - passed, problems.length > 0 ? 1 : 0)
+  totals.passed += passed
+  totals.failed += failed
+  console.log(`${failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${passed}/${passed + failed}  ${(ms / 1000).toFixed(1)} s`)
+  for (const [line] of output.matchAll(/^skipped: .*$/gm)) console.log(`     ${line}`)
+  if (failed === 0) return
+  for (const problem of problems) console.log(`     ${problem}`)
+  console.log(output.trimEnd().replace(/^/gm, '     | '))
 }
 
 function kill(pid: number): void {
   try {
-    process.kill(pid, 'SIGKILL')
+    process.kill(-pid, 'SIGKILL')
   } catch {
     return // no process is left
   }

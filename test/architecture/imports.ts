@@ -135,7 +135,7 @@ function checkPackage(path: string, text: string, line: number, rules: RoomRules
         .split('/')
         .slice(0, text.startsWith('@') ? 2 : 1)
         .join('/')
-  if (name === 'uvu' && path !== 'test/harness.ts') {
+  if (name === 'uvu' && path !== 'test/harness.ts' && path !== 'test/batch.ts') {
     report(line, 'harness', 'uvu passes falsely in several ways; import { suite, expect } from test/harness.js')
   }
   if (rules === undefined) return

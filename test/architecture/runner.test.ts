@@ -6,8 +6,6 @@ import { fileURLToPath } from 'node:url'
 import { expect, suite } from '../harness.js'
 import { until } from '../waiting.js'
 
-const RUNNER = fileURLToPath(new URL('../run.js', import.meta.url))
-const HARNESS = fileURLToPath(new URL('../harness.js', import.meta.url))
 const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url))
 /** Each case starts several processes, and the machine may be busy. */
 const LIMIT_MS = 60_000
@@ -24,8 +22,8 @@ function plant(files: Readonly<Record<string, string | null>>, fill = 10): strin
   const fillers = Object.fromEntries(Array.from({ length: fill }, (_, index) => [`fill/f${index}`, PASSING]))
   mkdirSync(join(root, 'dist/test'), { recursive: true })
   mkdirSync(join(root, 'test'), { recursive: true })
-  copyFileSync(RUNNER, join(root, 'dist/test/run.js'))
-  copyFileSync(HARNESS, join(root, 'dist/test/harness.js'))
+  for (const name of ['run.js', 'batch.js', 'tiers.js', 'harness.js'])
+    copyFileSync(new URL(`../${name}`, import.meta.url), join(root, 'dist/test', name))
   symlinkSync(nearestModules(), join(root, 'node_modules'))
   writeFileSync(join(root, 'package.json'), '{"type":"module"}')
   for (const [name, body] of Object.entries({ ...fillers, ...files })) {
@@ -102,14 +100,14 @@ suite('the test runner', ({ test }) => {
   test(
     'fails for every way in which a file can fail, and gives the reason',
     () => {
-      const root = plant(Object.fromEntries(FAILING.map(({ name, body }) => [`bad/${name}`, body])), 0)
+      const root = plant(Object.fromEntries(FAILING.map(({ name, body }) => [`bad/${name}/it`, body])), 0)
       try {
         const { code, lines } = run(root, ['bad/'])
         const output = lines.join('\n')
         expect.is(code, 1, output)
         expect.is(lines.at(-1), '3 passed, 8 failed', output)
         for (const { name, says, score } of FAILING) {
-          const at = lines.findIndex((line) => line.startsWith(`FAIL test/bad/${name}.test.ts  ${score} `))
+          const at = lines.findIndex((line) => line.startsWith(`FAIL test/bad/${name}/it.test.ts  ${score} `))
           expect.ok(at >= 0, `${name} did not fail with ${score}:\n${output}`)
           expect.ok(lines[at + 1]?.includes(says) === true, `${name}: "${says}" is not said:\n${output}`)
         }
@@ -182,25 +180,31 @@ suite('the test runner', ({ test }) => {
     { limitMs: LIMIT_MS }
   )
 
-  test(
-    'runs files that start processes one at a time, after all others',
-    () => {
-      const mark = (name: string): string =>
-        `import { appendFileSync as a } from 'node:fs'\nsuite('x', (s) => { s.test('a', async () => { a('order', '${name}< '); await new Promise((r) => { setTimeout(r, 150) }); a('order', '${name}> ') }) })`
-      const root = plant(
-        { 'a/process/p': mark('p'), 'a/process/q': mark('q'), 'z/last': mark('z'), 'z/more': mark('m') },
-        0
-      )
-      try {
-        run(root, ['a/', 'z/'])
-        const order = spawnSync('cat', [join(root, 'order')], { encoding: 'utf8' }).stdout.trim()
-        expect.match(order, /p< p> q< q>$/)
-      } finally {
-        rmSync(root, { recursive: true, force: true })
-      }
-    },
-    { limitMs: LIMIT_MS }
-  )
+  test('lets the files of a folder share a process, and goes on in another after one has failed or died', () => {
+    const counts = (count: number): string =>
+      `suite('x', (s) => { s.test('a', () => { expect.is(globalThis.count = (globalThis.count ?? 0) + 1, ${count}) }) })`
+    const root = plant(
+      {
+        'x/a': counts(1),
+        'x/b': counts(2),
+        'x/c': counts(0),
+        'x/d': counts(1),
+        'x/e': 'process.exit(0)',
+        'x/f': counts(1),
+        'x/g': '',
+        'x/process/a': counts(1),
+        'x/process/b': counts(1)
+      },
+      0
+    )
+    try {
+      const { lines } = run(root, ['x/'])
+      const failed = lines.flatMap((line) => /^FAIL test\/x\/(\w)/.exec(line)?.[1] ?? [])
+      expect.equal([failed, lines.at(-1)], [['c', 'e', 'g'], '6 passed, 3 failed'], lines.join('\n'))
+    } finally {
+      rmSync(root, { recursive: true, force: true })
+    }
+  })
 
   test(
     'kills a file that does not end in time, with all its processes, even if every case passed',

@@ -1,0 +1,81 @@
+/** Which test files `npm test` leaves out. It runs all others, and has five minutes for them on two cores. */
+export type Tier = 'quick' | 'slow' | 'long'
+
+/** `npm run suite -- slow`, which CI runs. Each is the beginning of a path below `test`. */
+const SLOW: readonly string[] = [
+  'access/fuzz.',
+  'access/process/',
+  'access/turns.',
+  'architecture/runner.',
+  'architecture/harness.',
+  'backup/commands.',
+  'cli/process/local.',
+  'cli/process/data.',
+  'lab/process/',
+  'lab/scenario.',
+  'membership/overlay-world.',
+  'node/apply-pace.',
+  'node/coordinator-limits.',
+  'node/many-large-values.',
+  'node/map-watch.',
+  'node/newcomer.',
+  'node/survey.',
+  'node/hostile-members.',
+  'node/restless.',
+  'node/unreached-members.',
+  'node/old-copies.',
+  'node/firewalls.',
+  'node/refilled-slave.',
+  'node/spare-copies.',
+  'overview/process/',
+  'overview/routes.',
+  'process/building-page.',
+  'process/bulk.',
+  'process/close-hint.',
+  'process/command-line.',
+  'process/growing.',
+  'process/large-values.',
+  'process/leaving.',
+  'process/memory-limit.',
+  'process/moving-cluster.',
+  'process/relocation.',
+  'process/sample-cluster.',
+  'process/small-disk.',
+  'process/two-halves.',
+  'replication/chaos.',
+  'runtime/young-generation.',
+  'sim/run.',
+  'sim/shrink.',
+  'sim/linearizability-histories.',
+  'transport/dialing.',
+  'transport/strangers.'
+]
+
+/** `npm run suite -- long`, which runs with the rest. */
+const LONG: readonly string[] = [
+  'cluster-map/founding-exploration.',
+  'node/full-disks.',
+  'node/overlay.',
+  'node/rebalancer.',
+  'node/recovery.',
+  'node/succession.',
+  'node/tolerance.',
+  'overview/simulated.',
+  'process/machine-lost-page.',
+  'sim/kept-seeds.',
+  'sim/lying-membership.',
+  'sim/membership-interval.',
+  'sim/membership-threshold.',
+  'sim/scenarios-'
+]
+
+/**
+ * Files that measure or change their whole process, and so share it with no other. So do all in a folder named
+ * `process`.
+ */
+const APART: readonly string[] = ['runtime/']
+
+const has = (list: readonly string[], file: string): boolean => list.some((start) => file.startsWith(`test/${start}`))
+
+export const tierOf = (file: string): Tier => (has(LONG, file) ? 'long' : has(SLOW, file) ? 'slow' : 'quick')
+export const needsOwnProcess = (file: string): boolean => file.includes('/process/') || has(APART, file)
