@@ -33,17 +33,21 @@ export function load(directory: string, name: string) {
  * run.
  */
 export function directedScenarios(share: number): void {
-  suite(`directed scenarios, share ${share} of ${SHARES}`, ({ test }) => {
-    for (const name of filesOf('scenarios').filter((_, i) => i % SHARES === share - 1)) {
-      test(
-        `${name} has the expected result`,
-        async () => {
-          const seed = String(share)
-          const result = await runScenario(load('scenarios', name), { seed })
-          expect.equal(result.violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
-        },
-        { limitMs: 60_000 }
-      )
+  runsAsExpected(
+    `directed scenarios, share ${share} of ${SHARES}`,
+    String(share),
+    filesOf('scenarios').filter((_, i) => i % SHARES === share - 1)
+  )
+}
+
+/** @param names files in `sim/scenarios` */
+export function runsAsExpected(title: string, seed: string, names: readonly string[]): void {
+  suite(title, ({ test }) => {
+    for (const name of names) {
+      test(`${name} has the expected result`, async () => {
+        const result = await runScenario(load('scenarios', name), { seed })
+        expect.equal(result.violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
+      })
     }
   })
 }

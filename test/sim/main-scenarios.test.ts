@@ -1,0 +1,15 @@
+/** One scenario for each promise. `npm run suite -- long` runs all of them. */
+import { runsAsExpected } from './scenario-runs.js'
+
+runsAsExpected('the main scenarios', '5', [
+  'figure-8.yaml',
+  'isolate-master-read-old-leader.yaml',
+  'power-fail-all.yaml',
+  'retry-across-master-change.yaml',
+  'rolling-restart.yaml',
+  'late-node-snapshot.yaml',
+  'scale-up-and-down.yaml',
+  'store-expiry.yaml',
+  'store-scans-and-watches.yaml',
+  'token-revoked-unheard.yaml'
+])
