@@ -32,7 +32,7 @@ cluster:
   # fallback_secret: "the previous or the next secret"
   # fallback_secret_file: ./other-cluster-secret
   #   A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or
-  #   remove the secret without a stop: see docs/the-secret.md. Default: none.
+  #   remove the secret without a stop: see docs/how-to/the-secret.md. Default: none.
   # fallback_without_secret: false
   #   If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while
   #   you introduce or remove the secret, instead of a fallback secret. Default false.
@@ -65,7 +65,7 @@ network:
   # require_token: true
   #   With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and
   #   those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP
-  #   proxy or a sidecar makes strangers look local (docs/security.md).
+  #   proxy or a sidecar makes strangers look local (docs/reference/security.md).
   # access_log: true
   #   With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and
   #   values. That costs speed. Default false. Administrative acts are logged in any case.
@@ -74,7 +74,7 @@ network:
   # client_connections_max: 100
   #   What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is
   #   a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node
-  #   has, except a reserve for the others (docs/security.md).
+  #   has, except a reserve for the others (docs/reference/security.md).
   # hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999}
   #   Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or
   #   none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p
@@ -91,13 +91,13 @@ network:
   # drain: 3s
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see
-  #   docs/behind-a-proxy.md.
+  #   docs/how-to/behind-a-proxy.md.
   # tls:
   #   cert: ./tls/cert.pem
   #   key: ./tls/key.pem
   #     PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working
   #     directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may
-  #     do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md.
+  #     do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/how-to/tls.md.
   #     Default: none, so nothing is encrypted between clients and nodes.
   #   ca: ./tls/clients-ca.pem
   #     A PEM file with the certificate authorities whose certificates clients may present; they need not present one.

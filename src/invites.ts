@@ -1,4 +1,4 @@
-/** Makes invites on a member, and uses one on a new node (`docs/security.md`, "Nodes"). */
+/** Makes invites on a member, and uses one on a new node (`docs/reference/security.md`, "Nodes"). */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { toClusterId, toEpoch, toPeerId, withPeer } from './base/index.js'

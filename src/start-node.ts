@@ -320,7 +320,7 @@ function announcedUrl(
 function warnIfOpen({ secret, fallback, isInsecure }: StartSettings, needsInvites: boolean, log: Logger): void {
   if (isInsecure)
     log.warn(
-      "--insecure is set: ANYONE who can reach this node's port for clients can read, write and administer everything, without a token (docs/security.md)"
+      "--insecure is set: ANYONE who can reach this node's port for clients can read, write and administer everything, without a token (docs/reference/security.md)"
     )
   if (secret === undefined) {
     if (!needsInvites)
@@ -330,8 +330,8 @@ function warnIfOpen({ secret, fallback, isInsecure }: StartSettings, needsInvite
   } else if (fallback !== undefined) {
     log.warn(
       fallback.secret === undefined
-        ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
-        : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/the-secret.md describes'
+        ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/how-to/the-secret.md describes'
+        : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/how-to/the-secret.md describes'
     )
   }
 }

@@ -1,4 +1,4 @@
-# Three GoKeyDB nodes as a StatefulSet. ../run-it-for-good.md says how to make the image and the Secret "gokeydb" that it needs.
+# Three GoKeyDB nodes as a StatefulSet. ../how-to/run-it-for-good.md says how to make the image and the Secret "gokeydb" that it needs.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus (../metrics.md). They assume one job for each cluster, whose name begins with "gokeydb".
+# Alert rules for Prometheus (../reference/metrics.md). They assume one job for each cluster, whose name begins with "gokeydb".
 # critical: some keys cannot be read or written, or soon cannot. warning: needs attention within hours.
 groups:
   - name: gokeydb-availability
@@ -161,7 +161,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit. Beyond it, clients wait or are refused.'
-          action: Look up the queue in the section "Queues" of docs/metrics.md, which says what fills each one and what helps.
+          action: Look up the queue in the section "Queues" of docs/reference/metrics.md, which says what fills each one and what helps.
 
       # Not process_resident_memory_bytes: it includes the database's mapped files, which the kernel takes back as needed.
       - alert: GoKeyDBMemoryNearLimit
@@ -178,7 +178,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
-          action: Replace the files of the certificate and its key (docs/tls.md). The node reads them again without a restart.
+          action: Replace the files of the certificate and its key (docs/how-to/tls.md). The node reads them again without a restart.
 
       - alert: GoKeyDBCertificateNotReloaded
         expr: gokeydb_tls_reload_failed == 1

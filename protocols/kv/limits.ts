@@ -17,7 +17,7 @@ export const VALUE_SIZE_BYTES_MAX = MIB
 export const KV_FRAME_SIZE_BYTES_MAX = 8 * MIB
 /**
  * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently
- * (`docs/measured.md`, "Many messages in one send"), and decoded in a few ms.
+ * (`docs/internals/measured.md`, "Many messages in one send"), and decoded in a few ms.
  */
 export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 

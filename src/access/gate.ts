@@ -150,7 +150,9 @@ export class Gate {
   /** Notes that a client was turned away. One without an address had gone already, and may have been local. */
   noteRefusal(address: string | undefined): void {
     if (address !== undefined)
-      this.log.warn('a client without a valid token was refused (docs/security.md)', { clientAddress: address })
+      this.log.warn('a client without a valid token was refused (docs/reference/security.md)', {
+        clientAddress: address
+      })
   }
 
   #holderOf(secret: string, user: string | undefined): Principal | KvErrorDetail {

@@ -1,6 +1,6 @@
 /**
- * The layout of a backup file (`docs/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old files must
- * stay readable.
+ * The layout of a backup file (`docs/how-to/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old
+ * files must stay readable.
  */
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'

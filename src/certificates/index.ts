@@ -1,5 +1,6 @@
 /**
- * The certificates of a node's ports for clients: making and checking them, and following their files (`docs/tls.md`).
+ * The certificates of a node's ports for clients: making and checking them, and following their files
+ * (`docs/how-to/tls.md`).
  */
 export { checkCredentials, type Credentials, type TlsFileKind, type TlsFiles } from './credentials.js'
 export { selfSigned } from './self-signed.js'

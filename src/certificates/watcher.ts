@@ -98,7 +98,7 @@ export class CredentialsWatcher {
     })
     this.#reloadProblem = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
     if (this.#reloadProblem !== undefined)
-      this.#log.warn('the TLS files have changed, but not all of them can be used (docs/tls.md)', {
+      this.#log.warn('the TLS files have changed, but not all of them can be used (docs/how-to/tls.md)', {
         problem: this.#reloadProblem
       })
     if (JSON.stringify(credentials.texts) === JSON.stringify(this.#credentials.texts)) return

@@ -93,7 +93,7 @@ A write with --fenced is in the database of the lock; all other commands still n
     usage: 'check [HOST:PORT]',
     summary: 'says in one line whether all is well, for monitors and people',
     details: `Exit codes, as those of monitoring plugins: 0 ok, 1 warning, 2 critical (some keys cannot be used), 3 unknown (no answer,
-or bad usage). With --json it prints every finding, with what happens next. See docs/is-it-well.md.`
+or bad usage). With --json it prints every finding, with what happens next. See docs/how-to/is-it-well.md.`
   },
   doctor: {
     usage: 'doctor [HOST:PORT | flags]',
@@ -150,7 +150,8 @@ The cluster continues with the remaining copies; the newest writes may be missin
   gokeydb backup monday.backup --base sunday.backup      only what has changed; keep both files
   gokeydb backup - | gzip > all.backup.gz
 
-It needs an administrator's rights. An older FILE is replaced only once the new one is complete. See docs/backup.md.`
+It needs an administrator's rights. An older FILE is replaced only once the new one is complete.
+See docs/how-to/backup.md.`
   },
   restore: {
     usage: 'restore FILE…|-',
@@ -158,7 +159,7 @@ It needs an administrator's rights. An older FILE is replaced only once the new 
     completes: 'file',
     details: `Name the full backup, then the incremental ones in their order; or only the last one, if the others are beside it.
 All files are checked before anything is changed. Stop the clients first.
-Revisions and tokens are not restored: see docs/backup.md.
+Revisions and tokens are not restored: see docs/how-to/backup.md.
 
 Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it with --replace.`
   },
@@ -175,7 +176,8 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
   gokeydb token create ops --admin
   gokeydb token revoke web                                                     ends its requests and watches on every node
 
-A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN. See docs/security.md.`,
+A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN.
+See docs/reference/security.md.`,
     words: ['create', 'list', 'revoke']
   },
   invite: {
@@ -186,7 +188,8 @@ A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it 
   gokeydb invite cancel       cancels all unused invites
   gokeydb invite off          does so too, and admits nodes without an invite again
 
-From the first invite on, only invited nodes are admitted. The secret alone is then not enough. See docs/security.md.`,
+From the first invite on, only invited nodes are admitted. The secret alone is then not enough.
+See docs/reference/security.md.`,
     words: ['list', 'cancel', 'off']
   },
   join: {
@@ -208,7 +211,7 @@ It also cancels all unused invites, and only invited nodes are admitted from the
     details: `  gokeydb tls self-signed --host 10.0.0.1 --host 10.0.0.2 --host db.example.org
 
 One pair serves all nodes if it names them all; localhost is always named. No file is overwritten.
-It prints the lines for config.yaml, and how clients trust the certificate. See docs/tls.md.`,
+It prints the lines for config.yaml, and how clients trust the certificate. See docs/how-to/tls.md.`,
     words: ['self-signed']
   },
   sim: {

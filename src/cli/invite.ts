@@ -1,4 +1,4 @@
-/** `gokeydb invite` and `gokeydb revoke` (`docs/security.md`, "Nodes"). */
+/** `gokeydb invite` and `gokeydb revoke` (`docs/reference/security.md`, "Nodes"). */
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { WithToken } from './ask-node.js'
 import { COMMANDS } from './commands.js'
@@ -89,6 +89,6 @@ export async function revokeOutput(
   return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
 "gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
 If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:
-look for strangers in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/security.md).
+look for strangers in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/reference/security.md).
 `
 }

@@ -80,8 +80,8 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   if (!result.ok) return result
   const { settings } = result
   // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the
-  // secret is being removed (`docs/the-secret.md`). The stored invite then loses it, and stays without it even if the
-  // command line repeats the invite.
+  // secret is being removed (`docs/how-to/the-secret.md`). The stored invite then loses it, and stays without it even
+  // if the command line repeats the invite.
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved

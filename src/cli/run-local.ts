@@ -94,7 +94,7 @@ export async function runLocal(
  * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
 function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
-  const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/measured.md`, "Memory settings"
+  const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/internals/measured.md`, "Memory settings"
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,

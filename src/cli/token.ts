@@ -1,4 +1,4 @@
-/** `gokeydb token create | list | revoke` (`docs/security.md`). */
+/** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../base/index.js'
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { WithToken } from './ask-node.js'

@@ -127,7 +127,7 @@ export const SETTINGS = {
     usedAs: 'fallback',
     ...text(textSchema),
     comment:
-      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/the-secret.md. Default: none.'
+      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/the-secret.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
     usedIn: 'src/transport/transport.ts',
@@ -192,7 +192,7 @@ export const SETTINGS = {
     usedAs: 'requiresToken',
     ...boolean,
     comment:
-      "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/security.md)."
+      "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/reference/security.md)."
   },
   'network.access_log': {
     usedIn: 'src/http/middleware/middleware.ts',
@@ -218,7 +218,7 @@ export const SETTINGS = {
     usedAs: 'quota',
     ...number(wholeNumber(1, QUOTA_MAX)),
     comment:
-      'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/security.md).'
+      'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/reference/security.md).'
   },
   'network.bind_ip': {
     usedIn: 'src/start-node.ts',
@@ -260,7 +260,7 @@ export const SETTINGS = {
     usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
-    comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/behind-a-proxy.md.`
+    comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/behind-a-proxy.md.`
   },
   'network.tls.cert': {
     usedIn: 'src/start-node.ts',
@@ -273,7 +273,7 @@ export const SETTINGS = {
     usedAs: 'tls',
     ...text(textSchema),
     comment:
-      'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
+      'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/how-to/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
   },
   'network.tls.ca': {
     usedIn: 'src/start-node.ts',

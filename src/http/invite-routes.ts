@@ -1,4 +1,4 @@
-/** The routes with which administrators decide which nodes may be members (`docs/security.md`, "Nodes"). */
+/** The routes with which administrators decide which nodes may be members (`docs/reference/security.md`, "Nodes"). */
 import type { KvErrorDetail } from '../base/index.js'
 import { answerChange, nameOf, readFields } from './cluster-routes.js'
 import type { Exchange } from './exchange.js'

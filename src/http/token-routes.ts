@@ -1,4 +1,4 @@
-/** The routes with which administrators manage the tokens of clients (`docs/security.md`). */
+/** The routes with which administrators manage the tokens of clients (`docs/reference/security.md`). */
 import { isOwnSecret, newSecret } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'

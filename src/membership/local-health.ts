@@ -1,7 +1,7 @@
 /**
  * Lifeguard's Local Health Multiplier (section IV-A). A score of 0 means healthy. A higher score suggests that this
  * node itself is slow, so it gives others more time to answer. The score changes by the paper's rules, not memberlist's
- * (`docs/measured.md`, "Lifeguard's rules for local health").
+ * (`docs/internals/measured.md`, "Lifeguard's rules for local health").
  */
 export class LocalHealth {
   readonly #max: number

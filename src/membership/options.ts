@@ -110,8 +110,8 @@ export interface MembershipOptions {
    * With more members, a node only watches its neighbours in an overlay (20 at most), and needs few other connections.
    * The nodes return to the mesh when the cluster shrinks below 90 % of this limit. The value must be the same on every
    * node. Otherwise, some neighbours do not watch each other. A higher value means more connections
-   * (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request
-   * between two members must open a connection. Default 200.
+   * (`docs/internals/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first
+   * request between two members must open a connection. Default 200.
    */
   readonly meshMembersMax: number
   /**

@@ -158,14 +158,14 @@ export function* agreementFindings({ surveyed, status: { level } }: Facts, state
     yield warning(
       'mixed_versions',
       `The members run different versions: ${listed(groups)}.`,
-      'Finish the upgrade, one node at a time (docs/upgrade.md).'
+      'Finish the upgrade, one node at a time (docs/how-to/upgrade.md).'
     )
   }
   if (level.heldBackBy.length > 0) {
     yield warning(
       'level_held_back',
       `The cluster stays at level ${level.cluster} of ${level.known} because of ${namesOf(level.heldBackBy)}.`,
-      sentence(level.advice ?? 'see docs/upgrade.md')
+      sentence(level.advice ?? 'see docs/how-to/upgrade.md')
     )
   }
 }

@@ -7,7 +7,7 @@ import { agreeing, listed, partitionsText, sentence } from './words.js'
 
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
-const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/when-a-machine-is-lost.md).'
+const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/how-to/when-a-machine-is-lost.md).'
 
 /** The partitions that have something in common. */
 interface Affected {

@@ -12,7 +12,7 @@ export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 
  * away by waiting.
  */
 export const WRONG_SECRET =
-  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"
+  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/the-secret.md"
 
 /** What the transport reports to the node. */
 export type TransportInput =

@@ -1,4 +1,4 @@
-/** The errors that more than one command gives. `docs/redis.md`, "Errors", lists the codes. */
+/** The errors that more than one command gives. `docs/reference/redis.md`, "Errors", lists the codes. */
 import { NO_CONNECTIONS_LEFT } from '../access/index.js'
 import { describeKvError, outcomeByCode } from '../base/index.js'
 import type { KvErrorCode, KvErrorDetail } from '../base/index.js'

@@ -20,8 +20,8 @@ const REFUSED_COUNT_MAX = 16
 const NOTHING = Buffer.alloc(0)
 
 /**
- * A node's front end for Redis clients (`docs/redis.md`). It gets its connections from the HTTP port, and from a port
- * of its own if it has one.
+ * A node's front end for Redis clients (`docs/reference/redis.md`). It gets its connections from the HTTP port, and
+ * from a port of its own if it has one.
  */
 export class RedisServer implements OtherProtocol {
   readonly #state: ServerState

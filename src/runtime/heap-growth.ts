@@ -5,7 +5,7 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one.
- * A higher value saves processor time, a lower value saves memory (`docs/measured.md`, "Memory settings").
+ * A higher value saves processor time, a lower value saves memory (`docs/internals/measured.md`, "Memory settings").
  */
 const GROWTH_PERCENT = 60
 /**

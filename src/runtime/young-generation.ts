@@ -5,7 +5,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 const MIB = 1024 * 1024
 /**
  * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value,
- * more objects of requests in progress survive a collection, which costs processor time (`docs/measured.md`,
+ * more objects of requests in progress survive a collection, which costs processor time (`docs/internals/measured.md`,
  * "Memory settings").
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
@@ -14,7 +14,7 @@ export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
  * Young collections are costly if they take this share of the time, and each moves this many bytes to the old
  * generation. With 64 writes in progress they move under 200 KiB, and with a thousand, as deep pipelines bring them,
- * over 500 (`docs/measured.md`, "Memory for deep pipelines").
+ * over 500 (`docs/internals/measured.md`, "Memory for deep pipelines").
  */
 const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
 /** They are judged over this many ms, and have to be costly this often in a row. So a short burst costs no memory. */

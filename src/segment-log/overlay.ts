@@ -14,7 +14,7 @@ type KeptRecord = Uint8Array | readonly DiskOperation[]
 /**
  * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep.
  * The index holds only their places, because every table that a `Map` has outgrown keeps its contents alive
- * (`docs/measured.md`, "What survives a young collection").
+ * (`docs/internals/measured.md`, "What survives a young collection").
  */
 class Layer {
   /** The records that are not in the index yet. */

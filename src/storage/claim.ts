@@ -8,7 +8,7 @@ import { DiskError } from '../ports/index.js'
  * The directories that this process has open. A second attempt to open such a directory is refused here, before LevelDB
  * touches its LOCK file. LevelDB would refuse the attempt too. But it would then close its second descriptor of the
  * LOCK file, which also releases the POSIX lock taken through the first descriptor. Another process could then open the
- * same database (`docs/measured.md`, "How LevelDB's lock is lost").
+ * same database (`docs/internals/measured.md`, "How LevelDB's lock is lost").
  */
 const claimed = new Set<string>()
 

@@ -2,17 +2,17 @@ import type { Stream } from '@libp2p/interface'
 import type { Chunks } from './frame-decoder.js'
 
 /**
- * js-libp2p 3's own back-pressure is incomplete (`docs/measured.md`, "Back-pressure on streams"): `stream.onDrain()`
- * stays resolved after its first use, async iteration buffers without limit, and the muxer goes on reading if `pause()`
- * is called during `resume()`. So the transport waits for events (`drain`, `idle`, `message`) instead, and never calls
- * `pause()` or `resume()` while a call to `resume()` is in progress.
+ * js-libp2p 3's own back-pressure is incomplete (`docs/internals/measured.md`, "Back-pressure on streams"):
+ * `stream.onDrain()` stays resolved after its first use, async iteration buffers without limit, and the muxer goes on
+ * reading if `pause()` is called during `resume()`. So the transport waits for events (`drain`, `idle`, `message`)
+ * instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
  */
 
 /**
  * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag,
  * they fill exactly one message of the Noise encryption protocol.
  * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput
- * (`docs/measured.md`, "Many messages in one send").
+ * (`docs/internals/measured.md`, "Many messages in one send").
  */
 export const PIECE_BYTES = 65_519 - 12
 /** Number of unsent bytes that a stream may hold before a writer waits. */

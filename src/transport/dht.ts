@@ -5,7 +5,7 @@ import { limitRecords } from './stored-records.js'
 
 /**
  * Lengthens the interval of a periodic search by up to a half, at random. Nodes that were started together would
- * otherwise all query each other at the same moment, and clients would wait for that (`docs/measured.md`,
+ * otherwise all query each other at the same moment, and clients would wait for that (`docs/internals/measured.md`,
  * "An hour of sets").
  */
 export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math.random() / 2)

@@ -104,7 +104,8 @@ export class InboundChannels {
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
     })
     const yamuxStream = toYamuxStream(stream)
-    // an error thrown by a listener would be an uncaught exception (docs/measured.md, "A listener that throws")
+    // an error thrown by a listener would be an uncaught exception (docs/internals/measured.md,
+    // "A listener that throws")
     yamuxStream.readWith((bytes) => {
       try {
         if (this.#streams.get(channel) !== stream) return

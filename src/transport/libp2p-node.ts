@@ -42,8 +42,8 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
 
 /**
  * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The
- * options are rebuilt for each call, because `createLibp2p` changes the object that it gets (`docs/measured.md`,
- * "Options that libp2p changes").
+ * options are rebuilt for each call, because `createLibp2p` changes the object that it gets
+ * (`docs/internals/measured.md`, "Options that libp2p changes").
  */
 export async function createNode(options: NodeOptions): Promise<Node> {
   const { limits, prologues } = options

@@ -273,8 +273,8 @@ export class PeerLink implements ChannelHost {
     const stream = await connection.newStream(protocol, {
       signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
     })
-    // a peer at its stream limit just resets the new stream, and `newStream` does not throw (docs/measured.md,
-    // "Streams beyond a limit")
+    // a peer at its stream limit just resets the new stream, and `newStream` does not throw
+    // (docs/internals/measured.md, "Streams beyond a limit")
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }

@@ -29,7 +29,7 @@ export function toSink(
 
 /**
  * Holds one piece, and passes it on only when the stream has no unsent bytes. So a SWIM probe (a failure detector's
- * ping) on the same connection has to wait for at most one piece of each snapshot (`docs/measured.md`,
+ * ping) on the same connection has to wait for at most one piece of each snapshot (`docs/internals/measured.md`,
  * "Bulk data beside probes").
  */
 class PieceWriter implements Writer {

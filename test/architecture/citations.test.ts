@@ -13,7 +13,7 @@ suite('documents that comments and other documents cite', ({ test }) => {
   })
 
   test('include the glossary, which names only existing files', () => {
-    const files = [...(texts.get('docs/glossary.md') ?? '').matchAll(/`([\w./-]+\/[\w.-]+)` \|$/gm)].map(
+    const files = [...(texts.get('docs/internals/glossary.md') ?? '').matchAll(/`([\w./-]+\/[\w.-]+)` \|$/gm)].map(
       ([, file = '']) => file
     )
     expect.ok(files.length > 30, `only ${files.length} files were found`)

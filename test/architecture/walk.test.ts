@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, suite } from '../harness.js'
 import { readSources } from './sources.js'
 
-const PAGE = 'docs/a-write-hop-by-hop.md'
+const PAGE = 'docs/internals/ARCHITECTURE.md'
 
 /** Whether the source text defines `name`, which is either `Class.member` or the name of a function. */
 function isDefined(source: string, name: string): boolean {

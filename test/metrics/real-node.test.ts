@@ -33,7 +33,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
   })
 
   test('are those that the guide lists', async () => {
-    const rows = readFileSync('docs/metrics.md', 'utf8').match(/^\| `[^|]+/gm) ?? []
+    const rows = readFileSync('docs/reference/metrics.md', 'utf8').match(/^\| `[^|]+/gm) ?? []
     expect.equal(familiesOf(await scrape()), rows.join().match(METRIC_NAME))
   })
 

@@ -112,7 +112,7 @@ suite('the level in an upgrade', ({ test }) => {
       cluster: 1,
       known: KNOWN,
       heldBackBy: [{ name: 'c', reason: 'older' }],
-      advice: 'c runs an older version: upgrade it (docs/upgrade.md)'
+      advice: 'c runs an older version: upgrade it (docs/how-to/upgrade.md)'
     })
     await restart(world, 'b', 1)
     await restart(world, 'c', KNOWN)

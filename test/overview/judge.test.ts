@@ -172,7 +172,7 @@ suite('the judgement', ({ test }) => {
   }
 
   test('has exactly the codes that its page lists', () => {
-    const table = readFileSync('docs/is-it-well.md', 'utf8').split('## Findings')[1] ?? ''
+    const table = readFileSync('docs/how-to/is-it-well.md', 'utf8').split('## Findings')[1] ?? ''
     const documented = table.split('\n').flatMap((row) => row.split('|')[1]?.match(/(?<=`)\w+(?=`)/g) ?? [])
     expect.equal(documented.sort(), [...new Set(CASES.flatMap(([, , verdict]) => verdict.split(' ').slice(1)))].sort())
   })

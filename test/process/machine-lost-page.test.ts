@@ -6,7 +6,7 @@ import type { Step } from './followed-page.js'
 import { eventually } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
-const page = new Page('docs/when-a-machine-is-lost.md')
+const page = new Page('docs/how-to/when-a-machine-is-lost.md')
 const [check] = page.steps('Check the cluster first') as [Step]
 const [replace, isWhole] = page.steps('One machine is gone for good') as [Step, Step]
 const [declareC = '', startC = ''] = replace.commands.trim().split('\n')

@@ -9,7 +9,10 @@ export interface Mix {
   readonly keys: readonly string[]
   /** The server's time, in ms since 1970. */
   readonly timeMs: number
-  /** Only what Redis 7.0 has and `docs/redis.md` does not list as different, but also with wrong and odd arguments. */
+  /**
+   * Only what Redis 7.0 has and `docs/reference/redis.md` does not list as different, but also with wrong and odd
+   * arguments.
+   */
   readonly isForRedis: boolean
 }
 

@@ -49,20 +49,20 @@ export function* configurationDiagnoses(
     yield warning(
       'insecure',
       '--insecure lets every client read, write and administer.',
-      'Leave it out, and give clients tokens (docs/security.md).'
+      'Leave it out, and give clients tokens (docs/reference/security.md).'
     )
   if (secret === undefined && invite === undefined && !listen.every(isLoopbackMultiaddr)) {
     yield warning(
       'no_secret',
       'There is no secret, so unless the cluster needs invites, any machine that reaches the port for nodes can join and read all data.',
-      'Set one with --secret-file (docs/the-secret.md).'
+      'Set one with --secret-file (docs/how-to/the-secret.md).'
     )
   }
   if (fallback !== undefined)
     yield warning(
       'secret_changing',
       "A change of the cluster's secret is not finished.",
-      'Finish it, and remove the fallback (docs/the-secret.md).'
+      'Finish it, and remove the fallback (docs/how-to/the-secret.md).'
     )
   const expiry = tls && new CredentialsWatcher(tls, () => {}, silentLogger).report().warning
   if (expiry !== undefined) yield warning('certificate', 'The TLS certificate needs attention.', expiry)

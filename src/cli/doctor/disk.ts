@@ -42,7 +42,7 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
     yield critical(
       'data_lost',
       `${directory} belonged to a node, but its database is gone.`,
-      'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).'
+      'Mount the right disk, or remove the whole directory and start as a new node (docs/how-to/when-a-machine-is-lost.md).'
     )
   else
     yield ok(
@@ -98,7 +98,7 @@ function* logDiagnoses(
   folder: string,
   { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts
 ): Iterable<Diagnosis> {
-  const replace = 'replace this node (docs/when-a-machine-is-lost.md).'
+  const replace = 'replace this node (docs/how-to/when-a-machine-is-lost.md).'
   if (fileCount === 0)
     yield warning(
       'log_missing',

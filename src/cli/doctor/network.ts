@@ -217,7 +217,7 @@ async function handshakeDiagnoses(
       (accepting.length > 0 ? reach.warning : reach.critical)(
         'secret_refused',
         what,
-        'Give all nodes the same secret. To change it without a stop, follow docs/the-secret.md.'
+        'Give all nodes the same secret. To change it without a stop, follow docs/how-to/the-secret.md.'
       )
     )
   }

@@ -215,7 +215,7 @@ function versionDiagnoses({ name, version }: Status, members: readonly Member[],
           warning(
             'version_differs',
             `This program is version ${machine.version}, and ${name} runs ${version}.`,
-            'If it was just installed, restart the node (docs/upgrade.md).'
+            'If it was just installed, restart the node (docs/how-to/upgrade.md).'
           )
         ])
   ]

@@ -21,7 +21,7 @@ export const overviewSchemas: Readonly<Record<string, Schema>> = {
     summary: text('One line for people.'),
     findings: list(
       object({
-        code: text('Stable; docs/is-it-well.md lists them.'),
+        code: text('Stable; docs/how-to/is-it-well.md lists them.'),
         severity: oneOfWords('warning', 'critical'),
         what: text('What is wrong.'),
         next: text('What happens next, or what to do.')

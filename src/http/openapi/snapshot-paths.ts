@@ -44,7 +44,8 @@ export const snapshotPaths: Paths = {
       parameters: [id, inQuery('cursor', text(), undefined, '`X-Cursor` of the page before.'), timeout],
       responses: {
         200: {
-          description: 'Keys of all databases, encoded as in a backup file (docs/backup.md). A page may be empty.',
+          description:
+            'Keys of all databases, encoded as in a backup file (docs/how-to/backup.md). A page may be empty.',
           headers: {
             'X-Cursor': { description: 'For the next page, or `end`.', schema: text() },
             'X-Checksum': { description: 'The CRC-32 of the body.', schema: whole() }

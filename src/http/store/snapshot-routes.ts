@@ -1,4 +1,4 @@
-/** `/v1/snapshots`: how `gokeydb backup` reads a partition at one point of its log (`docs/backup.md`). */
+/** `/v1/snapshots`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { SnapshotAnswer, SnapshotRequest } from '../../ports/index.js'
 import { parseQuery } from '../data-routes.js'

@@ -105,8 +105,8 @@ export class Levels {
     const reasons = [
       ...say(
         'older',
-        'runs an older version: upgrade it (docs/upgrade.md)',
-        'run an older version: upgrade them (docs/upgrade.md)'
+        'runs an older version: upgrade it (docs/how-to/upgrade.md)',
+        'run an older version: upgrade them (docs/how-to/upgrade.md)'
       ),
       ...say(
         'absent',

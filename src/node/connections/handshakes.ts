@@ -566,7 +566,7 @@ export class Handshakes {
    */
   #tellOlder(peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
     const { outbox } = this.#parts
-    const reason = `the cluster uses commands of level ${level}, and ${hello.name} runs an older version that knows only level ${levelKnownBy(hello)}: upgrade ${hello.name} (docs/upgrade.md)`
+    const reason = `the cluster uses commands of level ${level}, and ${hello.name} runs an older version that knows only level ${levelKnownBy(hello)}: upgrade ${hello.name} (docs/how-to/upgrade.md)`
     outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
     outbox.cluster(peer, { kind: 'refuse', code: 'version', reason, clusterId: undefined })
     Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })

@@ -403,7 +403,7 @@ function requiredLevel(records: readonly DiskEntry[], knownLevel: number): numbe
   if (level <= knownLevel) return level
   throw new DiskError(
     'corrupt',
-    `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/upgrade.md)`
+    `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/how-to/upgrade.md)`
   )
 }
 

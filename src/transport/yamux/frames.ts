@@ -12,10 +12,10 @@ export const FLAG = { none: 0, syn: 1, ack: 2, fin: 4, reset: 8 } as const
  * probes are not delayed for long. A probe cannot overtake bytes that are already in the kernel's buffers, and the
  * kernel accepts megabytes. So a probe may have to wait until a full window of every bulk stream on its connection is
  * sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With windows of up to 1 MiB,
- * we measured 430 ms. With 512 KiB, masters changed when a fast link suddenly fell to 4 Mb/s (`docs/measured.md`,
- * "A wider window"). Raising the window speeds up single streams over long distances, which transfer one window per
- * round trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB. On slow links,
- * the sender uses only a part of it (`wire-limit.ts`).
+ * we measured 430 ms. With 512 KiB, masters changed when a fast link suddenly fell to 4 Mb/s
+ * (`docs/internals/measured.md`, "A wider window"). Raising the window speeds up single streams over long distances,
+ * which transfer one window per round trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side
+ * assumes 256 KiB. On slow links, the sender uses only a part of it (`wire-limit.ts`).
  */
 export const WINDOW_BYTES = 256 * 1024
 

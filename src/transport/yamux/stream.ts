@@ -11,7 +11,7 @@ import { WireLimit } from './wire-limit.js'
 
 /**
  * The read buffer must be larger than the window. Otherwise a full window that arrives while the reader is paused would
- * overflow it, and the stream would be reset (`docs/measured.md`, "A paused reader").
+ * overflow it, and the stream would be reset (`docs/internals/measured.md`, "A paused reader").
  */
 const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES
 /**

@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last
- * line is `N passed, N failed`.
+ * `npm run suite -- backup`: what docs/how-to/backup.md promises, with real processes. Linux only, for the memory. The
+ * last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
 import { followThePage } from './the-page.js'
@@ -12,7 +12,7 @@ const USAGE = 'npm run suite -- backup [page] [moment] [restore] [many] [--keys 
 function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
   const keyCount = options.number('--keys', 1_000_000)
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
-    ['page', ['the commands of docs/backup.md work, with TLS and a token', followThePage]],
+    ['page', ['the commands of docs/how-to/backup.md work, with TLS and a token', followThePage]],
     [
       'moment',
       ['each partition is saved at one moment, while nodes are killed and partitions split', backUpThroughFaults]

@@ -5,8 +5,8 @@ import { expect } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 /**
- * Runs the first block of docs/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow, and
- * one that ends early.
+ * Runs the first block of docs/how-to/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow,
+ * and one that ends early.
  */
 export async function followThePage(): Promise<string> {
   const cwd = temporaryDirectory()
@@ -39,7 +39,7 @@ export async function followThePage(): Promise<string> {
     )
     await shell('gokeydb set greeting hello --ttl 1h; head -c 1000000 /dev/urandom | gokeydb set large --db 5')
     const before = await shell('gokeydb get large --db 5 | cksum; gokeydb get greeting')
-    const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/backup.md', 'utf8'))?.[1] ?? ''
+    const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/how-to/backup.md', 'utf8'))?.[1] ?? ''
     const printed = await shell(commands)
     expect.is(printed.match(/^restored 2 keys/gm)?.length, 2, printed)
     await shell('gokeydb backup - | (sleep 2; cat) > slow.backup; gokeydb restore <(cat slow.backup) --replace')

@@ -5,7 +5,7 @@ import { Nodes } from './nodes.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 
-const USAGE = `npm run suite -- proxies [NAME …]    three nodes behind each proxy of docs/behind-a-proxy.md, configured as that page says
+const USAGE = `npm run suite -- proxies [NAME …]    three nodes behind each proxy of docs/how-to/behind-a-proxy.md, configured as that page says
   each node is stopped and started again, while requests go through the proxy; ends with 1 where one of them fails,
   or where one without a token is served`
 

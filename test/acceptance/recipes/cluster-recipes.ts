@@ -95,11 +95,12 @@ async function replaceWithAnotherName(site: Site, hasGroups: boolean): Promise<s
 }
 
 /**
- * Reads one row of the table in `docs/the-secret.md`, and returns the `config.yaml` lines for each of its three rounds.
+ * Reads one row of the table in `docs/how-to/the-secret.md`, and returns the `config.yaml` lines for each of its three
+ * rounds.
  */
 function roundsOf(row: string): ReadonlyArray<readonly string[]> {
   const cells =
-    readFileSync('docs/the-secret.md', 'utf8')
+    readFileSync('docs/how-to/the-secret.md', 'utf8')
       .split('\n')
       .find((line) => line.startsWith(`| ${row} |`))
       ?.split('|')

@@ -9,7 +9,7 @@ import { configuredThree, isWhole, restart, startThree, stepsOf, whileWriting } 
 
 const installNew = stepsOf('upgrade', 'On each machine in turn')
 const isUpgraded = stepsOf('upgrade', 'Check')
-const develop = [...stepsOf('change-the-code', 'While you work'), ...stepsOf('change-the-code', 'Before you commit')]
+const develop = ['While you work', 'Before you commit'].flatMap((heading) => stepsOf('../CONTRIBUTING', heading))
 
 /** The machines share one installation, so the new version is installed once, while all three nodes run. */
 async function installAndUpgrade(site: Site): Promise<string> {
@@ -35,7 +35,7 @@ async function installAndUpgrade(site: Site): Promise<string> {
 }
 
 async function changeTheCode(): Promise<string> {
-  const rows = readFileSync('docs/change-the-code.md', 'utf8')
+  const rows = readFileSync('docs/CONTRIBUTING.md', 'utf8')
     .split('\n')
     .filter((line) => line.startsWith('|'))
     .join('\n')

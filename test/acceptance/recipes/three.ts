@@ -11,9 +11,9 @@ const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 /** The documentation pages that have been read so far, by path. */
 export const pages = new Map<string, Page>()
 
-/** The steps in a section of a page in `docs`. */
+/** The steps in a section of a page in `docs/how-to`. */
 export function stepsOf(name: string, heading: string): readonly Step[] {
-  const file = `docs/${name}.md`
+  const file = `docs/how-to/${name}.md`
   const page = pages.get(file) ?? new Page(file)
   pages.set(file, page)
   return page.steps(heading)

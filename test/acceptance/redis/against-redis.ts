@@ -3,8 +3,8 @@
  * It needs `redis-server`. Usage: `npm run suite -- against-redis [ROUNDS [FIRST_ROUND]]`. A round's number is its
  * seed. The exit code is 1 if a reply differs.
  *
- * What `docs/redis.md` lists as different is not sent (`random-commands.ts`). Times may differ by as much as has passed
- * between the two servers.
+ * What `docs/reference/redis.md` lists as different is not sent (`random-commands.ts`). Times may differ by as much as
+ * has passed between the two servers.
  */
 import { spawn } from 'node:child_process'
 import { endWithTests, eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
