@@ -63,7 +63,7 @@ import {
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
-/** Exit codes (`README.md`, "Running nodes"). */
+/** Exit codes (`docs/reference/command-line.md`, "Stop a node"). */
 const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2

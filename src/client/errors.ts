@@ -1,7 +1,7 @@
 import type { Outcome } from '../base/index.js'
 
 /**
- * A request has failed. `code` is that of the node's answer (`README.md`, "HTTP"), or `unreachable` if no node
+ * A request has failed. `code` is that of the node's answer (`docs/reference/errors.md`), or `unreachable` if no node
  * answered, `tls_failed` if a node's certificate is not trusted or it speaks no TLS, or `unexpected_answer` if the
  * answer is not that of a GoKeyDB node. `outcome` covers all attempts: it is `unknown` if any of them may have changed
  * something.

@@ -45,7 +45,7 @@ export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
     case 'client_limited':
     case 'overloaded':
       return Math.max(1, Math.ceil(detail.retryAfterSeconds))
-    // An election takes a second or two (README.md, "Figures"), and so does a start or restart of a process.
+    // An election takes a second or two, and so does a start or restart of a process.
     case 'no_quorum':
     case 'not_ready':
     case 'stopping':

@@ -34,7 +34,7 @@ const LAST_ANSWERS_MS = 50
 const IDLE_CHECK_INTERVAL_MS = 50
 const NOTHING = Buffer.alloc(0)
 
-/** The HTTP front end of a node (`README.md`, "HTTP"). Listens once, stops once. */
+/** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
   readonly #server: Server
   readonly #shared: HttpShared

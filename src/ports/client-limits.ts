@@ -3,9 +3,10 @@ import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../protocols/kv/ind
 import type { KvErrorDetail } from '../base/index.js'
 
 /**
- * Limits that clients can rely on (`README.md`, "HTTP"), shown in `/status`. Every client interface must check them
- * before it passes a request to the node. The protocol between nodes has the same limits (`protocols/kv/limits.ts`), so
- * without this check an oversized request would fail an assertion when it is encoded, and crash the process.
+ * Limits that clients can rely on (`docs/reference/limits.md`), shown in `/status`. Every client interface must check
+ * them before it passes a request to the node. The protocol between nodes has the same limits
+ * (`protocols/kv/limits.ts`), so without this check an oversized request would fail an assertion when it is encoded,
+ * and crash the process.
  */
 export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX

@@ -59,7 +59,10 @@ const ROOMS = [
   'cli'
 ]
 
-/** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
+/**
+ * Imports go only downward (`docs/internals/ARCHITECTURE.md`, "The modules"). Most npm packages may be used in only one
+ * room.
+ */
 export const RULES: Readonly<Record<string, RoomRules>> = {
   protocols: { rooms: [], packages: PURE_MODULES, pure: true },
   base: { rooms: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },

@@ -48,6 +48,12 @@ suite('the table of settings', ({ test }) => {
     expect.equal([...described.keys()].sort(), [...rows.keys()].sort())
   })
 
+  test('has the keys of the reference', () => {
+    const cells = readFileSync('docs/reference/configuration.md', 'utf8').match(/^\| `[^|]+/gm) ?? []
+    const keys = cells.flatMap((cell) => cell.match(/[\w.]+/g) ?? [])
+    expect.equal(keys.sort(), [...rows.keys()].sort())
+  })
+
   for (const [key, row] of rows) {
     test(`describes ${key} as config.yaml does`, () => {
       expect.is(described.get(key), commentOf(row))

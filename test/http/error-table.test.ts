@@ -3,12 +3,9 @@ import { type KvErrorCode, outcomeByCode } from '../../src/base/index.js'
 import { statusByCode } from '../../src/http/index.js'
 import { expect, suite } from '../harness.js'
 
-suite("the README's table of errors", ({ test }) => {
-  const section =
-    readFileSync('README.md', 'utf8')
-      .split(/^#+ /m)
-      .find((each) => each.startsWith('Errors\n')) ?? ''
-  const rows = [...section.matchAll(/^\| `(\w+)` \| (\d+) \| (.+) \| (.+) \|$/gm)].map(
+suite('the reference of errors', ({ test }) => {
+  const page = readFileSync('docs/reference/errors.md', 'utf8')
+  const rows = [...page.matchAll(/^\| `(\w+)` \| (\d+) \| (.+) \| (.+) \|$/gm)].map(
     ([, code = '', status, meaning = '']) => ({ code, status: Number(status), meaning })
   )
 

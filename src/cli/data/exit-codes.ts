@@ -1,6 +1,6 @@
 /**
- * The exit codes of the commands that read and write data (`README.md`, "Data on the command line"). Bad usage is 2, as
- * for all commands.
+ * The exit codes of the commands that read and write data (`docs/reference/command-line.md`, "Exit codes"). Bad usage
+ * is 2, as for all commands.
  */
 export const EXIT = { done: 0, failed: 1, missing: 3, conflict: 4, unknown: 5, partly: 6 } as const
 

@@ -11,7 +11,7 @@ import { storeSchemas } from './store-schemas.js'
 const VERSION = '1'
 
 const anyError: Response = {
-  ...jsonAnswer('An error. The README has a table of all codes.', ref('Error')),
+  ...jsonAnswer('An error. docs/reference/errors.md has a table of all codes.', ref('Error')),
   headers: { 'Retry-After': { description: 'With 429 and 503: after how many seconds to try again.', schema: whole() } }
 }
 

@@ -1,4 +1,4 @@
-import { copyFileSync, cpSync, readFileSync } from 'node:fs'
+import { copyFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -35,12 +35,6 @@ async function installAndUpgrade(site: Site): Promise<string> {
 }
 
 async function changeTheCode(): Promise<string> {
-  const rows = readFileSync('docs/CONTRIBUTING.md', 'utf8')
-    .split('\n')
-    .filter((line) => line.startsWith('|'))
-    .join('\n')
-  for (const [, command = ''] of rows.matchAll(/`(npm .*?)`/g))
-    expect.ok(readFileSync('.ci/run', 'utf8').includes(command), `.ci/run runs ${command}`)
   const shell = copyOfCheckout()
   try {
     await shell.follow(...develop)

@@ -1,17 +1,16 @@
 import { copyFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import { Page } from '../../process/followed-page.js'
 import type { Step } from '../../process/followed-page.js'
 import { eventually } from '../../process/processes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import type { Machine, Site } from './site.js'
-import { isWhole } from './three.js'
+import { isWhole, stepsOf } from './three.js'
 import { startedLaptop } from './tour.js'
 
-const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [
-  Step,
+const [tryToken] = stepsOf('secure-a-cluster', 'Try a token') as [Step]
+const [configure, startNode, makeToken, use] = stepsOf('secure-a-cluster', 'Three machines with a secret and TLS') as [
   Step,
   Step,
   Step,
@@ -75,7 +74,7 @@ async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, clien
   )
 }
 
-async function followReadme(site: Site): Promise<string> {
+async function secureCluster(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
   await laptop.follow(tryToken)
   await laptop.end()
@@ -108,8 +107,8 @@ async function followReadme(site: Site): Promise<string> {
 
 export const SECURITY_RECIPES: readonly Recipe[] = [
   {
-    name: 'the security section of the README',
+    name: 'secure a cluster',
     lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'),
-    follow: followReadme
+    follow: secureCluster
   }
 ]

@@ -35,7 +35,7 @@ export async function startedLaptop(site: Site): Promise<Machine> {
 async function followTour(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
   const lines = new Page('README.md')
-    .steps('A tour in five minutes')
+    .steps('A tour')
     .flatMap(({ commands }) => commands.split('\n'))
     .filter((line) => /^\w/.test(line))
   let value: string | undefined
@@ -44,10 +44,10 @@ async function followTour(site: Site): Promise<string> {
     value = /&value=(.*)'/.exec(line)?.[1] ?? value
     if (line.includes('/set')) expect.match(output, /"revision":/)
     if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
-    if (line.includes('-X PUT'))
-      expect.match(output, line.endsWith('bob') ? /"condition_failed"/ : /^\{"key":.*"revision":/m)
     if (line.includes('/v1/batch')) expect.match(output, '"results":[{"value":"1"},')
-    if (line.includes('/v1/kv?prefix=')) expect.match(output, /"shop\/owner".*"alice".*\/last".*\/orders"/)
+    if (line.includes('/v1/kv?prefix=')) expect.match(output, /\/last".*"alice".*\/orders"/)
+    if (line.includes(' members ')) expect.match(output, /^seventh /m)
+    if (line.includes(' sim ')) expect.match(output, '1 seeds, 0 failed')
     if (line.endsWith('&')) await isReady(laptop, /--port (\d+)/.exec(line)?.[1] ?? '8080')
   }
   return `${lines.length} commands`

@@ -8,19 +8,16 @@ import { withConnections } from './connections.js'
 import { packagesFolder } from './packages.js'
 import { Program, requireProgram, run } from './programs.js'
 
-/** The node and the web server in the README's examples. Nothing else in them is changed. */
+/** The node and the web server in the guide's examples. Nothing else in them is changed. */
 const NODE_ADDRESS = 'localhost:8080'
 const NODE_FLAGS = '-p 8080'
 const LISTEN = '.listen(3000)'
 
-/** The code blocks of the README's section "Redis", each by the last heading before it. */
+/** The code blocks of the guide, each by the last heading before it. */
 function readExamples(): Map<string, string> {
-  const section =
-    readFileSync('README.md', 'utf8')
-      .split(/^## /m)
-      .find((each) => each.startsWith('Redis\n')) ?? ''
+  const guide = readFileSync('docs/getting-started/redis-clients.md', 'utf8')
   return new Map(
-    section.split(/^### /m).flatMap((part) => {
+    guide.split(/^#+ /m).flatMap((part) => {
       const blocks = [...part.matchAll(/^```\w*\n(.*?)^```$/gms)].map(
         ([, code = '']) => [part.slice(0, part.indexOf('\n')), code] as const
       )
@@ -133,7 +130,7 @@ async function locks(code: string, target: Target): Promise<string> {
 }
 
 const TRIALS = new Map<string, (code: string, target: Target) => Promise<string>>([
-  ['Redis', firstCommands],
+  ['Redis clients', firstCommands],
   ['Sessions with express', sessions],
   ['A cache with keyv', printsAsPromised],
   ['Counters', printsAsPromised],
@@ -142,7 +139,7 @@ const TRIALS = new Map<string, (code: string, target: Target) => Promise<string>
 ])
 
 export const GUIDE_CHECKS: readonly Check[] = [...TRIALS].map(([heading, trial]) => ({
-  claim: `the README's example "${heading}"`,
+  claim: `the guide's example "${heading}"`,
   async run(target) {
     const examples = readExamples()
     expect.equal([...examples.keys()], [...TRIALS.keys()], 'each example has its trial')

@@ -1,5 +1,5 @@
 /**
- * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the README's examples, on the HTTP
+ * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the guide's examples, on the HTTP
  * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../bench/options.js'
