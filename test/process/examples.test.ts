@@ -1,0 +1,32 @@
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { promisify } from 'node:util'
+import { expect, suite } from '../harness.js'
+import { Terminal } from './followed-page.js'
+
+const PAGES = ['README.md', 'docs/how-to/in-place-of-leveldb.md']
+
+suite('the JavaScript examples that need only a node', ({ test }) => {
+  test('print what their comments say', async () => {
+    const terminal = await Terminal.open()
+    try {
+      await terminal.follow(
+        { commands: 'gokeydb --partitions 1 --port 8080 --listen /ip4/127.0.0.1/tcp/9080 &', prints: undefined },
+        { commands: 'curl -s localhost:8080/v1/databases/0', prints: '{"db":0,…' }
+      )
+      for (const page of PAGES) {
+        const code = /^```js\n(.*?)^```$/ms.exec(readFileSync(page, 'utf8'))?.[1] ?? ''
+        const promised = [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line]) => line)
+        // It runs in the checkout, where the package can import itself by its name.
+        const { stdout } = await promisify(execFile)(process.execPath, [
+          '--input-type=module',
+          '-e',
+          terminal.here(code)
+        ])
+        expect.equal(stdout.trimEnd().split('\n'), promised, page)
+      }
+    } finally {
+      await terminal.close()
+    }
+  })
+})
