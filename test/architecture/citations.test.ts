@@ -2,14 +2,14 @@ import { expect, suite } from '../harness.js'
 import { missingSources, wrongCitations } from './citations.js'
 import { readTexts } from './sources.js'
 
-/** This file cites missing documents on purpose. */
-const SELF = 'test/architecture/citations.test.ts'
+/** These files cite missing documents on purpose. */
+const PLANTED = new Set(['test/architecture/citations.test.ts', 'test/architecture/documents.test.ts'])
 
 suite('documents that comments and other documents cite', ({ test }) => {
   const texts = readTexts()
 
   test('exist, with the headings that are quoted', () => {
-    expect.equal(wrongCitations(new Map([...texts].filter(([path]) => path !== SELF))), [])
+    expect.equal(wrongCitations(new Map([...texts].filter(([path]) => !PLANTED.has(path)))), [])
   })
 
   test('include the glossary, which names only existing files', () => {
@@ -43,7 +43,7 @@ suite('documents that comments and other documents cite', ({ test }) => {
 
 suite('source files that comments and documents name', ({ test }) => {
   test('exist', () => {
-    expect.equal(missingSources(new Map([...readTexts()].filter(([path]) => path !== SELF))), [])
+    expect.equal(missingSources(new Map([...readTexts()].filter(([path]) => !PLANTED.has(path)))), [])
   })
 
   test('are reported if they are missing', () => {

@@ -1,0 +1,55 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { expect, suite } from '../harness.js'
+import { SUITES } from '../suites.js'
+import { brokenLinks, linksOf } from './links.js'
+import { readTexts } from './sources.js'
+
+const INDEX = 'docs/README.md'
+
+suite('the Markdown files', ({ test }) => {
+  const documents = new Map([...readTexts()].filter(([path]) => path.endsWith('.md')))
+
+  /** The mentions of `pattern` whose first group is none of `names`. */
+  const unknown = (pattern: RegExp, names: readonly string[]): string[] =>
+    [...documents].flatMap(([path, text]) =>
+      [...text.matchAll(pattern)].filter(([, name = '']) => !names.includes(name)).map(([all]) => `${path}: ${all}`)
+    )
+
+  test('link only to files and headings that exist', () => {
+    const count = [...documents].flatMap(([path, text]) => linksOf(path, text)).length
+    expect.ok(count > 200, `only ${count} links were found`)
+    expect.equal(brokenLinks(documents, existsSync), [])
+  })
+
+  test('are reported if a link is broken', () => {
+    const planted = new Map([
+      ['README.md', '# Is it `well`?\n## Twice\n## Twice\n```sh\n# comment\n[a](in-a-block)\n```\n`[a](in-code)`'],
+      [INDEX, '# Top\n[a](#top) [`b`](../README.md#is-it-well) [c](../README.md#twice-1) [d](https://example.org)'],
+      ['docs/CHANGELOG.md', '![a](gone.png) [b](../README.md#comment) [c](#top) [d](../../outside)\n[e]: gone.png']
+    ])
+    expect.equal(
+      brokenLinks(planted, (path) => !path.endsWith('.png') && !path.startsWith('in-')),
+      [
+        'docs/CHANGELOG.md: gone.png is not there',
+        'docs/CHANGELOG.md: ../README.md#comment names no heading',
+        'docs/CHANGELOG.md: #top names no heading',
+        'docs/CHANGELOG.md: ../../outside is not there',
+        'docs/CHANGELOG.md: gone.png is not there'
+      ]
+    )
+  })
+
+  test('in docs are all in its index', () => {
+    const listed = new Set([INDEX, ...linksOf(INDEX, documents.get(INDEX) ?? '').map(({ target }) => target)])
+    expect.equal(
+      [...documents.keys()].filter((path) => path.startsWith('docs/') && !listed.has(path)),
+      []
+    )
+  })
+
+  test('name only scripts and suites that exist', () => {
+    const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { scripts: Record<string, string> }
+    expect.equal(unknown(/npm run ([\w:-]+)/g, Object.keys(scripts)), [])
+    expect.equal(unknown(/npm run suite -- ([a-z][\w-]*)/g, ['rest', ...Object.keys(SUITES)]), [])
+  })
+})
