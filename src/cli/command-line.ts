@@ -43,6 +43,8 @@ export interface Options {
   readonly config: string | undefined
   readonly node: GivenValue | undefined
   readonly name: GivenValue | undefined
+  /** How many nodes `local` is to run. */
+  readonly nodeCount: GivenValue | undefined
   readonly logLevel: GivenValue | undefined
   /** The value is `1` if `--leave` was given, because this flag takes no value. */
   readonly leave: GivenValue | undefined
@@ -331,8 +333,8 @@ function normalise(argv: readonly string[]): string[] {
 function nodesReader(kind: 'start' | 'local'): Reader {
   return (given, words, problems, env) => {
     if (problems.length === 0) problems.push(...words.map((word) => problem(word, `"${kind}" takes options only`)))
-    if (kind === 'local' && !given.has('config'))
-      problems.push(problem('local', 'needs the configuration file of the cluster to run: --config FILE'))
+    if (kind === 'local' && given.has('nodes') && given.has('config'))
+      problems.push(problem('--nodes', 'contradicts --config, whose file names the nodes; keep one of them'))
     return problems.length > 0 ? usageError(problems) : { kind, options: readOptions(given, env) }
   }
 }
@@ -592,6 +594,7 @@ function readOptions(given: GivenFlags, env: Environment): Options {
     config: one('config')?.value,
     node: one('node'),
     name: one('name'),
+    nodeCount: one('nodes'),
     logLevel: one('log-level'),
     leave: one('leave'),
     insecure: one('insecure'),

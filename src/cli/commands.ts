@@ -34,7 +34,15 @@ With --config, the flags --port, --redis-port, --listen and --announce set this 
 variables work differently: they override the file's keys, so a port in a variable is the first node's, and the others are
 counted up from it. Lists in variables are separated by commas.`
   },
-  local: { usage: 'local --config FILE', summary: 'runs every node of the file on this machine' },
+  local: {
+    usage: 'local [--nodes COUNT]',
+    summary: 'runs a whole cluster on this machine',
+    details: `  gokeydb local                          three nodes, with their data in ./data
+  gokeydb local --nodes 5                five; a cluster that is already there grows and keeps its data
+  gokeydb local --config config.yaml     every node of the file
+
+--port, --redis-port and --listen give the ports of the first node; the others are counted up from them.`
+  },
   get: {
     usage: 'get KEY',
     summary: 'prints the value of a key',

@@ -10,10 +10,13 @@ export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 /** The commands that take the flags of one node. `doctor` examines the node that they would start. */
 const ONE_NODE: readonly CommandName[] = ['start', 'join', 'doctor']
 /**
- * The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node
- * flags.
+ * The commands that start nodes. `local` starts several and passes its flags on to all of them; ports are counted up.
  */
 export const NODE_COMMANDS: readonly CommandName[] = [...ONE_NODE, 'local']
+
+/** Without a file, `local` runs the smallest cluster that may lose a node, and writes its own file beside the data. */
+export const LOCAL_NODE_COUNT_DEFAULT = 3
+export const LOCAL_FILE = 'local.yaml'
 
 /**
  * The defaults of `gokeydb tls self-signed`. Apple's systems refuse certificates that are valid for more than 825 days.
@@ -59,7 +62,12 @@ export const FLAGS = {
     commands: NODE_COMMANDS,
     value: 'FILE',
     help: 'the configuration file of a cluster; without it, one node starts alone or joins a cluster (--join)',
-    helpFor: { local: 'the configuration file of the cluster' }
+    helpFor: { local: 'runs the nodes of this configuration file' }
+  },
+  nodes: {
+    commands: ['local'],
+    value: 'COUNT',
+    help: `how many nodes to run without --config (as many as before, or ${LOCAL_NODE_COUNT_DEFAULT})`
   },
   node: {
     commands: [...ONE_NODE, 'leave'],
@@ -79,12 +87,15 @@ export const FLAGS = {
     value: 'DIR',
     key: 'storage.path',
     help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})`,
-    helpFor: Object.fromEntries(
-      CLIENT_COMMANDS.filter((name) => name !== 'doctor').map((name) => [
-        name,
-        "a member's data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN"
-      ])
-    )
+    helpFor: {
+      local: `where data is stored, in DIR/<node> (${SETTINGS['storage.path'].default})`,
+      ...Object.fromEntries(
+        CLIENT_COMMANDS.filter((name) => name !== 'doctor').map((name) => [
+          name,
+          "a member's data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN"
+        ])
+      )
+    }
   },
   memory: {
     commands: NODE_COMMANDS,
@@ -93,13 +104,13 @@ export const FLAGS = {
     help: "the memory that a node may use, such as 256MiB (default: its container's limit)"
   },
   port: {
-    commands: ONE_NODE,
+    commands: NODE_COMMANDS,
     value: 'PORT',
     key: 'network.port',
     help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})`
   },
   'redis-port': {
-    commands: ONE_NODE,
+    commands: NODE_COMMANDS,
     value: 'PORT',
     key: 'network.redis_port',
     help: 'a port for Redis clients only; they can always use the HTTP port (none)'
@@ -117,7 +128,7 @@ export const FLAGS = {
     help: `the address that the ports are bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})`
   },
   listen: {
-    commands: ONE_NODE,
+    commands: NODE_COMMANDS,
     value: 'MULTIADDR',
     key: 'network.listen',
     help: `where libp2p listens; repeatable (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})`
@@ -138,7 +149,10 @@ export const FLAGS = {
     commands: NODE_COMMANDS,
     value: 'COUNT',
     key: 'cluster.nodes',
-    help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster`
+    help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster`,
+    helpFor: {
+      local: `a power of two; a change scales the cluster (as before, or ${SETTINGS['cluster.nodes'].default})`
+    }
   },
   'secret-file': {
     commands: NODE_COMMANDS,

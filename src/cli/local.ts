@@ -2,7 +2,10 @@ import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '
 import type { ConfigProblem } from '../config/index.js'
 import type { Layout } from '../lab/index.js'
 import type { Options } from './command-line.js'
-import { readConfigFile, resolveStart } from './resolve-start.js'
+import { variableOf } from './flags.js'
+import { localFile } from './local-file.js'
+import type { Files, LocalFile } from './local-file.js'
+import { readConfigFile, resolveStart, SINGLE_NODE_KEYS } from './resolve-start.js'
 import type { ReadFile, StartSettings } from './resolve-start.js'
 
 /** One of the nodes that the `local` command runs on this machine, each in its own process. */
@@ -13,6 +16,8 @@ export interface LocalNode {
   readonly ip: string
   /** The arguments after the path of the program: `-config=… -node=…` and other options. */
   readonly args: readonly string[]
+  /** Environment variables besides those of this process. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export type LocalResult =
@@ -21,6 +26,8 @@ export type LocalResult =
       readonly nodes: readonly LocalNode[]
       readonly layout: Layout
       readonly warning: string | undefined
+      /** Without `--config`: the file to write before the nodes start. */
+      readonly file?: LocalFile
     }
   | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
 
@@ -28,9 +35,27 @@ export type LocalResult =
  * Validates the config file for every node that it lists, before any node is started.
  * @param containerBytes the container's memory limit. The nodes share it equally, unless `storage.memory` is set
  */
-export function resolveLocal(options: Options, readFile: ReadFile, containerBytes = Infinity): LocalResult {
+export function resolveLocal(options: Options, files: Files, containerBytes = Infinity): LocalResult {
+  if (options.config !== undefined) return resolveFile(options, options.config, files.read, containerBytes)
+  const made = localFile(options, files)
+  if (!made.ok) return made
+  const { file } = made
+  const read: ReadFile = (path) => (path === file.path ? file.text : files.read(path))
+  const result = resolveFile(options, file.path, read, containerBytes)
+  return result.ok ? { ...result, file } : result
+}
+
+function resolveFile(given: Options, file: string, readFile: ReadFile, containerBytes: number): LocalResult {
   const { report, problems } = gatherProblems()
-  const file = options.config ?? ''
+  // A node takes a port in a flag as its own, but counts up from one in a variable.
+  const ports = given.flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
+  const env = Object.fromEntries(ports.map(({ key, texts }) => [variableOf(key), texts.join(',')]))
+  const options: Options = {
+    ...given,
+    config: file,
+    environment: [...given.environment, ...ports],
+    flags: given.flags.filter((flag) => !ports.includes(flag))
+  }
   const text = readConfigFile(file, readFile, report)
   if (text === undefined) return { ok: false, problems: problems() }
   const parsed = parseConfig(text, file, [...options.environment, ...options.flags])
@@ -90,6 +115,7 @@ export function resolveLocal(options: Options, readFile: ReadFile, containerByte
       name,
       dataDirectory,
       ip: dialableIp(httpHost),
+      env,
       args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level]
     }))
   }

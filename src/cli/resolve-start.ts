@@ -55,7 +55,12 @@ const NAMES_SHOWN_MAX = 20
  * are not merged into the file's values, because a port in the file is a base port: the first node gets it, and each
  * further node gets the next port.
  */
-const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.redis_port', 'network.listen', 'network.announce']
+export const SINGLE_NODE_KEYS: readonly string[] = [
+  'network.port',
+  'network.redis_port',
+  'network.listen',
+  'network.announce'
+]
 
 /**
  * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no

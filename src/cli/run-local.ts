@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { formatProblem } from '../config/index.js'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { formatProblem, originOf } from '../config/index.js'
 import { Freezer } from '../lab/index.js'
 import type { Clock, Lab } from '../lab/index.js'
 import { surviveClosedOutput } from './closed-output.js'
@@ -9,7 +10,7 @@ import { LineSplitter } from './lines.js'
 import { localLab } from './local-lab.js'
 import type { KeyProofs } from './local-lab.js'
 import { resolveLocal } from './local.js'
-import type { LocalNode } from './local.js'
+import type { LocalNode, LocalResult } from './local.js'
 import { RotatingLogFile } from './log-file.js'
 import { STOP_SIGNALS } from './stop-signals.js'
 import { Supervisor } from './supervisor.js'
@@ -37,7 +38,7 @@ const after: Clock['after'] = (delayMs, body) => {
 }
 
 /**
- * `gokeydb local`: runs every node of a configuration file, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
+ * `gokeydb local`: runs every node of a cluster, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and
@@ -54,7 +55,7 @@ export async function runLocal(
   const warn = (line: string): void => {
     process.stderr.write(`${line}\n`)
   }
-  const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'), containerBytes)
+  const resolved = prepare(options, containerBytes)
   if (!resolved.ok) {
     for (const problem of resolved.problems) warn(formatProblem(problem))
     return 2
@@ -88,13 +89,29 @@ export async function runLocal(
   }
 }
 
+/** Checks the options, and writes the configuration file if none was given. */
+function prepare(options: Options, containerBytes: number): LocalResult {
+  try {
+    const files = { read: (path: string) => readFileSync(path, 'utf8'), exists: existsSync }
+    const resolved = resolveLocal(options, files, containerBytes)
+    if (resolved.ok && resolved.file !== undefined) {
+      mkdirSync(dirname(resolved.file.path), { recursive: true, mode: 0o700 })
+      writeFileSync(resolved.file.path, resolved.file.text, { mode: 0o600, flush: true })
+    }
+    return resolved
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error
+    return { ok: false, problems: [{ ...originOf('--data'), message: `cannot use the directory: ${error.message}` }] }
+  }
+}
+
 /**
  * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
  * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
  * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
 function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
-  const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/internals/measured.md`, "Memory settings"
+  const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // `docs/internals/measured.md`, "Memory settings"
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,

@@ -60,17 +60,20 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'config=c.yaml', problems: [`argument 1: ${UNKNOWN}`] },
   { line: 'start node1', problems: ['node1: "start" takes options only'] },
   { line: '-- --port 1', problems: [`--port: ${UNKNOWN}`] },
-  { line: 'local', problems: ['local: needs the configuration file of the cluster to run: --config FILE'] },
   {
-    line: 'local --config c.yaml --port 1',
-    problems: ['--port: belongs to "start" and "join", not to "local"; usage: gokeydb local --config FILE']
+    line: 'local --nodes 3 --config c.yaml',
+    problems: ['--nodes: contradicts --config, whose file names the nodes; keep one of them']
+  },
+  {
+    line: 'local --config c.yaml --name a',
+    problems: ['--name: belongs to "start" and "join", not to "local"; usage: gokeydb local [--nodes COUNT]']
   },
   { line: 'members ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'partitions 8081 8082', problems: ['8082: "partitions" takes one address'] },
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
   {
     line: 'members --port 8081',
-    problems: ['--port: belongs to "start" and "join", not to "members"; usage: gokeydb members [HOST:PORT]']
+    problems: ['--port: belongs to "start", "join" and "local", not to "members"; usage: gokeydb members [HOST:PORT]']
   },
   {
     line: 'recover a:1',
@@ -104,7 +107,9 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
   {
     line: 'scale 8 --port 8081',
-    problems: ['--port: belongs to "start" and "join", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]']
+    problems: [
+      '--port: belongs to "start", "join" and "local", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]'
+    ]
   },
   { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
   {
@@ -115,7 +120,9 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
   {
     line: 'leave --port 8081',
-    problems: ['--port: belongs to "start" and "join", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]']
+    problems: [
+      '--port: belongs to "start", "join" and "local", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]'
+    ]
   },
   { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },

@@ -50,7 +50,10 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['incr k 1.5', '1.5: is not a whole number of 64 bits'],
   ['incr k 9223372036854775808', 'argument 3: is not a whole number of 64 bits'],
   ['DECR k', 'DECR: unknown command; use "gokeydb incr KEY -1"'],
-  ['get k --port 8081', '--port: belongs to "start" and "join", not to "get"; name the node to ask with --url'],
+  [
+    'get k --port 8081',
+    '--port: belongs to "start", "join" and "local", not to "get"; name the node to ask with --url'
+  ],
   ['scan a --prefix b', '--prefix: "scan" takes one prefix'],
   ['scan --from z --to a --reverse', '--to: "a" is below --from "z"; --from is the lower end, also with --reverse'],
   ['scan --unordered --reverse', '--reverse: needs an order, so it does not work with --unordered'],

@@ -148,7 +148,7 @@ suite('local', ({ test }) => {
   const resolve = (text: string, ...args: string[]): LocalResult => {
     const command = parseCommandLine(['local', '-config=c.yaml', ...args], {})
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
-    return resolveLocal(command.options, oneFile(text))
+    return resolveLocal(command.options, { read: oneFile(text), exists: () => false })
   }
   const problems = (result: LocalResult): string[] => (result.ok ? [] : result.problems.map(formatProblem))
 
@@ -183,7 +183,7 @@ suite('local', ({ test }) => {
     const command = parseCommandLine(['local', '-config=c.yaml'], { GOKEYDB_LEAVE: '1' })
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
     expect.match(
-      problems(resolveLocal(command.options, oneFile(SAMPLE))).join(),
+      problems(resolveLocal(command.options, { read: oneFile(SAMPLE), exists: () => false })).join(),
       /^GOKEYDB_LEAVE: applies to a single node/
     )
   })

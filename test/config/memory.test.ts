@@ -48,7 +48,9 @@ suite('the memory of a node', ({ test }) => {
     const local = (containerMib: number, ...flags: string[]): readonly unknown[] => {
       const command = parseCommandLine(['local', '-config=c.yaml', ...flags], {})
       const result =
-        command.kind === 'local' ? resolveLocal(command.options, oneFile(SAMPLE), containerMib * MIB) : undefined
+        command.kind === 'local'
+          ? resolveLocal(command.options, { read: oneFile(SAMPLE), exists: () => false }, containerMib * MIB)
+          : undefined
       if (result?.ok !== true) throw new Error(JSON.stringify(result))
       return [result.nodes[0]?.args.filter((arg) => arg.startsWith('--memory')).join(), result.warning !== undefined]
     }

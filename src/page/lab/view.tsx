@@ -89,7 +89,7 @@ function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       ) : (
         <p>
           It exists only on a cluster that runs on one machine, for trying things out:{' '}
-          <Command text="npx gokeydb local --config config.yaml" />
+          <Command text="npx gokeydb local" />
         </p>
       )}
     </Card>

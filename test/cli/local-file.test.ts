@@ -1,0 +1,59 @@
+import { parseCommandLine } from '../../src/cli/index.js'
+import { resolveLocal } from '../../src/cli/local.js'
+import type { LocalResult } from '../../src/cli/local.js'
+import { formatProblem, NODES_MAX } from '../../src/config/index.js'
+import { expect, suite } from '../harness.js'
+import { oneFile } from './one-file.js'
+
+/** Resolves `local --data /d …`, and leaves on `disk` what a start would. */
+function start(disk: Map<string, string>, ...args: string[]): LocalResult {
+  const command = parseCommandLine(['local', '--data=/d', ...args], {})
+  if (command.kind !== 'local') throw new Error(JSON.stringify(command))
+  const result = resolveLocal(command.options, {
+    read: (path) => oneFile(disk.get(path) ?? '')(path),
+    exists: (path) => disk.has(path)
+  })
+  if (result.ok && result.file !== undefined) {
+    disk.set(result.file.path, result.file.text)
+    for (const { dataDirectory } of result.nodes) disk.set(dataDirectory, '')
+  }
+  return result
+}
+
+const shown = (result: LocalResult): string =>
+  result.ok
+    ? `${result.layout.names.join(' ')}, ${result.layout.partitions} partitions`
+    : result.problems.map(formatProblem).join('\n')
+
+suite('local without a file', ({ test }) => {
+  test('runs three nodes from a file beside their data', () => {
+    const result = start(new Map())
+    expect.is(shown(result), 'node1 node2 node3, 16 partitions')
+    expect.equal(result.ok && result.nodes[2]?.args, ['-config=/d/local.yaml', '-node=node3', '--drain=0', '--data=/d'])
+  })
+
+  test('passes ports on as variables, from which the nodes count up', () => {
+    const result = start(new Map(), '--port=7000', '--listen=/ip4/127.0.0.1/tcp/7100')
+    expect.equal(result.ok && result.nodes[1]?.env, {
+      GOKEYDB_NETWORK_PORT: '7000',
+      GOKEYDB_NETWORK_LISTEN: '/ip4/127.0.0.1/tcp/7100'
+    })
+  })
+
+  test('starts the same cluster again, or a greater one, but no smaller one', () => {
+    const disk = new Map<string, string>()
+    start(disk, '--nodes=2', '--partitions=4')
+    expect.is(shown(start(disk)), 'node1 node2, 4 partitions')
+    expect.is(shown(start(disk, '--nodes=4')), 'node1 node2 node3 node4, 4 partitions')
+    expect.match(shown(start(disk, '--nodes=3')), /^--nodes: is 3, but the cluster in \/d has 4 nodes/)
+  })
+
+  test('refuses the data of a cluster that has its own file', () => {
+    expect.match(shown(start(new Map([['/d/node1', '']]))), /^\/d: holds nodes of a configuration file/)
+  })
+
+  test('refuses a bad number of nodes', () => {
+    for (const count of ['0', '-1', '2.5', 'three', String(NODES_MAX + 1)])
+      expect.match(shown(start(new Map(), `--nodes=${count}`)), /^--nodes: must be a whole number from 1 to \d+, found/)
+  })
+})
