@@ -1,3 +1,4 @@
+import { NotInstalled } from '../acceptance/redis/programs.js'
 import { measureAgainst } from './against.js'
 import { measureEndurance } from './endurance.js'
 import { reportFailover } from './failover.js'
@@ -86,7 +87,7 @@ try {
   const run = commands[command] ?? (() => measureThroughput(new Options(process.argv.slice(2)), say))
   process.exit((await run()) === false ? 1 : 0)
 } catch (error) {
-  if (!(error instanceof UsageError)) throw error
-  console.error(`${error.message}\n\n${USAGE}`)
+  if (!(error instanceof UsageError || error instanceof NotInstalled)) throw error
+  console.error(error instanceof UsageError ? `${error.message}\n\n${USAGE}` : error.message)
   process.exit(2)
 }

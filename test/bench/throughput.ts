@@ -4,7 +4,7 @@ import type { Contender } from './contender.js'
 import { hasWrk, VALUE_BYTES } from './load.js'
 import { UsageError } from './options.js'
 import type { Options } from './options.js'
-import { startRedisCluster } from './peers/redis.js'
+import { redisContender } from './peers/redis.js'
 import { keyCountOf } from './requests.js'
 import { LEGEND } from './report.js'
 import {
@@ -60,7 +60,7 @@ export async function measureThroughput(options: Options, say: Say): Promise<voi
       ...(await startPeers(
         [
           () => etcdContender(layout.via, valueBytes),
-          () => startRedisCluster(join(temporaryDirectory(), 'redis'), valueBytes)
+          () => redisContender(join(temporaryDirectory(), 'redis'), valueBytes)
         ],
         say
       ))
@@ -101,7 +101,7 @@ function workloadsOf(words: readonly string[]): readonly string[] {
 }
 
 /** Starts the other systems. Those that are not installed are left out. */
-async function startPeers(starts: ReadonlyArray<() => Contender | Promise<Contender>>, say: Say): Promise<Contender[]> {
+async function startPeers(starts: ReadonlyArray<() => Promise<Contender>>, say: Say): Promise<Contender[]> {
   const started: Contender[] = []
   for (const start of starts) {
     try {

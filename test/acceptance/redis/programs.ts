@@ -5,9 +5,12 @@ import { delimiter, join } from 'node:path'
 import { endWithTests } from '../../process/processes.js'
 
 const DEBIAN_PACKAGES: Readonly<Record<string, string>> = {
+  etcd: 'etcd-server',
+  'redis-server': 'redis-server',
   'redis-cli': 'redis-tools',
   'redis-benchmark': 'redis-tools',
-  tclsh: 'tcl'
+  tclsh: 'tcl',
+  wrk: 'wrk'
 }
 const SHOWN_CHARACTERS_MAX = 4000
 
@@ -17,7 +20,10 @@ export interface RunOptions {
   readonly environment?: Readonly<Record<string, string>>
 }
 
-/** @throws {Error} that says what to install, if one of Debian's programs is missing */
+/** Its message says what to install. */
+export class NotInstalled extends Error {}
+
+/** @throws {NotInstalled} if one of Debian's programs is missing */
 export function requireProgram(name: string): void {
   const debianPackage = DEBIAN_PACKAGES[name]
   if (
@@ -25,7 +31,7 @@ export function requireProgram(name: string): void {
     (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)))
   )
     return
-  throw new Error(`${name} is not installed: apt-get install ${debianPackage}`)
+  throw new NotInstalled(`${name} is not installed: apt-get install ${debianPackage}`)
 }
 
 /** A program that runs until it ends, is stopped, or the tests end. */
@@ -60,6 +66,10 @@ export class Program {
     this.exited = new Promise((resolve) => {
       child.on('close', resolve)
     })
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? NaN
   }
 
   async stop(): Promise<void> {

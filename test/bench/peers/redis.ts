@@ -2,11 +2,8 @@ import { spawn } from 'node:child_process'
 import type { Contender } from '../contender.js'
 import type { Result } from '../load.js'
 import { keyCountOf } from '../requests.js'
-import { startByScript } from './scripts.js'
+import { startRedisCluster } from './redis-cluster.js'
 
-const PORT = 17001
-/** redis-benchmark uses separate keys for each master. Its option `-r` is the number of keys per master. */
-const MASTERS = 3
 /**
  * How many requests a calibration run sends. redis-benchmark takes a count, not a duration, so the measured rate is
  * used to size the next run.
@@ -24,13 +21,15 @@ const PRELOAD_CONNECTIONS = 64
  * work is not the same as for the other systems: redis-benchmark uses another protocol, and connects to every master. A
  * Redis write waits for one disk instead of a majority, and can be lost in a failover.
  */
-export function startRedisCluster(directory: string, valueBytes: number): Contender {
-  const { pids, stop } = startByScript('redis-cluster.sh', directory)
+export async function redisContender(directory: string, valueBytes: number): Promise<Contender> {
+  const { pids, masterPorts, stop } = await startRedisCluster(directory)
   const keyCount = keyCountOf(valueBytes)
   const perSecond = new Map<string, number>()
   const bench = (test: string, connections: number, requests: number): Promise<Result> =>
     redisBenchmark(
       [
+        '-p',
+        String(masterPorts[0]),
         '-t',
         test,
         '-c',
@@ -38,7 +37,7 @@ export function startRedisCluster(directory: string, valueBytes: number): Conten
         '-n',
         String(requests),
         '-r',
-        String(Math.ceil(keyCount / MASTERS)),
+        String(Math.ceil(keyCount / masterPorts.length)), // each master has keys of its own
         '-d',
         String(valueBytes)
       ],
@@ -69,9 +68,7 @@ export function startRedisCluster(directory: string, valueBytes: number): Conten
 
 function redisBenchmark(words: readonly string[], requests: number): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const child = spawn('redis-benchmark', ['--cluster', '-p', String(PORT), '--csv', ...words], {
-      stdio: ['ignore', 'pipe', 'pipe']
-    })
+    const child = spawn('redis-benchmark', ['--cluster', '--csv', ...words], { stdio: ['ignore', 'pipe', 'pipe'] })
     let out = ''
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => {

@@ -1,18 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { eventually } from '../../process/processes.js'
 import type { Contender } from '../contender.js'
 import { closedLoop, VALUE_BYTES } from '../load.js'
 import type { ClosedLoop, Result } from '../load.js'
-import { startByScript } from '../peers/scripts.js'
+import { startRedisCluster } from '../peers/redis-cluster.js'
 import type { Work } from '../requests.js'
 import type { GoKeyDb } from '../systems.js'
 import { usageOf } from '../usage.js'
 import { redisBenchmark, redisCli } from './tools.js'
 
-/** The ports that redis-cluster.sh gives the masters and their replicas. */
-const MASTER_PORTS = [17001, 17002, 17003] as const
-const REPLICA_PORTS = [17004, 17005, 17006] as const
 /**
  * redis-benchmark writes one random value to all keys. The preload and HTTP do so too, since equal values are cheaper
  * for a disk that compresses.
@@ -65,32 +61,18 @@ export async function startPreloadedRedis(
   directory: string,
   keyCount: number
 ): Promise<RedisServer & { stop(): Promise<void> }> {
-  const { pids, stop } = startByScript('redis-cluster.sh', directory)
-  const perMaster = Math.ceil(keyCount / MASTER_PORTS.length)
-  const cluster = ['--cluster', '-p', String(MASTER_PORTS[0])]
-  const allSay = async (ports: readonly number[], words: readonly string[], text: string): Promise<boolean> =>
-    (await Promise.all(ports.map((port) => redisCli(port, words)))).every((answer) => answer.includes(text))
-  await eventually(
-    'all masters of Redis serve',
-    () => allSay(MASTER_PORTS, ['cluster', 'info'], 'cluster_state:ok'),
-    60_000,
-    250
-  )
-  await eventually(
-    'all replicas of Redis follow',
-    () => allSay(REPLICA_PORTS, ['info', 'replication'], 'master_link_status:up'),
-    60_000,
-    250
-  )
+  const { pids, masterPorts, stop } = await startRedisCluster(directory)
+  const perMaster = Math.ceil(keyCount / masterPorts.length)
+  const cluster = ['--cluster', '-p', String(masterPorts[0])]
   // The keys of each master have a {tag} that redis-benchmark chooses. Let it write key 0 at each, to see the tags.
   await redisBenchmark([...cluster, '-t', 'set', '-r', '1'], 0.1)
-  for (const port of MASTER_PORTS)
+  for (const port of masterPorts)
     await preload(port, (await redisCli(port, ['randomkey'])).slice(0, -KEY_DIGITS), perMaster)
   return {
     name: 'redis',
     pids,
     words: [...cluster, '-r', String(perMaster)],
-    countKeys: () => countKeysAt(MASTER_PORTS),
+    countKeys: () => countKeysAt(masterPorts),
     stop
   }
 }

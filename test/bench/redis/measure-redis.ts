@@ -69,7 +69,7 @@ export async function measureRedis(options: Options, say: Say): Promise<boolean>
       )
       const redis = await startPreloadedRedis(join(temporaryDirectory(), 'redis'), keyCount)
       await measure('cluster', [underRedisBenchmark(own, PIPELINE), underRedisBenchmark(redis, PIPELINE)], [own, redis])
-      await redis.stop() // after an error, `startByScript` stops it when this process exits
+      await redis.stop() // after an error, it ends with this process
     }
     if (parts.includes('http'))
       await measure('http', [underRedisBenchmark(own, 1), underWrk(system, keyCount, directory)], [own])
