@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url'
 
 /** The project's directory, seen from `dist/test/bench`. */
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
-const RESULTS = join('test', 'bench', 'results')
+/** Ignored by git. */
+const RESULTS = 'bench-results'
 
 /** The metadata in a results file: enough to judge the results and to repeat the run. */
 export interface Provenance {
@@ -28,7 +29,7 @@ export interface Provenance {
 /**
  * Writes `NAME.json` and, beside it, one `NAME-PLOT.svg` for each plot. Existing files are overwritten.
  * @param plots SVGs by name
- * @param directory by default the project's `test/bench/results`, whatever the working directory is
+ * @param directory by default the project's `bench-results`, whatever the working directory is
  * @returns path of the JSON file
  */
 export function writeResults(
@@ -45,7 +46,7 @@ export function writeResults(
 }
 
 function provenanceOf(name: string): Provenance {
-  const changed = git('status', '--porcelain', '--untracked-files=no', '--', '.', `:!${RESULTS}`)
+  const changed = git('status', '--porcelain', '--untracked-files=no', '--', '.', ':!docs', ':!README.md')
   return {
     name,
     date: new Date().toISOString(),

@@ -15,7 +15,7 @@ const SETTLE_SECONDS_DEFAULT = 75
 /**
  * `npm run bench -- growth [partitions] [nodes] [members] [keys] [values] [--max N] [--seconds N] [--settle N]`:
  * measures how costs grow with the number of partitions, nodes, members or keys, or with the size of values. It prints
- * tables and the formulas that fit them best, and writes files to `test/bench/results`. If no part (such as `keys`) is
+ * tables and the formulas that fit them best, and writes files to `bench-results`. If no part (such as `keys`) is
  * named, it measures all five, which takes most of an hour.
  * @param say gets the output for the user, line by line
  */
