@@ -2,6 +2,7 @@ import { NotInstalled } from '../acceptance/redis/programs.js'
 import { measureAgainst } from './against.js'
 import { measureEndurance } from './endurance.js'
 import { reportFailover } from './failover.js'
+import { measureFigures } from './figures/measure-figures.js'
 import { measureFront } from './front.js'
 import { measureGrowth } from './growth/measure-growth.js'
 import { reportIdle } from './idle.js'
@@ -24,6 +25,8 @@ const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load;
   --leases                                    masters read without a round; what is owed is measured without
   --rounds 3  --seconds 3  --warm-up 2  --json FILE
   --peers                                     etcd, Redis Cluster and kad-dht beside it, in alternating rounds
+npm run bench -- report    the figures and plots of docs/benchmarks.md and the README, beside etcd and Redis Cluster; about 8 minutes
+  --rounds 5  --seconds 3  --warm-up 6  --failovers 5
 npm run bench -- owed [TARGET…]    what is owed against the peers, and whether it is reached; without a target: all
   targets: set, set-other, set-1, set-large, memory, set-256, get, get-local, p99, kad-dht, idle
   --rounds 9  --seconds 2  --warm-up 25  --json FILE  --main FILE (of another build)
@@ -46,7 +49,7 @@ npm run bench -- overload [http] [redis]    ten times the load that three nodes 
   --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512  --workload set|get  --via master|other  --main FILE
 npm run bench -- against CHECKOUT [--clusters 12] [--seconds 10] [--token]    plain sets and gets beside another built checkout
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
-                                              README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
+                                              limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
 npm run bench -- memory --keys N              resident memory after N keys of 100 bytes
 npm run bench -- failover [--rounds N]
 npm run bench -- idle [--partitions N] [--seconds N]
@@ -62,6 +65,7 @@ const options = new Options(args)
 
 /** The available measurements. One that returns false did not reach its targets. */
 const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
+  report: () => measureFigures(options, say),
   owed: () => measureOwed(options, say),
   endurance: () => measureEndurance(options, say),
   front: () => measureFront(options, say),

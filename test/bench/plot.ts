@@ -28,7 +28,7 @@ const COLOURS = ['#0a84d0', '#e06c00', '#009e73', '#cc5fa0', '#4aa8d8', '#b8860b
 const DASHES = ['', '7 4', '2 4']
 
 const STYLE = `
-  text{font:12px system-ui,sans-serif;fill:#24292f} .title{font-size:15px;font-weight:600} .back{fill:#fff} .grid{stroke:#d8dee4} .line{fill:none;stroke-width:2}
+  text{font:12px system-ui,sans-serif;fill:#24292f} .title{font-size:15px;font-weight:600} .group{font-weight:600} .back{fill:#fff} .grid{stroke:#d8dee4} .line{fill:none;stroke-width:2}
   @media (prefers-color-scheme:dark){text{fill:#e6edf3} .back{fill:#0d1117} .grid{stroke:#30363d}}
 `
 
@@ -58,8 +58,7 @@ export function plot(options: {
   const middle = { x: (FRAME.left + FRAME.right) / 2, y: (FRAME.top + FRAME.bottom) / 2 }
   let legendX = FRAME.left
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" role="img" aria-label="${escape(title)}">`,
-    `<style>${STYLE}</style><rect class="back" width="${WIDTH}" height="${HEIGHT}"/>`,
+    opening(title, HEIGHT),
     text(FRAME.left, 26, title, 'class="title"'),
     ...xs.ticks.map(
       (tick) =>
@@ -88,6 +87,46 @@ export function plot(options: {
     '</svg>\n'
   ].join('\n')
 }
+
+/** Bars that are compared with each other. The longest has the full width, so each group has a scale of its own. */
+export interface BarGroup {
+  readonly title: string
+  /** `colour` is an index, so that a name can keep its colour in all groups. `text` is shown after the bar. */
+  readonly bars: ReadonlyArray<{
+    readonly name: string
+    readonly colour: number
+    readonly value: number
+    readonly text: string
+  }>
+}
+
+const BAR = { margin: 16, left: 112, lengthMax: 510, height: 16, step: 22 } as const
+
+/** A self-contained SVG with horizontal bars that begin at 0. */
+export function bars(title: string, groups: readonly BarGroup[]): string {
+  const parts = [text(BAR.margin, 26, title, 'class="title"')]
+  let y = 26
+  for (const group of groups) {
+    y += 32
+    parts.push(text(BAR.margin, y, group.title, 'class="group"'))
+    const max = Math.max(...group.bars.map(({ value }) => value))
+    for (const bar of group.bars) {
+      y += BAR.step
+      const length = (BAR.lengthMax * bar.value) / max
+      parts.push(
+        text(BAR.margin, y, bar.name),
+        `<rect x="${BAR.left}" y="${y - 12}" width="${round(length)}" height="${BAR.height}" fill="${COLOURS[bar.colour]}"/>`,
+        text(BAR.left + length + 6, y, bar.text)
+      )
+    }
+  }
+  return [opening(title, y + 20), ...parts, '</svg>\n'].join('\n')
+}
+
+/** The plot has its own background, so it stays readable on a page whose theme is not the system's. */
+const opening = (title: string, height: number): string =>
+  `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-label="${escape(title)}">
+<style>${STYLE}</style><rect class="back" width="${WIDTH}" height="${height}"/>`
 
 interface Scale {
   readonly ticks: readonly number[]

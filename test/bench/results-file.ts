@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** The project's directory, seen from `dist/test/bench`. */
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 /** Ignored by git. */
 const RESULTS = 'bench-results'
 
@@ -45,7 +45,7 @@ export function writeResults(
   return path
 }
 
-function provenanceOf(name: string): Provenance {
+export function provenanceOf(name: string): Provenance {
   const changed = git('status', '--porcelain', '--untracked-files=no', '--', '.', ':!docs', ':!README.md')
   return {
     name,
