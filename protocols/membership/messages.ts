@@ -25,7 +25,7 @@ export interface MemberRecord {
   /**
    * The member's own signature of its announcement (`encodeSelfStatement`). `suspect` and `dead` records carry the same
    * signature, so they too prove that the member made the announcement. Always SIGNATURE_SIZE_BYTES long on the wire;
-   * empty only in records that an earlier version of the program wrote to disk.
+   * empty only in a record from the disk that has none.
    */
   readonly signature: Uint8Array
   /** Only with `suspect`: the member whose own probe of the suspect failed. The signature does not cover this field. */

@@ -258,7 +258,7 @@ export interface KnownPeerRecord {
   readonly incarnation: Incarnation
   /** Whether the membership protocol lists the peer as `left`, that is, the peer announced that it was stopping. */
   readonly left: boolean
-  /** The peer's signature of its last membership announcement; empty if older software wrote the record. */
+  /** The peer's signature of its last membership announcement, or empty. */
   readonly signature: Uint8Array
   /**
    * The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its

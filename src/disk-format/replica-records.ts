@@ -37,7 +37,7 @@ export interface LogPosition {
 export interface LogStartRecord extends LogPosition {
   /**
    * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group
-   * started with it. The whole field is undefined if the record was written by an earlier version.
+   * started with it. The whole field is undefined until the replica has been started once.
    */
   readonly configuration:
     | { readonly index: LogIndex; readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] }

@@ -105,8 +105,7 @@ export class MessageSender {
     this.#view.clearStale(to)
     const updates = new Map<PeerId, MemberRecord>()
     const add = (record: MemberRecord): void => {
-      // A record without a signature was stored by an earlier version of this software, and other members would not
-      // accept it.
+      // The disk's record of a peer need not have a signature, and other members would not accept it without.
       if (record.signature.length > 0) updates.set(record.peer, record)
     }
     if (isStale || !list.isPresent(to)) add(own.record)

@@ -7,7 +7,7 @@ import type { Options } from './options.js'
 import { startGoKeyDb } from './systems.js'
 
 /**
- * `npm run bench -- memory`: prints the table in README's section "Memory".
+ * `npm run bench -- memory`: prints a table of memory and rates under limits.
  * @returns whether every node kept to its limit
  */
 export async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {

@@ -220,7 +220,7 @@ suite('membership: signatures', ({ test }) => {
     expect.is(new Set(different).size, different.length)
   })
 
-  test('a record without a signature, from the disk of an earlier version, causes reconnect pings and is never passed on', () => {
+  test('a record without a signature, from the disk, causes reconnect pings and is never passed on', () => {
     const solo = new Solo(1)
     solo.hear(3, record(3, 'alive@1.0'))
     solo.core.remember([{ ...record(2, 'alive@5.0'), signature: new Uint8Array(0) }], 0)
