@@ -20,8 +20,8 @@ import { usageOf } from './usage.js'
 /** How long one load runs before it is suspended for the other one, in ms. */
 const SLICE_MS = 200
 const CONNECTIONS = 64
-/** Seconds of warm-up for two clusters together. */
-const WARM_UP_SECONDS = { set: 10, get: 4 } as const
+/** Seconds of warm-up for two clusters together. With less, V8 has not optimized all that is hot. */
+const WARM_UP_SECONDS = { set: 36, get: 14 } as const
 
 export async function measureAgainst(options: Options, say: (line: string) => void): Promise<void> {
   const pairCount = options.number('--clusters', 12, { min: 2 })
