@@ -97,9 +97,14 @@ async function bundle(name, what, optionsList) {
   renameSync(outdir, `dist/${name}`)
 }
 
-const programOptions = () => [
-  {
-    entryPoints: ['dist/src/program.js'],
+/**
+ * The node is a bundle of its own. If it shared chunks with the command line, its calls between them would cost a set
+ * about 3 %.
+ */
+const programOptions = () =>
+  ['program', 'start-node'].map((entry) => ({
+    entryPoints: [`dist/src/${entry}.js`],
+    chunkNames: `${entry}-[hash]`,
     platform: 'node',
     target: 'node20.19',
     // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
@@ -108,15 +113,16 @@ const programOptions = () => [
     // Every process keeps the text in memory. Names stay, for stack traces.
     minifyWhitespace: true,
     lineLimit: 160,
-    external: ['classic-level'], // loads its native addon from its own folder
-    // These globals are getters in Node.js, which V8 would call at each use.
+    // classic-level loads its native addon from its own folder.
+    external: ['classic-level', './start-node.js'],
+    // These globals are getters in Node.js, which V8 would call at each use. The dependencies that are CommonJS need
+    // `require`.
     define: { Buffer: '$Buffer', performance: '$performance', process: '$process' },
     banner: {
       js: `const { Buffer: $Buffer, performance: $performance, process: $process } = globalThis;
-      const require = $process.getBuiltinModule('node:module').createRequire(import.meta.url);` // for the dependencies that are CommonJS
+        const require = $process.getBuiltinModule('node:module').createRequire(import.meta.url);`
     }
-  }
-]
+  }))
 
 function pageOptions() {
   const common = { minify: true, target: ['chrome116', 'firefox124', 'safari17.4'] }
