@@ -148,7 +148,8 @@ function pageOptions() {
 
 /**
  * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs, and `npm ls`
- * would then fail in every project that uses it. So they are written into the manifests inside the archive.
+ * would then fail in every project that uses it. So they are written into the manifests inside the archive. Its scripts
+ * are taken out: they need a checkout, and npm 11 and later warn of `prepare` as of an install script.
  */
 function mendArchive() {
   const { name, version, overrides } = readJson('package.json')
@@ -162,12 +163,16 @@ function mendArchive() {
     throw new Error(`${archive} is missing. To publish, run "npm pack" and then "npm publish ARCHIVE"`)
   const copy = mkdtempSync(join(tmpdir(), 'gokeydb-pack-'))
   execFileSync('tar', ['-xzf', archive, '-C', copy])
+  const edit = (folder, change) => {
+    const path = join(copy, 'package', folder, 'package.json')
+    const manifest = readJson(path)
+    change(manifest)
+    writeFileSync(path, `${JSON.stringify(manifest, undefined, 2)}\n`)
+  }
+  edit('', (manifest) => delete manifest.scripts)
   for (const [folder, { dev, dependencies = {} }] of Object.entries(readJson('package-lock.json').packages)) {
     for (const overridden of Object.keys(overrides).filter((each) => folder !== '' && !dev && each in dependencies)) {
-      const path = join(copy, 'package', folder, 'package.json')
-      const manifest = readJson(path)
-      manifest.dependencies[overridden] = overrides[overridden]
-      writeFileSync(path, `${JSON.stringify(manifest, undefined, 2)}\n`)
+      edit(folder, (manifest) => (manifest.dependencies[overridden] = overrides[overridden]))
     }
   }
   execFileSync('tar', ['-czf', archive, '-C', copy, 'package'])
